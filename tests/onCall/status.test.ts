@@ -273,3 +273,13 @@ test("one long name, or a clone on most nodes, leaves room for the reasons", () 
   assert.match(text, /\n {3}an-address-for-t…arge-company-01 +15 nodes/);
   assert.match(text, /\n! {2}off .* stopped: disabled by an o/);
 });
+
+test("long names of nodes leave a failover its time and its cause", () => {
+  const report = statusOf(nightOn("bookworm"));
+  const [from, to] = ["01", "02"].map((one) => `mail-${one}.dc1.example.org`);
+  const failovers = [{ ...report.failovers[0]!, from: from!, to: to! }];
+  assert.match(
+    statusAsText({ ...report, failovers }),
+    /\n {3}03:21:34 {2}mail {2}5 s {2}mail_service: not running\n {5}mail-01\.dc1\.example\.org > mail-02\.dc1\.example\.org\n/,
+  );
+});

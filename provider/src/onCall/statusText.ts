@@ -9,7 +9,7 @@ import { atTime } from "./time";
 const shownFailovers = 5;
 
 export function statusAsText(report: StatusReport): string {
-  const { nodes, resources, failovers, remarks, queues, drift } = report;
+  const { nodes, resources, remarks, queues, drift } = report;
   const ready = nodes
     .filter(({ idle }) => idle.length === 0)
     .map(({ name }) => name);
@@ -29,21 +29,7 @@ export function statusAsText(report: StatusReport): string {
     ...(resources.length > 0
       ? cells(resources.map((row) => cellsOf(row, ready)))
       : ["  The cluster has no resources."]),
-    ...section(
-      "Last failovers",
-      cells(
-        failovers
-          .slice(0, shownFailovers)
-          .map(({ at, id, from, to, took, cause }) => [
-            " ",
-            atTime(at, report.at),
-            id,
-            `${from} > ${to}`,
-            took === undefined ? "" : `${Math.round(took / 1000)} s`,
-            cause ?? "",
-          ]),
-      ),
-    ),
+    ...section("Last failovers", failoverLines(report)),
     ...section(
       "Worth knowing",
       remarks.map(({ why }) => fit(`  - ${why}`)),
@@ -70,6 +56,23 @@ function heading({ at, quorate, controller, nodes }: StatusReport): string[] {
   return left.length + 1 + time.length > columns
     ? [...wrap(left, ""), time.padStart(columns)]
     : [left + time.padStart(columns - left.length)];
+}
+
+/** A line for each; where long names leave no room for the time and the cause, the nodes have a line of their own. */
+function failoverLines({ failovers, at: now }: StatusReport): string[] {
+  const last = failovers.slice(0, shownFailovers);
+  const rows = last.map(({ at, id, from, to, took, cause = "" }) => ({
+    what: [" ", atTime(at, now), middleCut(id, 32)],
+    way: `${from} > ${to}`,
+    outcome: [took === undefined ? "" : `${Math.round(took / 1000)} s`, cause],
+  }));
+  const lines = cells(
+    rows.map(({ what, way, outcome }) => [...what, way, ...outcome]),
+  );
+  if (!lines.some((line) => line.endsWith("…"))) return lines;
+  return cells(rows.map(({ what, outcome }) => [...what, ...outcome])).flatMap(
+    (line, at) => [line, ...wrap(rows[at]!.way, "     ")],
+  );
 }
 
 function cellsOf(
