@@ -1,8 +1,15 @@
-/** Programs and the provider on the other versions of Node.js that package.json allows. */
+/** Programs and the provider on the other versions of Node.js and of `@pulumi/pulumi` that package.json allows. */
 import assert from "node:assert/strict";
+import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { test } from "node:test";
 import { pathWith } from "../../../scripts/cli";
-import { ensureNode, otherNodes } from "../../../scripts/testing/nodeVersions";
+import {
+  ensureNode,
+  ensureSdk,
+  otherVersions,
+} from "../../../scripts/testing/nodeVersions";
 import {
   configuration,
   makeProject,
@@ -11,17 +18,34 @@ import {
   smtpStack,
   succeeded,
 } from "../harness";
+import { copyModules } from "../harness/modules";
 
 onLab("trixie", "an SmtpStack", (lab) => {
-  for (const version of otherNodes)
-    test(`comes up, stays and goes with Node.js ${version}`, async (t) => {
+  for (const { node, pulumi } of otherVersions)
+    test(`comes up, stays and goes with Node.js ${node} and @pulumi/pulumi ${pulumi}`, async (t) => {
       const clean = await configuration(lab());
+      const folder = mkdtempSync(join(tmpdir(), "pacemaker-test-modules-"));
+      t.after(() => rmSync(folder, { recursive: true, force: true }));
+      copyModules(folder);
+      const nodeModules = join(folder, "node_modules");
+      rmSync(join(nodeModules, "@pulumi"));
+      symlinkSync(ensureSdk(pulumi), join(nodeModules, "@pulumi"));
       const project = await makeProject(t, lab(), {
-        program: `${smtpStack.program}\nexports.node = process.version;`,
+        program: `${smtpStack.program}\nexports.versions = [process.version, require("@pulumi/pulumi/package.json").version];`,
+        nodeModules,
       });
-      project.env.PATH = pathWith(ensureNode(version), project.env.PATH);
+      project.env.PATH = pathWith(ensureNode(node), project.env.PATH);
+      // Words under their resource rest on what the SDK does not promise.
+      const { diagnostics } = succeeded(await project.preview());
+      const told = diagnostics.find(({ message }) =>
+        message.startsWith("foreseen: smtp_ip: is new"),
+      );
+      assert.match(told?.urn ?? "", /::smtp_ip$/);
       succeeded(await project.up());
-      assert.equal((await project.outputs()).node, `v${version}`);
+      assert.deepEqual((await project.outputs()).versions, [
+        `v${node}`,
+        pulumi,
+      ]);
       nothingChanged(await project.up(["--expect-no-changes", "--refresh"]));
       succeeded(await project.destroy());
       await smtpStack.isGone(lab(), clean);
