@@ -30,7 +30,7 @@ export function copyModules(folder: string): string {
     if (name !== provider && !name.startsWith("."))
       symlinkSync(join(workspaceModules, name), join(modules, name));
   const copy = join(modules, provider);
-  const parts = ["package.json", "dist", "schema.json", plugin];
+  const parts = ["package.json", "dist", "schema.json", "plugin", plugin];
   for (const part of parts)
     cpSync(join(REPO, "provider", part), join(copy, part), { recursive: true });
   return copy;
