@@ -74,6 +74,20 @@ export const goals: readonly Goal[] = [
       figures.difference("preview of 300", "preview of 300, nobody looks"),
   },
   {
+    what: "remote commands of a preview of 300 changed resources",
+    atMost: 4,
+    measured: most("preview of 300 changes: remote commands"),
+  },
+  {
+    what: "preview of 300 changed resources, less one in which nobody looks, seconds",
+    atMost: 3,
+    measured: (figures) =>
+      figures.difference(
+        "preview of 300 changes",
+        "preview of 300 changes, nobody looks",
+      ),
+  },
+  {
     what: "our part of a no-op `up`, 300 resources over 3",
     atMost: 1.5,
     measured: ratio("300: our part of a no-op up", "3: our part of a no-op up"),

@@ -14,7 +14,7 @@ import { copyModules } from "../tests/cluster/harness/modules";
 /** Names the file that the notes go to. */
 const variable = "PACEMAKER_BENCH_NOTES";
 
-/** With it, every check answers at once: what is left is Pulumi's own part. */
+/** With it, every check and every diff answers at once: what is left is Pulumi's own part. */
 export const idle = "PACEMAKER_BENCH_IDLE";
 
 const wrapper = `"use strict";
@@ -31,13 +31,21 @@ const note = (what, from) => {
   if (length === 1) setImmediate(write);
 };
 note("load", from);
+const idly = {
+  // What the program tells the provider of itself does not go back to Pulumi.
+  check: (_, news) => ({
+    inputs: Object.fromEntries(Object.entries(news).filter(([name]) => !name.startsWith("__"))),
+    failures: [],
+  }),
+  diff: () => ({ changes: true }),
+};
 for (const [name, handlers] of Object.entries(real)) {
   exports[name] = {};
   for (const [verb, handler] of Object.entries(handlers))
     exports[name][verb] = async (...values) => {
       const from = now();
-      if (verb === "check" && process.env.${idle} === "1")
-        return { inputs: values[1], failures: [] };
+      if (process.env.${idle} === "1" && verb in idly)
+        return idly[verb](...values);
       try {
         return await handler(...values);
       } finally {

@@ -23,10 +23,10 @@ import { chart } from "./chart";
 import { measureClusters } from "./clusters";
 import { drillTable, drillWays } from "./drill";
 import { failoverWays } from "./failover";
-import { Figures, inTurns, load } from "./measure";
+import { Figures, inTurns, load, type Way } from "./measure";
 import { panels } from "./panels";
 import { placementWays } from "./placement";
-import { previewWays } from "./preview";
+import { changeWays, previewWays } from "./preview";
 import {
   earlier,
   results,
@@ -77,11 +77,13 @@ const work: Record<
       );
     return failures;
   },
-  preview: async ({ options, lab, figures, cleanUp }) =>
-    inTurns(
-      await previewWays(lab, options.sizes, cleanUp),
-      ...([options.rounds, figures, say] as const),
-    ),
+  preview: async ({ options: { sizes, rounds }, lab, figures, cleanUp }) => {
+    const measured = (ways: Way[]) => inTurns(ways, rounds, figures, say);
+    return [
+      ...(await measured(await previewWays(lab, sizes, cleanUp))),
+      ...(await measured(await changeWays(lab, Math.max(...sizes), cleanUp))),
+    ];
+  },
   failover: async ({ options, lab, figures, cleanUp }) =>
     inTurns(await failoverWays(lab, cleanUp), options.rounds, figures, say),
   drill: async ({ options, lab, figures, cleanUp }) =>

@@ -1,8 +1,8 @@
-/** What a preview costs in which everything is new: addresses in groups of five, and nothing of it in the cluster. */
+/** What a preview of addresses in groups of five costs: where all of them are new, and where all of them change. */
 import { labReset, type Lab } from "../lab";
 import { idle } from "./handlers";
 import type { Way } from "./measure";
-import { BenchProject } from "./project";
+import { BenchProject, type Run } from "./project";
 import { program, questions, remoteCommands } from "./scale";
 
 export async function previewWays(
@@ -31,17 +31,45 @@ async function wayOf(
   const project = await BenchProject.make(lab, program(size), cleanUp, env);
   return {
     name,
+    run: async () => figuresOf(name, await project.run("preview"), env),
+  };
+}
+
+/** Makes that many, and has each of them get another interval of its monitor. */
+export async function changeWays(
+  lab: Lab,
+  size: number,
+  cleanUp: (() => void)[],
+): Promise<Way[]> {
+  await labReset(lab);
+  const project = await BenchProject.make(lab, program(size), cleanUp);
+  await project.run("up");
+  const way = (name: string, env: Record<string, string>): Way => ({
+    name,
     async run() {
-      const seen = await project.run("preview");
-      return {
-        [name]: seen.outcome.seconds,
-        ...("PACEMAKER_DEBUG" in env
-          ? {
-              [`${name}: remote commands`]: remoteCommands(seen),
-              [`${name}: questions asked by them`]: questions(seen),
-            }
-          : {}),
-      };
+      project.change(program(size, { monitorInterval: "45s" }), env);
+      return figuresOf(name, await project.run("preview"), env);
     },
+  });
+  const name = `preview of ${size} changes`;
+  return [
+    way(`${name}, nobody looks`, { [idle]: "1", PACEMAKER_DEBUG: "" }),
+    way(name, { [idle]: "", PACEMAKER_DEBUG: "1" }),
+  ];
+}
+
+function figuresOf(
+  name: string,
+  seen: Run,
+  env: Record<string, string>,
+): Record<string, number> {
+  return {
+    [name]: seen.outcome.seconds,
+    ...(env.PACEMAKER_DEBUG === "1"
+      ? {
+          [`${name}: remote commands`]: remoteCommands(seen),
+          [`${name}: questions asked by them`]: questions(seen),
+        }
+      : {}),
   };
 }

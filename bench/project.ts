@@ -41,6 +41,12 @@ export class BenchProject {
     return new BenchProject(project, root);
   }
 
+  /** From now on it has another program, and more in its environment. */
+  change(program: string, env: Record<string, string>): void {
+    this.project.writeProgram(program);
+    Object.assign(this.project.env, env);
+  }
+
   /** Forgets what was made. What is in the cluster stays. */
   forget(): void {
     const state = join(this.root, "state");

@@ -28,11 +28,12 @@ function grouped(all: readonly Address[]): [string, Address[]][] {
   return [...groups];
 }
 
-export const program = (size: number) => `
+/** @param more further inputs of each address */
+export const program = (size: number, more: object = {}) => `
 const groups = ${JSON.stringify(grouped(addresses(size)))};
 for (const [group, members] of groups) {
   const made = members.map(({ id, ip }) =>
-    new pacemaker.FloatingIp(id, { connection, ip, cidrNetmask: 32, nic: "eth0", group }));
+    new pacemaker.FloatingIp(id, { connection, ip, cidrNetmask: 32, nic: "eth0", group, ...${JSON.stringify(more)} }));
   new pacemaker.ResourceGroup(group, { connection, members: made.map(({ resourceId }) => resourceId) });
 }
 `;
