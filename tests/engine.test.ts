@@ -6,6 +6,7 @@ import {
   leavesOut,
   namesOthers,
   namesPart,
+  withOptionsOf,
   shownByPs,
   namesReplacement,
 } from "../provider/src/engine";
@@ -74,6 +75,21 @@ test("runs that are about a part of the resources", () => {
   for (const option of ["-t", "--target", "-x", "--exclude"])
     assert.equal(isPart(option, urn), true, option);
   assert.equal(isPart("--exclude-protected"), true);
+});
+
+test("the environment chooses among the resources too, and so does a value right behind its letter", () => {
+  const isPart = (env: NodeJS.ProcessEnv, ...words: string[]): boolean =>
+    namesPart(withOptionsOf(env, ["pulumi", "preview", ...words]));
+  assert.equal(isPart({ PULUMI_OPTION_EXCLUDE_PROTECTED: "0" }, "-v9"), false);
+  assert.equal(isPart({}, "-t**::db"), true);
+  assert.equal(isPart({ PULUMI_OPTION_EXCLUDE_PROTECTED: "1" }), true);
+  const env = { PULUMI_OPTION_TARGET: "a,b" };
+  assert.deepEqual(withOptionsOf(env, ["up"]), [
+    "up",
+    "--target=a",
+    "--target=b",
+  ]);
+  assert.deepEqual(withOptionsOf(env, ["up", "-tc"]), ["up", "-tc"]);
 });
 
 test("a stack may be called as a command", () => {

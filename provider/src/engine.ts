@@ -86,9 +86,9 @@ function modules(): Modules | undefined {
   }
 }
 
-/** Whether a process runs this package's own plugin, which serves programs in any language. */
+/** Whether a process runs this package's own plugin, which serves programs in any language: as a program, or by its PulumiPlugin.yaml. */
 const isPlugin = (script: string): boolean =>
-  /[\\/]pulumi-resource-pacemaker$/.test(script);
+  /[\\/](pulumi-resource-pacemaker$|cmd[\\/]run-plugin\b)/.test(script);
 
 /** The engine that has started this process to run providers: it gives its address. Undefined in any other process. */
 export function engineAddress(): string | undefined {
@@ -164,6 +164,12 @@ let seen: boolean | undefined;
 export function previewWasSeen(): boolean {
   return (seen ??= isProviderProcess() && followsPreview(engineAddress()!));
 }
+
+/** In the environment of the preview that `pulumi-pacemaker preview` runs. */
+export const forCommand = "PACEMAKER_PREVIEW_FOR_COMMAND";
+
+/** Whether this process belongs to that preview: the command looks at the cluster itself, and nobody reads what is foreseen here. */
+export const isForCommand = (): boolean => process.env[forCommand] === "1";
 
 /** Options whose next word is their value, and no command: a stack may be called "pre". */
 const valued = ["--stack", "-s", "--message", "-m", "--cwd", "-C"];
@@ -286,6 +292,10 @@ export function isPartOnly(): boolean {
   }
 }
 
+/** Whether Pulumi checks each resource of the program in this run, and compares each that is in the state. */
+export const asksAboutAll = (): boolean =>
+  !isPartOnly() && !isYes(process.env.PULUMI_ENABLE_LEGACY_DIFF);
+
 /** Whether these words of a command line choose among the resources. */
 export function namesPart(argv: readonly string[]): boolean {
   const options = ["--target", "-t", "--exclude", "-x", "--target-replace"];
@@ -319,10 +329,12 @@ export function namesOthers(argv: readonly string[], id: string): boolean {
     : givenTo(argv, ["--exclude", "-x"]).some(isIts);
 }
 
-/** What a command line gives to these options, each as the next word or behind "=". */
+/** What a command line gives to these options, each as the next word, behind "=", or right behind a single letter. */
 function givenTo(argv: readonly string[], options: string[]): string[] {
   return argv.flatMap((word, at) => {
-    const [option = "", ...value] = word.split("=");
+    const [option = "", ...value] = word
+      .replace(/^(-\w)(?=[^=])/, "$1=")
+      .split("=");
     if (!options.includes(option)) return [];
     return [value.length > 0 ? value.join("=") : (argv[at + 1] ?? "")];
   });
@@ -360,13 +372,45 @@ let known: readonly string[] = [];
 
 /** The command line of the CLI that has started this process; empty where it has ended. It is asked for with each resource. */
 function argvOfCli(): readonly string[] {
-  if (known.length === 0) known = argvOf(cliOf(String(process.ppid)));
+  if (known.length === 0)
+    known = withOptionsOf(process.env, argvOf(cliOf(String(process.ppid))));
   return known;
 }
 
-/** The CLI's process: between it and us there may be the script that it started. */
+/** A command line with the options that choose among the resources, where the environment gives them in its place. */
+export function withOptionsOf(
+  env: NodeJS.ProcessEnv,
+  argv: readonly string[],
+): readonly string[] {
+  if (argv.length === 0) return argv;
+  const variable = (option: string) =>
+    env[`PULUMI_OPTION_${option.slice(2).replace("-", "_").toUpperCase()}`];
+  const lists = [
+    ["--target", "-t"],
+    ["--exclude", "-x"],
+    ["--replace"],
+    ["--target-replace"],
+  ];
+  return [
+    ...argv,
+    ...lists
+      .filter((spellings) => givenTo(argv, spellings).length === 0)
+      .flatMap(([option = ""]) =>
+        (variable(option)?.split(",") ?? [])
+          .filter(Boolean)
+          .map((urn) => `${option}=${urn}`),
+      ),
+    ...["--target-dependents", "--exclude-protected"].filter((option) =>
+      isYes(variable(option)),
+    ),
+  ];
+}
+
+const isYes = (value = ""): boolean => /^(1|true)$/i.test(value);
+
+/** The CLI's process: between it and us there may be the script that it started, or its host for Node.js. */
 function cliOf(pid: string): string {
-  if (!argvOf(pid).some((word) => word.includes("pulumi-resource-")))
+  if (!argvOf(pid).some((word) => /pulumi-(resource|language)-/.test(word)))
     return pid;
   if (process.platform === "darwin") return shownByPs("ppid", pid);
   const stat = readFileSync(`/proc/${pid}/stat`, "utf8");

@@ -222,3 +222,19 @@ test("status --watch compares with the stack as it is now", async (t) => {
   t.mock.timers.tick(11_000);
   assert.equal((await look()).drift, undefined);
 });
+
+test("a preview that cannot be made says why in the form that was asked for", async (t) => {
+  pulumiSays(t, {});
+  const printed = async (...words: string[]) => {
+    let text = "";
+    const out = (more: string) => void (text += more);
+    assert.equal(await run(["preview", ...words], { out, err() {} }), 2);
+    return text;
+  };
+  assert.equal(await printed(), "");
+  assert.match(
+    await printed("--markdown"),
+    /^### The preview failed\n\n {4}\S/,
+  );
+  assert.match(await printed("--json"), /^\{\n {2}"errors": \[\n {4}"\w/);
+});

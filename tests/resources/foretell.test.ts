@@ -8,11 +8,7 @@ import {
   resourceGroup,
   systemdResource,
 } from "../../provider/src/provider";
-import { clusterOf } from "../../provider/src/cluster/nodes/members";
-import type { Paper } from "../../provider/src/cluster/rehearsal/paper";
 import { PacemakerError } from "../../provider/src/errors";
-import { tellPlan } from "../../provider/src/resources/planWords";
-import type { Rehearsed } from "../../provider/src/resources/rehearsal";
 
 /** What was written to the person during the test. */
 let told: string[];
@@ -265,48 +261,6 @@ describe("where it cannot be made", () => {
     );
   });
 
-  test("the look at the whole program tells it where none at the change alone has", async () => {
-    const { cluster, ip, inputs } = await stack();
-    cluster.refuses = { words: "web_ip", code: 1, text: "Error: no" };
-    await ip({ options: { no_such: 1 } });
-    told = [];
-    const result = (
-      resourceId: string,
-      outcome: Rehearsed["outcome"],
-      more: Partial<Rehearsed["operation"]> = {},
-    ): Rehearsed => ({
-      operation: {
-        ...{ urn: resourceId, name: resourceId, kind: "primitive" },
-        ...{ verb: "update", inputs: { resourceId }, isReplacement: false },
-        after: [],
-        ...more,
-      },
-      ...{ outcome, why: `${resourceId} cannot` },
-    });
-    const replaced = { urn: "replaced", isReplacement: true };
-    const results = [
-      result("web_ip", "refused"),
-      result("web_service", "refused"),
-      result("web", "not reached"),
-      result("same", "not reached", { verb: "same" }),
-      result("old", "refused", { ...replaced, verb: "delete" }),
-      result("new", "not reached", { ...replaced, verb: "create" }),
-    ];
-    const paper = { asides: [] } as unknown as Paper;
-    tellPlan(
-      clusterOf(inputs.ip.connection),
-      { paper, results, stopped: new Map() },
-      [],
-      "",
-    );
-    assert.deepEqual(told, [
-      "foreseen: web_service: as things stand, this will be refused: web_service cannot",
-      "foreseen: web: as things stand, this will be refused: web cannot",
-      "foreseen: old: as things stand, this will be refused: old cannot",
-      "foreseen: altogether, deletions left out: nothing starts, stops or moves.",
-    ]);
-  });
-
   test("a unit that is missing on a node", async () => {
     const { cluster, service } = await stack();
     cluster.node("node-02").units.delete("apache2");
@@ -380,8 +334,8 @@ describe("where nothing can be foreseen", () => {
     ]);
     assert.deepEqual(told, [
       "foreseen: web_ip: this change will not stop, restart or move anything.",
-      "foreseen: web_ip: looking at single changes has taken 25 s. What the others do is told together at the end; " +
-        `where it is not, as with --target, "npx pulumi-pacemaker preview" tells it.`,
+      "foreseen: web_ip: looking at single changes has taken 25 s. " +
+        `"npx pulumi-pacemaker preview" tells what the others do.`,
     ]);
     assert.equal(cluster.lookedAt.length, 1);
   });

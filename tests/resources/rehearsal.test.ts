@@ -48,7 +48,7 @@ const operation = (
 
 // It stands first: the program of a process is all that Pulumi has asked about.
 test("what a replaced group was to survive is asked of nobody", async () => {
-  const { cluster, connection } = newCluster();
+  const { cluster, connection } = paperCluster();
   cluster.edit("resource create a ocf:heartbeat:Dummy");
   const group = { connection, resourceId: "g", members: ["a"], survives: 1 };
   const { outs } = await resourceGroup.create(group);
@@ -57,10 +57,8 @@ test("what a replaced group was to survive is asked of nobody", async () => {
     ...{ __count: "1", __called: `"g"` },
   });
   await resourceGroup.diff("g", outs!, inputs);
-  assert.doesNotMatch(
-    person.said,
-    /what comes of the whole program cannot be foreseen/,
-  );
+  assert.match(person.said, /^foreseen: g2?: /m);
+  assert.doesNotMatch(cluster.log.join("\n"), /corosync-quorumtool/);
 });
 
 test("what cannot be foreseen is not waited for by what names it", async () => {
@@ -128,6 +126,37 @@ test("what is replaced does not wait for a constraint that goes for good", async
   ]);
   assert.equal(results.length, 3);
 });
+
+test(
+  "what somebody has deleted or changed by hand, and Pulumi leaves as it is, is not waited for",
+  { timeout: 20_000 },
+  async () => {
+    const { cluster, connection } = paperCluster();
+    cluster.edit("resource create held ocf:heartbeat:IPaddr2 ip=192.0.2.8");
+    const address = (resourceId: string, ip: string) => ({
+      connection,
+      resourceId,
+      ip,
+      monitorInterval: "30s",
+    });
+    const { results } = await rehearseProgram(connection, [
+      operation("same", "floatingIp", address("gone", "192.0.2.7")),
+      operation("same", "floatingIp", address("held", "192.0.2.9")),
+      operation("create", "tag", {
+        connection,
+        resourceId: "t",
+        resources: ["gone"],
+      }),
+      operation("create", "floatingIp", address("taker", "192.0.2.8")),
+    ]);
+    assert.deepEqual(
+      results.map(({ outcome }) => outcome),
+      ["unchanged", "unchanged", "refused", "refused"],
+    );
+    assert.match(results[2]!.why!, /gone/);
+    assert.match(results[3]!.why!, /held/);
+  },
+);
 
 test("options that are a secret as a whole are none of their own", async () => {
   const { connection, asked } = paperCluster();

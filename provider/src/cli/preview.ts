@@ -2,6 +2,7 @@
 import "../provider";
 import { expectQuestions } from "../cluster/preview/ready";
 import type { Connection } from "../connection";
+import { forCommand } from "../engine";
 import {
   disruptions,
   isBeyond,
@@ -19,7 +20,7 @@ import {
 } from "../resources/rehearsal";
 import { beyondGate } from "../resources/gate";
 import { excessesOf } from "../resources/judge";
-import { asMarkdown } from "../rehearsal/markdown";
+import { asMarkdown, failureAsMarkdown } from "../rehearsal/markdown";
 import { asTable } from "../rehearsal/table";
 import { asPicture } from "../rehearsal/picture";
 import { lossesTitled, reportOf } from "../rehearsal/report";
@@ -75,15 +76,33 @@ not touched.
     const most = parseDisruption(values["max-disruption"] ?? "stop");
     const survives = wholeNumber("survives", values.survives ?? "0", 0, 2);
     const format = json ? "json" : markdown ? "markdown" : "table";
+    let isPrinted = false;
+    const out = (text: string): void => {
+      isPrinted = true;
+      output.out(text);
+    };
     return withConnection(values, (connection) =>
       runPreview(
         connection,
         { ...{ format, plan, svg, most, survives, stack, cwd } },
-        output,
+        { ...output, out },
       ),
-    );
+    ).catch((error: unknown) => {
+      if (!isPrinted) tellFailure(format, [(error as Error).message], output);
+      throw error;
+    });
   },
 });
+
+/** Whoever posts or parses the output must not find it empty. A person at a terminal reads the standard error. */
+function tellFailure(
+  format: PreviewOptions["format"],
+  errors: readonly string[],
+  { out }: Output,
+): void {
+  if (format === "markdown") out(failureAsMarkdown(errors));
+  if (format === "json") out(`${JSON.stringify({ errors }, undefined, 2)}\n`);
+}
 
 /** The exit code where the plan is beyond what it may do. */
 const exitBeyondGate = 3;
@@ -97,8 +116,13 @@ async function runPreview(
   const shown = stepsIn(text, options.plan);
   if (shown.errors.length > 0) {
     output.err(`Pulumi's own preview failed:\n${shown.errors.join("\n")}\n`);
+    tellFailure(options.format, shown.errors, output);
     return 1;
   }
+  if (shown.hiding.length > 0)
+    output.err(
+      `The secrets of ${shown.hiding.join(", ")} count as unchanged: the plan hides them. Without --plan, this command sees whether they change.\n`,
+    );
   const { operations } = shown.lacksSames
     ? stepsIn(text, options.plan, await knownStates(options, output))
     : shown;
@@ -235,6 +259,7 @@ async function previewText(options: PreviewOptions): Promise<string> {
   // What the program's own limits refuse is to be shown too, and is refused by this command.
   const { text, problem } = await pulumi(options, argv, 0, {
     PACEMAKER_MAX_DISRUPTION: "stop",
+    [forCommand]: "1",
   });
   // A preview that found errors has printed them, and fails.
   if (problem === undefined || text.trim().startsWith("{")) return text;

@@ -1,5 +1,6 @@
 /** What `pulumi preview --json` says Pulumi is going to do, as far as it concerns resources of this package. */
 import { z } from "zod";
+import { changedIn, isHiding, withChanged } from "../resources/changedSecrets";
 import type { Operation } from "../resources/rehearsal";
 import type { ProviderName } from "../resources/shim";
 
@@ -51,6 +52,8 @@ export interface PulumiPreview {
   readonly errors: readonly string[];
   /** Whether it leaves out what stays the same, as it does without --show-sames: the stack's state has it. */
   readonly lacksSames: boolean;
+  /** The names of the resources of which something changes, and nobody has said whether a secret does too. */
+  readonly hiding: readonly string[];
 }
 
 const verbs: Readonly<Record<string, Operation["verb"]>> = {
@@ -116,21 +119,44 @@ export function readPreview(
           ...(dependents.get(dependency) ?? []),
           urn,
         ]);
+  const told = new Map<string | undefined, ReturnType<typeof changedIn>>();
+  for (const { urn, message = "" } of diagnostics ?? [])
+    told.set(urn, changedIn(message) ?? told.get(urn));
+  const inputsOf = ({
+    urn,
+    verb,
+    oldState,
+    newState,
+  }: (typeof ours)[number]) =>
+    verb === "update"
+      ? withChanged(
+          newState?.inputs ?? {},
+          oldState?.inputs ?? {},
+          told.get(urn),
+        )
+      : ((verb === "delete" ? withOutputs(oldState) : newState?.inputs) ?? {});
+  const read = ours.map((step) => ({ ...step, inputs: inputsOf(step) }));
   return {
-    operations: ours.map(({ op, urn, verb, kind, oldState, newState }) => ({
-      ...{ urn, verb, kind },
-      name: urn.split("::").at(-1)!,
-      inputs:
-        (verb === "delete" ? withOutputs(oldState) : newState?.inputs) ?? {},
-      ...(oldState && verb !== "delete" && op !== "create-replacement"
-        ? { previous: withOutputs(oldState)! }
-        : {}),
-      isReplacement: op === "create-replacement" || op === "delete-replaced",
-      after:
-        verb === "delete"
-          ? (dependents.get(urn) ?? [])
-          : dependenciesOf(newState),
-    })),
+    hiding: read
+      .filter(
+        ({ urn, verb, inputs }) =>
+          verb === "update" && !told.get(urn) && isHiding(inputs),
+      )
+      .map(({ urn }) => urn.split("::").at(-1)!),
+    operations: read.map(
+      ({ op, urn, verb, kind, inputs, oldState, newState }) => ({
+        ...{ urn, verb, kind, inputs },
+        name: urn.split("::").at(-1)!,
+        ...(oldState && verb !== "delete" && op !== "create-replacement"
+          ? { previous: withOutputs(oldState)! }
+          : {}),
+        isReplacement: op === "create-replacement" || op === "delete-replaced",
+        after:
+          verb === "delete"
+            ? (dependents.get(urn) ?? [])
+            : dependenciesOf(newState),
+      }),
+    ),
     errors: (diagnostics ?? []).flatMap(({ severity, message }) =>
       severity === "error" && message !== undefined ? [message.trim()] : [],
     ),

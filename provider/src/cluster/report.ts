@@ -46,13 +46,17 @@ export async function allSaid(): Promise<void> {
 
 /** What the provider process writes to stderr is shown beside the resources, without a urn: the text names its own. */
 function say(isWarning: boolean, resource: string, text: string): void {
+  // Of several resources that are told of together, it stands under the first.
+  send({ isWarning, text, urn: urns.get(resource.split(", ")[0]!) });
+}
+
+/** Says something under the resource that Pulumi knows by this urn. */
+export function send({ isWarning, text, urn }: Message): void {
   if (unheard.getStore()) return;
   const write = () => {
     process.stderr.write(`${isWarning ? "warning: " : ""}${text}\n`);
   };
   if (!reporter) return write();
-  // Of several resources that are told of together, it stands under the first.
-  const urn = urns.get(resource.split(", ")[0]!);
   const said = reporter({ isWarning, text, urn })
     .catch(write)
     .finally(() => underway.delete(said));

@@ -1,4 +1,5 @@
 /** The report as a comment on a pull request. */
+import { indent } from "../cluster/report";
 import {
   lossesTitled,
   resultsToTell,
@@ -49,6 +50,16 @@ export function asMarkdown(report: Report): string {
           `The cluster itself is about to ${pending}, whatever is done here.`,
           "",
         ]),
+  ].join("\n");
+}
+
+/** The comment where there is no preview, because of these errors. */
+export function failureAsMarkdown(errors: readonly string[]): string {
+  return [
+    "### The preview failed",
+    "",
+    // Indented, no text can end the block.
+    ...errors.map((error) => `${indent(error)}\n`),
   ].join("\n");
 }
 

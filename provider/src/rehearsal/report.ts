@@ -1,5 +1,6 @@
 /** What a rehearsal has shown, as data: what is printed in any form is made from it. */
 import {
+  counted,
   disruptionOf,
   wordsOf,
   type Disruption,
@@ -171,23 +172,7 @@ function placesOf({
 
 /** "2 start, 1 restarts, 3 move", or that nothing does. */
 export function summaryOf({ effects, results }: Report): string {
-  const kinds = [
-    ["is blocked", "blocked"],
-    ["is lost from sight", "lost from sight"],
-    ["stops", "stop"],
-    ["moves", "move"],
-    ["restarts", "restart"],
-    ["is demoted", "demoted"],
-    ["reloads", "reload"],
-    ["is promoted", "promoted"],
-    ["starts", "start"],
-  ] as const;
-  const counted = kinds.flatMap(([what, word]) => {
-    const count = effects.filter(
-      (effect) => effect.what === what && !effect.isUnit,
-    ).length;
-    return count > 0 ? [`${count} ${word}`] : [];
-  });
+  const counts = counted(effects.filter(({ isUnit }) => !isUnit));
   // Those that stop on the same nodes are one thing to tell.
   const units = new Map<string, string[]>();
   for (const { resource, from } of effects.filter(({ isUnit }) => isUnit)) {
@@ -196,7 +181,7 @@ export function summaryOf({ effects, results }: Report): string {
   }
   const refused = results.filter(({ outcome }) => outcome === "refused").length;
   return [
-    counted.length > 0 ? counted.join(", ") : "nothing stops, moves or starts",
+    counts.length > 0 ? counts.join(", ") : "nothing stops, moves or starts",
     ...[...units].map(
       ([nodes, names]) => `systemd stops ${names.join(" and ")} on ${nodes}`,
     ),

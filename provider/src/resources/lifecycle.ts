@@ -8,6 +8,7 @@ import { warn } from "../cluster/report";
 import type { Connection } from "../connection";
 import {
   isAskedToReplace,
+  isForCommand,
   isPartOnly,
   isPreviewAlone,
   leavesGroupOut,
@@ -29,6 +30,7 @@ import {
 import { hasMade, noteUnmade } from "../cluster/transaction/again";
 import { changeBegins, expectChange } from "../cluster/transaction/expected";
 import { forgivingWhatComes } from "./brought";
+import { tellChanged } from "./changedSecrets";
 import { claim, claimId } from "./claims";
 import {
   noteDeclared,
@@ -39,7 +41,7 @@ import {
 } from "./program";
 import { refuseBeyond } from "./lastLook";
 import { tellFindings } from "./lint";
-import { connectionNow, noteOfProgram, said } from "./ofProgram";
+import { connectionNow, isOfRefresh, noteOfProgram, said } from "./ofProgram";
 import {
   askedAsNew,
   noteAskedAsNew,
@@ -515,8 +517,15 @@ export function handlers<Inputs extends CommonInputs, Outputs>(
           );
         const isOutdated = await noteStranded(olds, news);
         const hasWork = isUnfinished(kind, olds) || touchesCluster(changes);
+        if (isForCommand()) tellChanged(changes, olds, news);
+        const isHeard = !previewWasSeen() && !isForCommand();
         // Of what is not known yet, nothing can be foreseen.
-        if (hasWork && !holdsUnknown(news) && !previewWasSeen())
+        if (
+          hasWork &&
+          !holdsUnknown(news) &&
+          isHeard &&
+          !isOfRefresh(news.connection as Connection)
+        )
           await kind.foretell(
             withoutProvider(news) as unknown as Inputs,
             withoutProvider(olds) as unknown as Inputs & Outputs,
@@ -532,17 +541,13 @@ export function handlers<Inputs extends CommonInputs, Outputs>(
           );
           if (refused) throw quiet(messageOf(refused));
         }
-        if (!previewWasSeen() && !holdsUnknown(olds))
+        if (isHeard && !holdsUnknown(olds))
           await kind.remind?.(
             withoutProvider(olds) as unknown as Inputs & Outputs,
             hasWork || isPreviewAlone(),
           );
         // Nobody is asked for that alone in an update that changes nothing.
-        if (
-          !previewWasSeen() &&
-          !holdsUnknown(olds) &&
-          (hasWork || isPreviewAlone())
-        )
+        if (isHeard && !holdsUnknown(olds) && (hasWork || isPreviewAlone()))
           await tellFindings(olds as unknown as CommonInputs);
         const isChanged =
           changes.length > 0 ||

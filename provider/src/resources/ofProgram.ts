@@ -1,7 +1,9 @@
 /** What a program tells of itself with each of its resources, in inputs that declare nothing: all of them say the same. */
 import { noteProgram, type Declarations } from "../cluster/change/handover";
 import { clusterOf, type Cluster } from "../cluster/nodes/members";
+import { leaveToWholePlan } from "../cluster/preview/preview";
 import { portOf, shareNode, userOf, type Connection } from "../connection";
+import { asksAboutAll, isProviderProcess } from "../engine";
 import type { Properties } from "./boundary";
 import { holdsUnknown } from "./inputs";
 import { noteLimits, type Limits } from "./limits";
@@ -24,6 +26,10 @@ export function said<Value>(text: string): Value {
 
 /** The clusters, as the program reaches them in this run. */
 const reached = new Set<Cluster>();
+
+/** Whether a diff is that of a refresh, which changes nothing: it comes before Pulumi has had anything of the program checked. */
+export const isOfRefresh = (connection: Connection): boolean =>
+  isProviderProcess() && !reached.has(clusterOf(connection));
 
 /** Whether it is surely the same cluster: a node may have gone to another one, and behind a jump host the same addresses are others. */
 function isSameCluster(old: Connection, now: Connection): boolean {
@@ -64,5 +70,7 @@ export function noteOfProgram(cluster: Cluster, given: Properties): void {
     const text = given[name];
     if (typeof text === "string" && !holdsUnknown(text)) note(text);
   }
+  // The number is told in preview alone, and is not reached where a person has chosen among the resources.
+  if (given.__count !== undefined && asksAboutAll()) leaveToWholePlan(cluster);
   if (given.__partly === true) notePartly(cluster);
 }

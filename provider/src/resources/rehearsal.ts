@@ -13,6 +13,7 @@ import {
 } from "../cluster/rehearsal/effects";
 import { isUnanswered } from "../cluster/preview/examine";
 import { clusterOf } from "../cluster/nodes/members";
+import { noteIdle } from "../cluster/rehearsal/idle";
 import { lossesOn } from "../cluster/rehearsal/losses";
 import { paperOf, type Moment, type Paper } from "../cluster/rehearsal/paper";
 import { withChoices } from "../cluster/rehearsal/choices";
@@ -32,6 +33,7 @@ import {
 import { boundAtStart } from "../postfix/mainCf";
 import { withoutProvider, type Properties } from "./boundary";
 import { neededOf } from "./brought";
+import { hidden } from "./changedSecrets";
 import { claim } from "./claims";
 import { changedInputs, isUnfinished, touchesCluster } from "./difference";
 import { holdsUnknown, unknownValue } from "./inputs";
@@ -119,6 +121,11 @@ export async function rehearseProgram(
     previous: operation.previous && onPaper(operation.previous, operation.urn),
   }));
   noteAll(paper, work);
+  const idle = operations
+    .filter((one) => !hasWork(one) && !kindNamed(one.kind)?.isOutside)
+    .filter(({ inputs }) => !isElsewhere(connection, inputs))
+    .map(({ inputs }) => String(inputs.resourceId));
+  noteIdle(paper.cluster, new Map(idle.map((id) => [id, cib.ids.has(id)])));
   const done = new Map<Operation, Promise<Rehearsed>>();
   const mayComeBefore = namedBy(operations);
   const rehearse = (index: number): Promise<Rehearsed> => {
@@ -487,6 +494,23 @@ export function putOn(kind: ProviderName, inputs: Properties): string[] {
   );
 }
 
+/** Whether the cluster is to be something else by it: another connection, or another limit, is only stored. */
+export function hasWork({
+  kind: name,
+  verb,
+  inputs,
+  previous,
+}: Pick<Operation, "kind" | "verb" | "inputs"> & {
+  readonly previous?: Properties | undefined;
+}): boolean {
+  const kind = kindNamed(name);
+  if (verb !== "update" || !kind || !previous) return verb !== "same";
+  return (
+    isUnfinished(kind, previous) ||
+    touchesCluster(changedInputs(kind, previous, inputs))
+  );
+}
+
 async function rehearseOne(
   { now, connection, cluster }: Paper,
   { kind: name, verb, urn, inputs: given }: Operation,
@@ -501,12 +525,7 @@ async function rehearseOne(
       why: `it is in another cluster (${hostsOf(given)?.join(", ")})`,
       ...(verb === "same" ? {} : { elsewhere: hostsOf(given) ?? [] }),
     };
-  const isQuiet =
-    verb === "same" ||
-    (verb === "update" &&
-      previous !== undefined &&
-      !isUnfinished(kind, previous) &&
-      !touchesCluster(changedInputs(kind, previous, inputs)));
+  const isQuiet = !hasWork({ kind: name, verb, inputs, previous });
   if (ofFiles.includes(name))
     return isQuiet
       ? { outcome: "unchanged" }
@@ -643,9 +662,6 @@ export function isElsewhere(
   const isProxyKnown = Array.isArray(proxy?.hosts) && !holdsUnknown(proxy);
   return !shareNode({ hosts, ...(isProxyKnown ? { proxy } : {}) }, connection);
 }
-
-/** What stands in Pulumi's previews where a secret is. */
-const hidden = "[secret]";
 
 /** Options that are said by other inputs than `options`. */
 const inputsOfTheirOwn = /^(ip|cidr_netmask|nic|pcmk_host_(list|map))$/;

@@ -139,8 +139,10 @@ export const systemdResource = define<SystemdResourceOutputs>()({
       resourceId,
       inputs.unit,
       followWrapper === true,
-      // What changes is told of when it is foretold, and by the change.
-      previous || previewWasSeen() ? sayNothing : warnOnce(cluster),
+      // Of a unit that stays, the change tells.
+      (previous && isSameUnit(inputs, previous)) || previewWasSeen()
+        ? sayNothing
+        : warnOnce(cluster),
     );
     await checkPostfix(cluster, status, inputs, units.unit);
     // Of what is in the state, preview reminds.
@@ -423,8 +425,7 @@ async function foresee(
   const cib = withoutLeaving(cluster, seen.cib, inputs);
   const { resourceId: id, unit: name, followWrapper } = inputs;
   const registered = previous.registeredUnit ?? previous.unit;
-  const isSame =
-    name === previous.unit && followWrapper === previous.followWrapper;
+  const isSame = isSameUnit(inputs, previous);
   const found = isSame
     ? registered
     : (
@@ -434,6 +435,7 @@ async function foresee(
           id,
           name,
           followWrapper === true,
+          sayNothing,
         )
       ).unit;
   const wanted = declared(inputs, found, isSame ? name : found);
@@ -448,4 +450,11 @@ async function foresee(
     };
   const last = lastDeclared(previous, registered);
   return { commands: planPrimitive(cib, wanted, last) };
+}
+
+function isSameUnit(inputs: Inputs, previous: Inputs): boolean {
+  return (
+    inputs.unit === previous.unit &&
+    inputs.followWrapper === previous.followWrapper
+  );
 }

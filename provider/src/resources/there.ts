@@ -1,6 +1,7 @@
 /** What a program declares without Pulumi's knowing the order is created at the same time as what names it. */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Cluster } from "../cluster/nodes/members";
+import { staysAway } from "../cluster/rehearsal/idle";
 import {
   observeRecent,
   observeShared,
@@ -61,7 +62,9 @@ export async function untilThere(
       continue;
     }
     // What this process itself is to make is not there before it has changed something.
-    const isOwn = missing.every((id) => isDeclared(cluster, id));
+    const isOwn = missing.every(
+      (id) => isDeclared(cluster, id) && !staysAway(cluster, id),
+    );
     // And what nobody tries on a copy does not come there.
     if (!isOwn && cluster.isPaper) throw tooLate(missing.join(", "));
     do {

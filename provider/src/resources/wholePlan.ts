@@ -1,6 +1,6 @@
 /**
  * In `pulumi preview`, Pulumi asks about one resource after the other. Once it has asked about the last one, what comes of all of them
- * is found by one rehearsal: what is new is spoken of, and what disturbs more than a resource lets it is refused.
+ * is found by one rehearsal: what becomes of each is told, and what disturbs more than a resource lets it is refused.
  */
 import { isDeepStrictEqual } from "node:util";
 import { clusterOf } from "../cluster/nodes/members";
@@ -9,7 +9,12 @@ import { expectQuestions, expectRehearsal } from "../cluster/preview/ready";
 import { warn, withoutWords } from "../cluster/report";
 import { observeShared } from "../cluster/transaction/observe";
 import type { Connection } from "../connection";
-import { isAskedToReplace, isPreviewAlone, urnOf } from "../engine";
+import {
+  isAskedToReplace,
+  isForCommand,
+  isPreviewAlone,
+  urnOf,
+} from "../engine";
 import { PacemakerError } from "../errors";
 import {
   messageOf,
@@ -21,18 +26,17 @@ import {
 import { beyondGate, type Excess } from "./gate";
 import { holdsUnknown } from "./inputs";
 import { kindNamed } from "./kinds";
-import { excessesOf, isGated } from "./judge";
+import { excessesOf } from "./judge";
 import { tellTaken } from "./lint";
 import {
   effectsIn,
   effectsOfProgram,
   effectsToTell,
-  ofFiles,
   putOn,
   rehearseProgram,
   type Operation,
 } from "./rehearsal";
-import { isNew, tellLosses, tellPlan } from "./planWords";
+import { changesCluster, isNew, tellLosses, tellPlan } from "./planWords";
 import type { ProviderName } from "./shim";
 
 /** A resource that Pulumi has asked about. */
@@ -144,10 +148,10 @@ async function noteCompared(
   return lookAtWhole();
 }
 
-function expectWork({ kind, inputs, outcome }: Asked): void {
-  const { connection } = inputs;
-  const isWork = outcome?.verb !== "same" && !ofFiles.includes(kind);
-  if (declared > 0 && isWork && !holdsUnknown(connection))
+function expectWork(asked: Asked): void {
+  const { connection } = asked.inputs;
+  const isWork = operationsOf([asked]).some(changesCluster);
+  if (declared > 0 && isWork && !holdsUnknown(connection) && !isForCommand())
     expectRehearsal(clusterOf(connection as Connection));
 }
 
@@ -156,6 +160,7 @@ async function lookAtWhole(): Promise<PacemakerError | undefined> {
   // The number is told in preview alone.
   if (
     declared === 0 ||
+    isForCommand() ||
     asked.length < declared ||
     asked.some(({ outcome }) => !outcome)
   )
@@ -288,12 +293,7 @@ async function lookAtCluster(
           !holdsUnknown([survives, members]),
       )
     : [];
-  const ofCluster = changes.filter(({ kind }) => !ofFiles.includes(kind));
-  // One change by itself has been looked at when Pulumi asked about it.
-  const isTold =
-    !ofCluster.some(isNew) && new Set(ofCluster.map(({ urn }) => urn)).size < 2;
-  if (isTold && surviving.length === 0)
-    if (changes.length === 0 || !isGated(operations)) return undefined;
+  if (!changes.some(changesCluster) && surviving.length === 0) return undefined;
   return whyForbidden(
     clusterOf(connection),
     async () => {
@@ -303,7 +303,7 @@ async function lookAtCluster(
         connection,
         operations,
         surviving,
-        isTold ? undefined : where,
+        where,
       ).catch((error: unknown) => {
         // A tool that fails on a copy of the cluster forbids nothing; why no node answers is said once, by who asked.
         if (!(error instanceof PacemakerError) || error.kind !== "cluster")
@@ -338,14 +338,14 @@ async function lookAtAll(
   connection: Connection,
   operations: readonly Operation[],
   surviving: readonly Operation[],
-  where: string | undefined,
+  where: string,
 ): Promise<readonly Excess[]> {
   const rehearsal = await withoutWords(() =>
     rehearseProgram(connection, operations),
   );
   const effects = effectsIn(rehearsal.paper);
-  if (where !== undefined)
-    tellPlan(
+  if (operations.some(changesCluster))
+    await tellPlan(
       clusterOf(connection),
       rehearsal,
       await effectsToTell(rehearsal.paper),

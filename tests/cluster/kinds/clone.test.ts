@@ -84,7 +84,10 @@ for (const suite of suitesOr("trixie"))
         ),
       );
       const foreseen = succeeded(await project.preview());
-      assert.match(foreseen.output, /foreseen: .*stop web on node-0\d/);
+      assert.match(
+        foreseen.output,
+        /foreseen: web: is changed, and stops on node-0\d/,
+      );
       succeeded(await project.up());
       assert.equal(((await project.outputs()).nodes as string[]).length, 2);
       assert.deepEqual(await startsOf(lab(), operations, "web"), [1, 1, 1]);

@@ -1,16 +1,24 @@
 import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { test } from "node:test";
 import {
   suitesOr,
   configuration,
   failedWith,
+  labConnection,
   makeProject,
+  nameOf,
+  onEveryNode,
   onLab,
   onNode,
+  statuses,
   succeeded,
   whereAre,
   type Outcome,
 } from "../harness";
+import { oursIn } from "../postfix/command";
+import { remoteCommands } from "./commands";
 import { Operations } from "./operations";
 import {
   address,
@@ -65,16 +73,17 @@ for (const suite of suitesOr("trixie"))
       const preview = async (
         text: string,
         expected: readonly (string | RegExp)[],
+        args: readonly string[] = [],
       ) => {
         const before = await configuration(lab());
         project.writeProgram(text);
-        const told = foreseenIn(succeeded(await project.preview()));
+        const told = foreseenIn(succeeded(await project.preview(args)));
         assert.equal(await configuration(lab()), before, "it was changed");
         assert.equal(told.length, expected.length, told.join("\n"));
         for (const [index, words] of expected.entries())
           if (typeof words === "string")
             assert.equal(
-              told[index]!.replace(/ \(last time: .*?\)/, ""),
+              told[index]!.replace(/ \((last time:|its last) .*?\)/, ""),
               words,
             );
           else assert.match(told[index]!, words);
@@ -89,12 +98,46 @@ for (const suite of suitesOr("trixie"))
         );
         assert.equal(await configuration(lab()), unchanged);
         await preview(program({ inputs: { resourceId: "web_daemon" } }), [
-          /^altogether, deletions left out: .*web_service stops on .*1 start\.$/,
-          `web: this change will start web_daemon on ${node}, restart theirs on ${node} and stop web_service on ${node}.`,
-          `web_service: this change will stop web_service and theirs on ${node}; the new one then starts in its place, ` +
-            `and with it what had to stop.`,
+          /^altogether, deletions left out: .*web_service stops on .*theirs restarts on .*1 start\.$/,
+          `web_daemon: takes the place of web_service, which stops on ${node}; it starts on ${node}.`,
         ]);
       }
+
+      // Pulumi does not ask about all of the program: the change is looked at by itself.
+      await preview(
+        program({ last: 32 }),
+        [
+          `web_ip: this change will restart web_ip, web_service and theirs on ${node}.`,
+        ],
+        ["--target", "**::web_ip"],
+      );
+
+      // What a refresh finds is told once, with all else.
+      await pcs(
+        "resource",
+        "update",
+        "web_service",
+        "op",
+        "monitor",
+        "interval=25s",
+      );
+      await preview(
+        program({ last: 32 }),
+        [
+          /^altogether, deletions left out: /,
+          `web_ip: is changed, and restarts on ${node}.`,
+          `web_service: is changed, and restarts on ${node}.`,
+        ],
+        ["--refresh"],
+      );
+      await pcs(
+        "resource",
+        "update",
+        "web_service",
+        "op",
+        "monitor",
+        "interval=30s",
+      );
 
       const made = async (
         text: string,
@@ -129,8 +172,8 @@ for (const suite of suitesOr("trixie"))
         program({ last: 32, inputs, more }),
         [
           /^altogether, deletions left out: .*web_service restarts on .*1 start\.$/,
-          `web: this change will start web_more on ${node} and restart web_service and theirs on ${node}.`,
           `web_more: is new, and starts on ${node}.`,
+          `web_service: is not changed, but restarts on ${node}.`,
         ],
         [
           ...["stop theirs", "stop web_service", "start web_more"],
@@ -159,9 +202,142 @@ for (const suite of suitesOr("trixie"))
       // A group goes: Pulumi says nothing of that, and its members stop all the same.
       await preview(programOf(address("web_ip", 32), address("web_more", 33)), [
         /^altogether, deletions left out: .*web_ip (restarts|moves) /,
+        /^web_ip: is changed, and (restarts|moves) /,
+        /^web_more: is changed, and (restarts|moves) /,
       ]);
     });
   });
+
+for (const suite of suitesOr("bookworm"))
+  onLab(
+    suite,
+    "what many changes, and one of several steps, will do",
+    (lab) => {
+      const dummy = (name: string, inputs: object = {}) =>
+        [
+          "Primitive",
+          name,
+          { agent: "ocf:pacemaker:Dummy", ...inputs },
+        ] as unknown as Declaration;
+
+      test("is told once of each, by as few remote commands as of one", async (t) => {
+        const ids = Array.from({ length: 12 }, (_, at) => `one${at + 10}`);
+        const all = (version: string) =>
+          programOf(
+            ...ids.map((id) =>
+              dummy(id, {
+                options: { state: `/run/${id}-${version}` },
+                meta: { "resource-stickiness": 1 },
+              }),
+            ),
+          );
+        const project = await makeProject(t, lab(), { program: all("a") });
+        succeeded(await project.up());
+        const found = await statuses(lab());
+        project.writeProgram(all("b"));
+        project.env.PACEMAKER_DEBUG = "1";
+        const preview = succeeded(await project.preview());
+        assert.deepEqual(
+          foreseenIn(preview).map((line) => line.replace(/ \(its last .*/, "")),
+          [
+            "altogether, deletions left out: 12 restart.",
+            ...ids.map(
+              (id) =>
+                `${id}: is changed, and restarts on ${found.get(id)!.nodes[0]}`,
+            ),
+          ],
+        );
+        for (const { urn = "", message } of preview.diagnostics)
+          if (message.startsWith("foreseen: one"))
+            assert.ok(message.startsWith(`foreseen: ${nameOf(urn)}: `), urn);
+        // All that is asked goes through the one session of each node.
+        assert.deepEqual(remoteCommands(preview), []);
+      });
+
+      test("a member that leaves its group is not said to stop, and another unit is disabled", async (t) => {
+        for (const unit of ["life-one", "life-two"])
+          await makeUnit(t, lab(), unit);
+        const project = await makeProject(t, lab(), { program: program({}) });
+        succeeded(await project.up());
+        const node = await whereAre(lab(), ["web_ip", "web_service"]);
+        await onEveryNode(lab(), "systemctl enable --quiet life-two");
+        project.writeProgram(program({ unit: "life-two" }));
+        const [commands, change, ...more] = foreseenIn(
+          succeeded(await project.preview()),
+        );
+        assert.match(
+          commands!,
+          /^on the nodes: systemctl disable .*life-two\.service on node-01, node-02, node-03\.$/,
+        );
+        assert.ok(
+          change!.startsWith(
+            `web_service: this change will restart web_service on ${node} `,
+          ),
+          change,
+        );
+        assert.deepEqual(more, []);
+
+        project.writeProgram(
+          programOf(
+            address("web_ip", 31, web),
+            service("web_service", "life-one"),
+            group("web", ["web_ip"]),
+          ),
+        );
+        const told = foreseenIn(succeeded(await project.preview()));
+        succeeded(await project.up());
+        const now = await whereAre(lab(), ["web_service"]);
+        const what =
+          now === node ? `restarts on ${node}` : `moves from ${node} to ${now}`;
+        assert.deepEqual(
+          told.map((line) => line.replace(/ \(.*/, "")),
+          [
+            `altogether, deletions left out: web_service ${what}`,
+            `web_service: is changed, and ${what}`,
+          ],
+        );
+      });
+
+      test("a secret that changes counts for the command, and is not shown", async (t) => {
+        const text = (secret: string, priority = 1) => `
+new pacemaker.Primitive("db", { connection, agent: "ocf:pacemaker:Dummy", meta: { priority: ${priority} },
+  options: { state: pulumi.secret("/run/${secret}") } });`;
+        const project = await makeProject(t, lab(), {
+          program: text("hush-one"),
+        });
+        succeeded(await project.up());
+        writeFileSync(
+          join(project.dir, "connection.json"),
+          JSON.stringify(labConnection(lab())),
+        );
+        const gated = async (program: string, ...args: string[]) => {
+          project.writeProgram(program);
+          const { code, stdout, stderr } = await oursIn(project, [
+            ...["preview", "--connection", "connection.json"],
+            ...["--max-disruption", "none", ...args],
+          ]);
+          assert.doesNotMatch(stdout + stderr, /hush/);
+          return `${code} ${stdout}`;
+        };
+        assert.match(
+          await gated(text("hush-one", 2)),
+          /^0 [^]*~ db +changed\n/,
+        );
+        assert.match(
+          await gated(text("hush-two", 2)),
+          /^3 [^]*~ db +changed; restarts on /,
+        );
+        // A pull request's comment says why there is no plan.
+        assert.match(
+          await gated(
+            text("hush-one").replace("Dummy", "Nothing"),
+            "--markdown",
+          ),
+          /^1 ### The preview failed[^]*\n {4}.*ocf:pacemaker:Nothing/,
+        );
+      });
+    },
+  );
 
 onLab("bookworm", "what a change will do where something has failed", (lab) => {
   test("counts with the failures that it will forget", async (t) => {

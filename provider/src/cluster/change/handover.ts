@@ -8,6 +8,7 @@ import type { Cluster } from "../nodes/members";
 import { boundFor } from "../outcome/bound";
 import { explainNotStopped } from "../outcome/explain";
 import { waitFor } from "../outcome/wait";
+import { isIdle } from "../rehearsal/idle";
 import { tellOfWait } from "../report";
 import { stopSeconds } from "./stop";
 import {
@@ -144,6 +145,7 @@ function holdersLeaving(cluster: Cluster, cib: Cib, taking: Taking): string[] {
         other.id !== resourceId &&
         holds(other, unit ?? ip ?? "") &&
         wanted !== undefined &&
+        !isIdle(cluster, other.id) &&
         wanted.every((value) => !holds(other, value)) &&
         !isCircle(other.id, [other.id])
       );

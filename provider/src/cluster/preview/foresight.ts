@@ -1,4 +1,5 @@
 import type { SimulatedAction } from "../../model/simulation";
+import { durationsIn, type Effect } from "../rehearsal/effects";
 
 /** What the cluster would do, without a change and with it. */
 export interface Foresight {
@@ -22,6 +23,75 @@ export function describeForesight(foresight: Foresight): string | undefined {
     return `${verb} ${listed(names)}${place}`;
   });
   return parts.length > 0 ? listed(parts) : undefined;
+}
+
+/**
+ * The same as it is said of a change: "will restart smtp_ip on node-01 (last time: smtp_ip 0.1 s)".
+ *
+ * @param cib as it is before the change, with its status
+ * @param held why the cluster does nothing about the change's resources, where an operator has it so
+ */
+export function describeChange(
+  foresight: Foresight,
+  cib: string,
+  held: string | undefined,
+): string {
+  const description = describeForesight(foresight);
+  return description === undefined
+    ? `will not stop, restart or move anything${held === undefined ? "" : ` as long as ${held}`}`
+    : `will ${description}${lastTime(cib, foresight)}`;
+}
+
+/** How long the last start took of what is stopped and started again, with the stop before it where a node still knows that. */
+function lastTime(cib: string, foresight: Foresight): string {
+  const again = new Set(
+    ownOf(foresight)
+      .filter(
+        ({ action, blocked }) =>
+          !blocked && (action === "restart" || action === "move"),
+      )
+      .map(({ resource }) => resource),
+  );
+  const took = durationsIn(cib);
+  const times = [...again].flatMap((id) => {
+    const time = took.get(id);
+    return time === undefined ? [] : [{ id, time: time.took }];
+  });
+  const seconds = (time: number): string => `${(time / 1000).toFixed(1)} s`;
+  const words =
+    times.length > 3
+      ? `${seconds(times.reduce((sum, { time }) => sum + time, 0))} in all`
+      : times.map(({ id, time }) => `${id} ${seconds(time)}`).join(", ");
+  return words === "" ? "" : ` (last time: ${words})`;
+}
+
+const actions = {
+  starts: "start",
+  stops: "stop",
+  restarts: "restart",
+  moves: "move",
+  reloads: "reload",
+  "is promoted": "promote",
+  "is demoted": "demote",
+  "is blocked": "stop",
+  "is lost from sight": "lose sight of",
+} as const satisfies Record<Effect["what"], string>;
+
+/** What comes of all transitions of a rehearsal, as if one did it. */
+export function foresightOf(effects: readonly Effect[]): Foresight {
+  const after = effects.flatMap(
+    ({ resource, what, from, to }): SimulatedAction[] => {
+      const blocked = what === "is blocked";
+      const common = { resource, action: actions[what], blocked };
+      if (what === "moves")
+        return [{ ...common, source: from[0]!, target: to[0]! }];
+      const nodes = what === "starts" ? to : from;
+      return nodes.length > 0
+        ? nodes.map((node) => ({ ...common, node }))
+        : [common];
+    },
+  );
+  return { before: [], after };
 }
 
 /** What it would not do anyhow. */

@@ -2,7 +2,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { forgetFailures, type PcsCommand } from "../../pcs/commands";
 import { heldByOperator } from "../outcome/explain";
 import { tellOfMoves } from "./elsewhere";
-import { describeForesight, ownOf, type Foresight } from "./foresight";
+import { describeChange, ownOf, type Foresight } from "./foresight";
 import { failedOf, leftAloneOf } from "../change/change";
 import {
   foresee,
@@ -10,7 +10,6 @@ import {
   type Observation,
 } from "../transaction/observe";
 import type { Cluster } from "../nodes/members";
-import { durationsIn } from "../rehearsal/effects";
 import { tellForesight, warn } from "../report";
 import { hasBegun } from "../transaction/transact";
 
@@ -34,6 +33,16 @@ export interface Coming {
   readonly step: (observation: Observation) => Step | Promise<Step>;
 }
 
+const leftToWhole = new WeakSet<Cluster>();
+
+/** From now on no change is looked at by itself: Pulumi is going to ask about all of the program, and that is rehearsed once. */
+export function leaveToWholePlan(cluster: Cluster): void {
+  leftToWhole.add(cluster);
+}
+
+export const isLeftToWholePlan = (cluster: Cluster): boolean =>
+  leftToWhole.has(cluster);
+
 /** How long one run looks at what is coming, in milliseconds: Pulumi asks about one resource after the other. */
 const patience = 20_000;
 
@@ -48,14 +57,14 @@ const gathered = new WeakMap<
 >();
 
 /**
- * Tells the person what changes will make the cluster do, by Pacemaker's own simulation on a copy. Those that come at the
- * same moment, or while another look is under way, are looked at together, since the cluster will do them at once. The
- * cluster is not touched, and nothing is
- * thrown: where it cannot be foreseen, that is told. Once this process has begun to change the cluster, and once looking
- * has taken 20 s, nothing more is looked at here: what the others do is found when the whole program is rehearsed.
+ * Tells the person what changes will make the cluster do, where nobody knows the whole program: with --target, without a preview, and in
+ * other languages than TypeScript. It is Pacemaker's own simulation of their first step, on a copy. Those that come at the same moment, or
+ * while another look is under way, are looked at together, since the cluster will do them at once. The cluster is not touched, and nothing is
+ * thrown: where it cannot be foreseen, that is told. Once this process has begun to change the cluster, and once looking has taken 20 s,
+ * nothing more is looked at.
  */
 export function foretell(cluster: Cluster, coming: Coming): Promise<void> {
-  if (hasBegun(cluster)) return Promise.resolve();
+  if (hasBegun(cluster) || leftToWhole.has(cluster)) return Promise.resolve();
   const others = gathered.get(cluster);
   if (others) {
     others.all.push(coming);
@@ -75,8 +84,8 @@ export function foretell(cluster: Cluster, coming: Coming): Promise<void> {
     if (now > patience)
       tellForesight(
         namesOf(all),
-        `looking at single changes has taken ${Math.round(now / 1000)} s. What the others do is told together at the end; ` +
-          `where it is not, as with --target, "npx pulumi-pacemaker preview" tells it.`,
+        `looking at single changes has taken ${Math.round(now / 1000)} s. ` +
+          `"npx pulumi-pacemaker preview" tells what the others do.`,
       );
   });
   gathered.set(cluster, { all, told });
@@ -88,8 +97,8 @@ const untold = new WeakSet<Cluster>();
 
 const foretold = new WeakMap<Cluster, Set<string>>();
 
-/** Pulumi asks about a resource again where it is replaced because of another one: a person is told once. */
-function tellOnce(cluster: Cluster, what: string, text: string): void {
+/** Pulumi asks about a resource again where it is replaced because of another one, and a program may declare more later: a person is told once. */
+export function tellOnce(cluster: Cluster, what: string, text: string): void {
   const known = foretold.get(cluster) ?? new Set();
   foretold.set(cluster, known);
   const line = `${what}: ${text}`;
@@ -176,58 +185,30 @@ async function tell(
       ? { ...one, action: afterStop }
       : one,
   );
-  const description = describeForesight({ before, after: meant });
   const all = planned.map(({ coming }) => coming);
   const held = heldByOperator(
     status,
     cib,
     all.flatMap(({ resources }) => resources),
   );
-  const subject = all.length > 1 ? "these changes" : "this change";
+  const words = describeChange({ before, after: meant }, whole, held?.why);
+  const goesOn =
+    afterStop === "replacement" && ownOf({ before, after }).length > 0;
   tellOnce(
     cluster,
     namesOf(all),
-    description === undefined
-      ? `${subject} will not stop, restart or move anything${held ? ` as long as ${held.why}` : ""}.`
-      : `${subject} will ${description}${lastTime(whole, { before, after: meant })}` +
-          `${afterStop === "replacement" ? "; the new one then starts in its place, and with it what had to stop" : ""}.`,
+    `${all.length > 1 ? "these changes" : "this change"} ${words}` +
+      `${goesOn ? "; the new one then starts in its place, and with it what had to stop" : ""}.`,
   );
   await tellOfMoves(cluster, cib, { before, after });
 }
 
-/** How long the last start took of what is stopped and started again, with the stop before it where a node still knows that. */
-function lastTime(cib: string, foresight: Foresight): string {
-  const again = new Set(
-    ownOf(foresight)
-      .filter(
-        ({ action, blocked }) =>
-          !blocked && (action === "restart" || action === "move"),
-      )
-      .map(({ resource }) => resource),
-  );
-  const took = durationsIn(cib);
-  const times = [...again].flatMap((id) => {
-    const time = took.get(id);
-    return time === undefined ? [] : [{ id, time: time.took }];
-  });
-  const seconds = (time: number): string => `${(time / 1000).toFixed(1)} s`;
-  const words =
-    times.length > 3
-      ? `${seconds(times.reduce((sum, { time }) => sum + time, 0))} in all`
-      : times.map(({ id, time }) => `${id} ${seconds(time)}`).join(", ");
-  return words === "" ? "" : ` (last time: ${words})`;
-}
-
-const refusal = "as things stand, this change will be refused: ";
-
 function tellRefusal(cluster: Cluster, coming: Coming, error: unknown): void {
-  tellOnce(cluster, coming.what, `${refusal}${wordsOf(error)}`);
-}
-
-/** Whether a person was told that the change of this will be refused, when it was looked at by itself. */
-export function isRefusalTold(cluster: Cluster, what: string): boolean {
-  const lines = [...(foretold.get(cluster) ?? [])];
-  return lines.some((line) => line.startsWith(`${what}: ${refusal}`));
+  tellOnce(
+    cluster,
+    coming.what,
+    `as things stand, this change will be refused: ${wordsOf(error)}`,
+  );
 }
 
 function namesOf(all: readonly Coming[]): string {

@@ -185,6 +185,25 @@ export function wordsOf(effect: Effect): string {
   return `${what}${place}${details.length > 0 ? ` (${details.join("; ")})` : ""}`;
 }
 
+/** How many there are of each sort, the worst first: ["3 move", "2 start"]. */
+export function counted(effects: readonly Effect[]): string[] {
+  const sorts = [
+    ["is blocked", "blocked"],
+    ["is lost from sight", "lost from sight"],
+    ["stops", "stop"],
+    ["moves", "move"],
+    ["restarts", "restart"],
+    ["is demoted", "demoted"],
+    ["reloads", "reload"],
+    ["is promoted", "promoted"],
+    ["starts", "start"],
+  ] as const;
+  return sorts.flatMap(([what, word]) => {
+    const count = effects.filter((effect) => effect.what === what).length;
+    return count > 0 ? [`${count} ${word}`] : [];
+  });
+}
+
 /** How long the last stop and start of a resource took together, in milliseconds. */
 interface LastTime {
   readonly took: number;

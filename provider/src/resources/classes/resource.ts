@@ -182,7 +182,8 @@ export function resourceClass<Args extends CommonArgs, Own>({
           : {}),
         ...ignoredInput(),
         ...promiseInput(),
-        __count: countInput(),
+        // What is only looked up is not asked about.
+        ...((options?.id ?? options?.urn) ? {} : { __count: countInput() }),
       }));
       super(
         token,

@@ -1,0 +1,194 @@
+/** What preview says of a program that was rehearsed as a whole. */
+import { newCluster } from "./fakeSsh";
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import "../../provider/src/provider";
+import { clusterOf } from "../../provider/src/cluster/nodes/members";
+import { leaveToWholePlan } from "../../provider/src/cluster/preview/preview";
+import type { Effect } from "../../provider/src/cluster/rehearsal/effects";
+import type { Paper } from "../../provider/src/cluster/rehearsal/paper";
+import { observe } from "../../provider/src/cluster/transaction/observe";
+import { tellPlan } from "../../provider/src/resources/planWords";
+import type {
+  Operation,
+  Outcome,
+  Rehearsed,
+} from "../../provider/src/resources/rehearsal";
+import { listen } from "./person";
+
+const person = listen();
+
+const result = (
+  resourceId: string,
+  outcome: Outcome,
+  more: Partial<Operation> = {},
+): Rehearsed => ({
+  operation: {
+    ...{ urn: resourceId, name: resourceId, kind: "primitive" },
+    ...{ verb: "update", inputs: { resourceId }, isReplacement: false },
+    after: [],
+    ...more,
+  },
+  outcome,
+  why: `${resourceId} cannot`,
+});
+
+const same = (id: string) => result(id, "unchanged", { verb: "same" });
+
+const on = (
+  resource: string,
+  what: Effect["what"],
+  more: Partial<Effect> = {},
+): Effect => ({
+  ...{ resource, what },
+  from: what === "starts" ? [] : ["node-01"],
+  to: what === "stops" ? [] : [what === "moves" ? "node-02" : "node-01"],
+  ...more,
+});
+
+/** What is said where a and b run, line by line. It is said twice, as of a program that declares more later. */
+async function told(
+  results: readonly Rehearsed[],
+  effects: readonly Effect[],
+  stopped: Record<string, string[]> = {},
+  isUntold = true,
+): Promise<string[]> {
+  const { cluster: fake, connection } = newCluster();
+  fake.edit(
+    "resource create a ocf:heartbeat:Dummy",
+    "resource create b ocf:heartbeat:Dummy",
+  );
+  const cluster = clusterOf(connection);
+  if (isUntold) leaveToWholePlan(cluster);
+  const { whole: text, status } = await observe(cluster);
+  const first = { text, status };
+  const paper = { first, now: () => first, asides: [] } as unknown as Paper;
+  const all = { paper, results, stopped: new Map(Object.entries(stopped)) };
+  await tellPlan(cluster, all, effects, "");
+  await tellPlan(cluster, all, effects, "");
+  return person.said
+    .replace(/^foreseen: /gm, "")
+    .trimEnd()
+    .split("\n");
+}
+
+test("all that happens is the doing of the one change, and is one sentence", async () => {
+  assert.deepEqual(
+    await told(
+      [result("a", "changed"), same("b")],
+      [on("a", "restarts"), on("b", "restarts"), on("theirs", "moves")],
+    ),
+    [
+      "a: this change will restart a and b on node-01 and move theirs from node-01 to node-02.",
+    ],
+  );
+});
+
+test("a change that was looked at by itself is not told again", async () => {
+  const results = [
+    result("a", "changed"),
+    result("n", "created", { verb: "create" }),
+  ];
+  assert.deepEqual(
+    await told(results, [on("a", "restarts"), on("n", "starts")], {}, false),
+    [
+      "n: is new, and starts on node-01.",
+      "altogether, deletions left out: a restarts on node-01; 1 start.",
+    ],
+  );
+});
+
+test("what only stores another connection is no second change", async () => {
+  const previous = { resourceId: "b", connection: { hosts: ["old"] } };
+  assert.deepEqual(
+    await told(
+      [result("a", "changed"), result("b", "unchanged", { previous })],
+      [on("b", "stops")],
+    ),
+    ["a: this change will stop b on node-01."],
+  );
+});
+
+test("a sentence does not do where another node may be chosen", async () => {
+  const effect = on("a", "moves", { orTo: ["node-03"] });
+  assert.deepEqual(await told([result("a", "changed")], [effect]), [
+    "a: is changed, and moves from node-01 to node-02 (or node-03).",
+    "altogether, deletions left out: a moves from node-01 to node-02 (or node-03).",
+  ]);
+});
+
+test("of several changes, each resource has one line, and the summary has those of others too", async () => {
+  const replaced = { urn: "replaced", isReplacement: true };
+  assert.deepEqual(
+    await told(
+      [
+        ...[result("a", "changed"), result("b", "changed"), same("c")],
+        ...[same("d"), result("g", "changed", { kind: "resourceGroup" })],
+        result("old", "deleted", { ...replaced, verb: "delete" }),
+        result("new", "created", { ...replaced, verb: "create" }),
+      ],
+      [
+        ...[on("a", "restarts", { lastTook: 2100 }), on("c", "moves")],
+        ...[on("old", "stops"), on("new", "starts"), on("theirs", "starts")],
+      ],
+    ),
+    [
+      "a: is changed, and restarts on node-01 (its last stop and start took 2.1 s).",
+      "b: is changed, and does not stop, restart or move.",
+      "c: is not changed, but moves from node-01 to node-02.",
+      "new: takes the place of old, which stops on node-01; it starts on node-01.",
+      "altogether, deletions left out: a restarts on node-01 (its last stop and start took 2.1 s); c moves from node-01 to node-02; " +
+        "old stops on node-01; theirs starts on node-01; 1 start.",
+    ],
+  );
+});
+
+test("the summary counts many of the program's own, and names those of others", async () => {
+  const ids = Array.from({ length: 11 }, (_, at) => `r${at}`);
+  const lines = await told(
+    ids.map((id) => result(id, "changed")),
+    [...ids, "theirs"].map((id) => on(id, "restarts")),
+  );
+  assert.equal(lines.length, 12);
+  assert.equal(
+    lines.at(-1),
+    "altogether, deletions left out: theirs restarts on node-01; 11 restart.",
+  );
+});
+
+test("what is refused, or not looked at, is not said to do nothing", async () => {
+  const replaced = { urn: "replaced", isReplacement: true };
+  assert.deepEqual(
+    await told(
+      [
+        result("a", "refused"),
+        result("b", "not looked at"),
+        result("same", "not reached", { verb: "same" }),
+        result("files", "not looked at", { kind: "synchronizedFiles" }),
+        result("old", "refused", { ...replaced, verb: "delete" }),
+        result("new", "not reached", { ...replaced, verb: "create" }),
+      ],
+      [],
+    ),
+    [
+      "a: as things stand, this will be refused: a cannot",
+      "b: what becomes of it cannot be foreseen: b cannot.",
+      "old: as things stand, this will be refused: old cannot",
+      "altogether, deletions, a, b and old left out: nothing starts, stops or moves.",
+    ],
+  );
+});
+
+test("what is changed and stays stopped is warned of, and not what is left as it is", async () => {
+  assert.deepEqual(
+    await told([result("a", "changed"), same("b")], [], {
+      a: ["a is banned"],
+      b: ["b is banned"],
+    }),
+    [
+      "a: this change will not stop, restart or move anything.",
+      "warning: a: would not run afterwards:",
+      "    a is banned",
+    ],
+  );
+});
