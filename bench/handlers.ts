@@ -14,7 +14,7 @@ import { copyModules } from "../tests/cluster/harness/modules";
 /** Names the file that the notes go to. */
 const variable = "PACEMAKER_BENCH_NOTES";
 
-/** With it, every check and every diff answers at once: what is left is Pulumi's own part. */
+/** The calls that it names ("check diff", "create") answer at once: what is left is Pulumi's own part. */
 export const idle = "PACEMAKER_BENCH_IDLE";
 
 const wrapper = `"use strict";
@@ -38,13 +38,14 @@ const idly = {
     failures: [],
   }),
   diff: () => ({ changes: true }),
+  create: (inputs) => ({ id: inputs.resourceId, outs: inputs }),
 };
 for (const [name, handlers] of Object.entries(real)) {
   exports[name] = {};
   for (const [verb, handler] of Object.entries(handlers))
     exports[name][verb] = async (...values) => {
       const from = now();
-      if (process.env.${idle} === "1" && verb in idly)
+      if (process.env.${idle}?.split(" ").includes(verb))
         return idly[verb](...values);
       try {
         return await handler(...values);

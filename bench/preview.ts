@@ -3,7 +3,7 @@ import { labReset, type Lab } from "../lab";
 import { idle } from "./handlers";
 import type { Way } from "./measure";
 import { BenchProject, type Run } from "./project";
-import { program, questions, remoteCommands } from "./scale";
+import { patchIn, program, questions, remoteCommands } from "./scale";
 
 export async function previewWays(
   lab: Lab,
@@ -14,7 +14,9 @@ export async function previewWays(
   const ways = sizes.flatMap((size) => {
     const name = `preview of ${size}`;
     return [
-      wayOf(lab, size, `${name}, nobody looks`, cleanUp, { [idle]: "1" }),
+      wayOf(lab, size, `${name}, nobody looks`, cleanUp, {
+        [idle]: "check diff",
+      }),
       wayOf(lab, size, name, cleanUp, { PACEMAKER_DEBUG: "1" }),
     ];
   });
@@ -42,7 +44,12 @@ export async function changeWays(
   cleanUp: (() => void)[],
 ): Promise<Way[]> {
   await labReset(lab);
-  const project = await BenchProject.make(lab, program(size), cleanUp);
+  await patchIn(lab, size);
+  // Only the state is to be made, and Pulumi would write all of it after each resource.
+  const project = await BenchProject.make(lab, program(size), cleanUp, {
+    PULUMI_SKIP_CHECKPOINTS: "true",
+    [idle]: "create",
+  });
   await project.run("up");
   const way = (name: string, env: Record<string, string>): Way => ({
     name,
@@ -53,7 +60,7 @@ export async function changeWays(
   });
   const name = `preview of ${size} changes`;
   return [
-    way(`${name}, nobody looks`, { [idle]: "1", PACEMAKER_DEBUG: "" }),
+    way(`${name}, nobody looks`, { [idle]: "check diff", PACEMAKER_DEBUG: "" }),
     way(name, { [idle]: "", PACEMAKER_DEBUG: "1" }),
   ];
 }

@@ -95,6 +95,15 @@ function allStarted(lab: Lab, size: number): Promise<void> {
   );
 }
 
+const patching =
+  "cibadmin --modify --allow-create --scope resources --xml-pipe";
+
+/** Has that many run, in the fastest way there is. */
+export async function patchIn(lab: Lab, size: number): Promise<void> {
+  await ssh(lab, lab.nodes[0]!.name, patching, patch(size));
+  await allStarted(lab, size);
+}
+
 /** The lines that say which remote command ran. The CLI prints each of them twice, its log holds it once. */
 export const remoteCommands = ({ outcome }: Run): number =>
   outcome.diagnostics.flatMap(
@@ -188,11 +197,7 @@ export async function scaleWays(
       },
     });
     ways.push(
-      timed(
-        "raw patch",
-        "cibadmin --modify --allow-create --scope resources --xml-pipe",
-        patch(size),
-      ),
+      timed("raw patch", patching, patch(size)),
       timed("pcs -f", "sh -se", oneByOne(size)),
     );
   }
