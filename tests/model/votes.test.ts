@@ -41,7 +41,7 @@ const withDevice = said(3, 2, "Quorate Qdevice", [
 suite("votes", () => {
   test("are read by node, beside what a quorum device adds", () => {
     assert.deepEqual(parseVotes(three), {
-      ...{ total: 3, needed: 2 },
+      ...{ total: 3, needed: 2, flags: ["Quorate"] },
       of: new Map([
         ["node-01", 1],
         ["node-02", 1],
@@ -57,6 +57,19 @@ suite("votes", () => {
       ],
     );
     assert.equal(parseVotes(""), undefined);
+  });
+
+  test("what may keep a quorum beside the votes is named where it applies", () => {
+    const four = parseVotes(
+      said(4, 3, "Quorate LastManStanding AutoTieBreaker", []),
+    );
+    assert.equal(noQuorumWithout(four, ["a"]), undefined);
+    assert.equal(
+      noQuorumWithout(four, ["a", "b"]),
+      "of 4 votes 3 are needed, and 2 would be missing; auto_tie_breaker is not counted, and may keep the quorum for this half; " +
+        "last_man_standing is not counted, and may keep the quorum if they are lost one after the other",
+    );
+    assert.doesNotMatch(noQuorumWithout(four, ["a", "b", "c"])!, /tie/);
   });
 
   test("those that are left have a quorum, or it is said why not", () => {

@@ -6,6 +6,8 @@ export interface Votes {
   readonly needed: number;
   /** By node. A quorum device stands among them, as "Qdevice". */
   readonly of: ReadonlyMap<string, number>;
+  /** See `parseFlags`. */
+  readonly flags: readonly string[];
 }
 
 /** Reads what `corosync-quorumtool -s` prints; undefined where the votes do not stand there. */
@@ -21,6 +23,7 @@ export function parseVotes(text: string): Votes | undefined {
     total,
     needed,
     of: new Map([...rows].map(([, votes, name]) => [name!, Number(votes)])),
+    flags: parseFlags(text) ?? [],
   };
 }
 
@@ -41,8 +44,21 @@ export function noQuorumWithout(
 ): string | undefined {
   if (!votes)
     return "what corosync-quorumtool says of the votes cannot be read";
-  const { total, needed, of } = votes;
+  const { total, needed, of, flags } = votes;
   const missing = lost.reduce((sum, node) => sum + (of.get(node) ?? 1), 0);
   if (total - missing >= needed) return undefined;
-  return `of ${total} votes ${needed} are needed, and ${missing === 1 ? "one" : missing} would be missing`;
+  // What these two come to depends on settings, and on an order, that corosync-quorumtool does not show: votequorum(5).
+  return [
+    `of ${total} votes ${needed} are needed, and ${missing === 1 ? "one" : missing} would be missing`,
+    ...(flags.includes("AutoTieBreaker") && 2 * missing === total
+      ? [
+          "auto_tie_breaker is not counted, and may keep the quorum for this half",
+        ]
+      : []),
+    ...(flags.includes("LastManStanding") && lost.length > 1
+      ? [
+          "last_man_standing is not counted, and may keep the quorum if they are lost one after the other",
+        ]
+      : []),
+  ].join("; ");
 }
