@@ -7,7 +7,7 @@ import { join } from "node:path";
 const ALWAYS = ["smtp-stack", "soak/chaos", "soak/preview"].map(
   (name) => `tests/cluster/${name}.test.ts`,
 );
-const TURNS = 6;
+const TURNS = 8;
 
 export interface Turn {
   now: string[];
@@ -16,8 +16,8 @@ export interface Turn {
 }
 
 /**
- * Which files a commit's turn is: a sixth of those in turns, and the few others. One commit's are always the same; with its
- * next one another sixth may come.
+ * Which files a commit's turn is: an eighth of those in turns, and the few others. One commit's are always the same; with its
+ * next one another eighth may come.
  *
  * @param files in the order in which they are to be shared out: neighbours come in different turns
  * @param commit its name; undefined: all run

@@ -86,13 +86,13 @@ suite("which files run", () => {
     assert.deepEqual(chosen("fast", "up"), []);
   });
 
-  test("CI runs a few always, a sixth of the others for a commit, and another sixth for others", () => {
+  test("CI runs a few always, an eighth of the others for a commit, and another eighth for others", () => {
     const all = findTests(REPO).filter((file) => file.includes("/cluster/"));
-    const turns = Array.from({ length: 40 }, (_, at) => turnOf(all, `${at}`));
+    const turns = Array.from({ length: 60 }, (_, at) => turnOf(all, `${at}`));
     for (const { now, later } of turns) {
       assert.deepEqual([...now, ...later].sort(), all);
       assert.ok(now.includes("tests/cluster/smtp-stack.test.ts"));
-      assert.ok(Math.abs(now.length - 3 - later.length / 5) < 2);
+      assert.ok(Math.abs(now.length - 3 - later.length / 7) < 2);
     }
     assert.deepEqual(turnOf(all, "0"), turns[0]);
     const ran = new Set(turns.flatMap(({ now }) => now));
