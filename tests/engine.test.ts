@@ -5,6 +5,7 @@ import {
   isPreviewCommand,
   leavesOut,
   namesOthers,
+  mayBePreview,
   namesPart,
   withOptionsOf,
   shownByPs,
@@ -82,6 +83,7 @@ test("the environment chooses among the resources too, and so does a value right
     namesPart(withOptionsOf(env, ["pulumi", "preview", ...words]));
   assert.equal(isPart({ PULUMI_OPTION_EXCLUDE_PROTECTED: "0" }, "-v9"), false);
   assert.equal(isPart({}, "-t**::db"), true);
+  assert.equal(isPart({}, "-yt", "**::db"), true);
   assert.equal(isPart({ PULUMI_OPTION_EXCLUDE_PROTECTED: "1" }), true);
   const env = { PULUMI_OPTION_TARGET: "a,b" };
   assert.deepEqual(withOptionsOf(env, ["up"]), [
@@ -90,6 +92,12 @@ test("the environment chooses among the resources too, and so does a value right
     "--target=b",
   ]);
   assert.deepEqual(withOptionsOf(env, ["up", "-tc"]), ["up", "-tc"]);
+});
+
+test("a preview is not taken for the update after it, in Node.js or in Python", () => {
+  assert.equal(mayBePreview(["node", "--engine", "e", "--dry-run"]), true);
+  assert.equal(mayBePreview(["python", "--dry_run", "true"]), true);
+  assert.equal(mayBePreview(["node", "--engine", "e"]), false);
 });
 
 test("a stack may be called as a command", () => {

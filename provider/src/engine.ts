@@ -333,6 +333,9 @@ export function namesOthers(argv: readonly string[], id: string): boolean {
 function givenTo(argv: readonly string[], options: string[]): string[] {
   return argv.flatMap((word, at) => {
     const [option = "", ...value] = word
+
+      // Letters that take no value may stand before it.
+      .replace(/^-[yrfdj]+(?=[tx])/, "-")
       .replace(/^(-\w)(?=[^=])/, "$1=")
       .split("=");
     if (!options.includes(option)) return [];
@@ -348,14 +351,17 @@ function patternOf(name: string): RegExp {
   return new RegExp(`^${text}$`);
 }
 
+/** Whether the command line of a program does not rule out a preview. Python's host has its own spelling, in an update too. */
+export const mayBePreview = (argv: readonly string[]): boolean =>
+  argv.includes("--dry-run") || argv.includes("--dry_run");
+
 function followsPreview(engine: string): boolean {
   try {
     const programs = readdirSync("/proc")
       .filter((name) => /^\d+$/.test(name))
       .map(argvOf)
       .filter((argv) => argv[argv.indexOf("--engine") + 1] === engine);
-    if (programs.length !== 1 || programs[0]!.includes("--dry-run"))
-      return false;
+    if (programs.length !== 1 || mayBePreview(programs[0]!)) return false;
     const [program, ...words] = argvOfCli();
     return (
       /(^|\/)pulumi$/.test(program ?? "") &&

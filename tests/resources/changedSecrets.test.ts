@@ -82,3 +82,9 @@ test("beside a difference that it shows, the secrets count as the same, and that
   const news = { ...db, meta: { priority: 1 } };
   assert.deepEqual(read(db, news), { inputs: shown(news), hiding: ["db"] });
 });
+
+test("the same is said of what is taken over to be updated", () => {
+  const newState = { urn, type, inputs: shown({ ...db, adopt: "update" }) };
+  const steps = [{ op: "create", urn, newState }];
+  assert.deepEqual(readPreview(JSON.stringify({ steps })).hiding, ["db"]);
+});

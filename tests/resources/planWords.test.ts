@@ -46,7 +46,7 @@ const on = (
   ...more,
 });
 
-/** What is said where a and b run, line by line. It is said twice, as of a program that declares more later. */
+/** What is said where a, b and c run, line by line. It is said twice, as of a program that declares more later. */
 async function told(
   results: readonly Rehearsed[],
   effects: readonly Effect[],
@@ -57,6 +57,7 @@ async function told(
   fake.edit(
     "resource create a ocf:heartbeat:Dummy",
     "resource create b ocf:heartbeat:Dummy",
+    "resource create c ocf:heartbeat:Dummy",
   );
   const cluster = clusterOf(connection);
   if (isUntold) leaveToWholePlan(cluster);
@@ -163,6 +164,7 @@ test("what is refused, or not looked at, is not said to do nothing", async () =>
       [
         result("a", "refused"),
         result("b", "not looked at"),
+        result("c", "changed"),
         result("same", "not reached", { verb: "same" }),
         result("files", "not looked at", { kind: "synchronizedFiles" }),
         result("old", "refused", { ...replaced, verb: "delete" }),

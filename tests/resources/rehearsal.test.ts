@@ -5,6 +5,7 @@ import { test } from "node:test";
 import { clusterOf } from "../../provider/src/cluster/nodes/members";
 import { forgetObservations } from "../../provider/src/cluster/transaction/observe";
 import { clone, primitive, resourceGroup } from "../../provider/src/provider";
+import { unknownValue } from "../../provider/src/resources/inputs";
 import {
   declaredToSurvive,
   rehearseProgram,
@@ -168,6 +169,36 @@ test("options that are a secret as a whole are none of their own", async () => {
   ]);
   assert.equal(results[0]!.outcome, "not looked at");
   assert.doesNotMatch(asked.join(""), /0=/);
+});
+
+test("an alert with secrets disturbs nobody, and Postfix's settings that are not known may restart it", async () => {
+  const { connection } = paperCluster();
+  const alert = { connection, resourceId: "page", path: "/bin/true" };
+  const hiding = { ...alert, recipients: "[secret]" };
+  const postfix = { connection, resourceId: "mail", main: "[secret]" };
+  const { results } = await rehearseProgram(connection, [
+    operation("same", "alert", { ...alert, options: "[secret]" }),
+    operation(
+      "update",
+      "alert",
+      { ...hiding, path: "/bin/false" },
+      { urn: "other", previous: hiding },
+    ),
+    operation(
+      "update",
+      "postfixConfiguration",
+      { ...postfix, main: unknownValue },
+      { previous: postfix },
+    ),
+  ]);
+  assert.deepEqual(
+    results.map(({ outcome, unseen }) => [outcome, unseen]),
+    [
+      ["unchanged", undefined],
+      ["not looked at", "none"],
+      ["not looked at", "restart"],
+    ],
+  );
 });
 
 test("a setting that another resource declares now is not taken away", async () => {

@@ -121,7 +121,7 @@ async function runPreview(
   }
   if (shown.hiding.length > 0)
     output.err(
-      `The secrets of ${shown.hiding.join(", ")} count as unchanged: the plan hides them. Without --plan, this command sees whether they change.\n`,
+      `The secrets of ${shown.hiding.join(", ")} count as those that the cluster has: Pulumi hides them. "pulumi preview" sees what other ones do.\n`,
     );
   const { operations } = shown.lacksSames
     ? stepsIn(text, options.plan, await knownStates(options, output))

@@ -52,7 +52,7 @@ export interface PulumiPreview {
   readonly errors: readonly string[];
   /** Whether it leaves out what stays the same, as it does without --show-sames: the stack's state has it. */
   readonly lacksSames: boolean;
-  /** The names of the resources of which something changes, and nobody has said whether a secret does too. */
+  /** The names of the resources that are updated, or taken over to be updated, of which nobody has said whether a secret changes. */
   readonly hiding: readonly string[];
 }
 
@@ -140,7 +140,10 @@ export function readPreview(
     hiding: read
       .filter(
         ({ urn, verb, inputs }) =>
-          verb === "update" && !told.get(urn) && isHiding(inputs),
+          (verb === "update"
+            ? !told.get(urn)
+            : verb === "create" && inputs.adopt === "update") &&
+          isHiding(inputs),
       )
       .map(({ urn }) => urn.split("::").at(-1)!),
     operations: read.map(

@@ -65,7 +65,8 @@ export async function tellPlan(
   const only = onlyCause(changes, inCluster);
   const commands = asidesInWords(paper.asides);
   // Of what nobody has looked at, and of what is refused, nobody knows that it does nothing.
-  const isCalm = inCluster.length === 0 && changes.every(isDone);
+  const isWhole = changes.every(isDone);
+  const isCalm = inCluster.length === 0 && isWhole;
   const wordsFor = (fate: Fate): string | undefined => {
     const { operation, outcome } = fate;
     const isChange = changesCluster(operation);
@@ -80,7 +81,7 @@ export async function tellPlan(
     if (only) return undefined;
     return isNew(operation)
       ? describeNew(fate, stopped.get(fate.id))
-      : describeKnown(fate, paper);
+      : describeKnown(fate, paper, isWhole);
   };
   // What a person has chosen of the program may be all that it has here: then each change has been told by itself.
   const isUntold = isLeftToWholePlan(cluster);
@@ -170,8 +171,16 @@ function cibOf(moment: Paper["first"]): Cib {
 const happening = ({ effects }: Pick<Fate, "effects">): string =>
   effects.map(wordsOf).join("; ");
 
-/** Of what is in the state. Of a group or a constraint there is nothing to say: it shows in the resources that they are about. */
-function describeKnown(fate: Fate, { first }: Paper): string | undefined {
+/**
+ * Of what is in the state. Of a group or a constraint there is nothing to say: it shows in the resources that they are about.
+ *
+ * @param isWhole whether all changes were tried
+ */
+function describeKnown(
+  fate: Fate,
+  { first }: Paper,
+  isWhole: boolean,
+): string | undefined {
   const { operation, replaced, id } = fate;
   const done = happening(fate);
   if (replaced && replaced.effects.length > 0)
@@ -181,6 +190,7 @@ function describeKnown(fate: Fate, { first }: Paper): string | undefined {
   const change = operation.isReplacement ? "is made anew" : "is changed";
   if (done !== "") return `${change}, and ${done}.`;
   const runs =
+    isWhole &&
     !kindNamed(operation.kind)?.isOutside &&
     first.status.resources.get(id)?.active === true;
   return runs ? `${change}, and does not stop, restart or move.` : undefined;

@@ -540,6 +540,18 @@ async function rehearseOne(
   const unknown = Object.entries(inputs).find(([, value]) =>
     holdsUnknown(value),
   );
+  // A list with a secret is hidden as a whole. Whatever becomes of an alert, it disturbs nobody.
+  const isHiddenAlert =
+    name === "alert" &&
+    (unknown !== undefined ||
+      [inputs, previous].some((one) => one?.recipients === hidden));
+  if (isQuiet && (unknown || isHiddenAlert)) return { outcome: "unchanged" };
+  if (isHiddenAlert)
+    return {
+      outcome: "not looked at",
+      why: "it holds a secret, or what is not known before other resources are made",
+      unseen: "none",
+    };
   if (unknown)
     return {
       outcome: "not looked at",
@@ -592,6 +604,7 @@ function disruptionByFiles(
   if (service !== undefined && !runs) return "none";
   if (name === "synchronizedFiles")
     return activate === undefined ? "none" : "reload";
+  if (main === unknownValue) return "restart";
   const bound = (given: unknown) =>
     boundAtStart.map((one) => (given as Properties | undefined)?.[one]);
   // What somebody has changed on a node, or has not got there, may be one of these.
