@@ -42,9 +42,10 @@ export function told(all: Handlers): Handlers {
     async (...values: unknown[]) => {
       // Each is given the properties that it is about last.
       const properties = values.at(-1) as Properties;
-      const urn = urnOf(properties);
-      const { resourceId } = properties;
-      if (urn && typeof resourceId === "string") nameResource(resourceId, urn);
+      const { resourceId, __urn } = properties;
+      const urn = urnOf(properties) ?? __urn;
+      if (typeof urn === "string" && typeof resourceId === "string")
+        nameResource(resourceId, urn);
       try {
         return await (handler as (...values: unknown[]) => Promise<unknown>)(
           ...values,

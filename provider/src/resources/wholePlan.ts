@@ -23,6 +23,7 @@ import {
   type Handlers,
   type Properties,
 } from "./boundary";
+import { neededOf } from "./brought";
 import { beyondGate, type Excess } from "./gate";
 import { holdsUnknown } from "./inputs";
 import { kindNamed } from "./kinds";
@@ -203,6 +204,7 @@ function operationsOf(asked: readonly Asked[]): Operation[] {
       .filter(({ kind }) => !kindNamed(kind)?.isOutside)
       .map(({ inputs, urn }) => [inputs.resourceId, urn]),
   );
+  const bringing = asked.filter(({ kind }) => kind === "synchronizedFiles");
   return asked.flatMap(({ name, kind, urn, inputs, outcome }): Operation[] => {
     const { verb, previous } = outcome!;
     const { members, devices } = inputs;
@@ -212,6 +214,10 @@ function operationsOf(asked: readonly Asked[]): Operation[] {
     const after = [...putOn(kind, inputs), ...named].flatMap(
       (id) => urns.get(id) ?? [],
     );
+    // Pulumi does not tell what a resource depends on.
+    for (const one of bringing)
+      if (neededOf(one.inputs.files, kind, inputs) !== undefined)
+        after.push(one.urn);
     const common = { urn, name, kind, inputs, after };
     if (verb !== "replace")
       return [

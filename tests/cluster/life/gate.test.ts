@@ -54,6 +54,13 @@ onLab("bookworm", "the whole of a program in preview", (lab) => {
       `foreseen: web_ip: is new, and starts on ${node}.`,
       `foreseen: web_service: is new, and starts on ${node}.`,
     ]);
+    // Also of the first one that Pulumi asks about.
+    for (const id of members) {
+      const told = created.diagnostics.find(({ message }) =>
+        message.startsWith(`foreseen: ${id}: `),
+      );
+      assert.match(told?.urn ?? "", new RegExp(`::${id}$`));
+    }
     t.diagnostic(
       `creation: ${created.seconds.toFixed(1)} s, ${remoteCommands(created).length} remote commands`,
     );

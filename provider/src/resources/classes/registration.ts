@@ -24,7 +24,7 @@ interface Registration {
  */
 export function registrationOf(
   type: Capitalize<ProviderName>,
-  told: () => object,
+  told: (token: string) => object,
 ): Registration {
   const dynamic = `pulumi-nodejs:dynamic/pacemaker:${type}`;
   if (byPlugin)
@@ -38,7 +38,7 @@ export function registrationOf(
     type.slice(1)) as ProviderName;
   return {
     token: dynamic,
-    told: { ...told(), __provider: providerText(provider) },
+    told: { ...told(dynamic), __provider: providerText(provider) },
     // And the other way round: else the plugin would delete what this program has taken over.
     aliases: [{ type: `pacemaker:index:${type}` }],
   };

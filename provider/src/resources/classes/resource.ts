@@ -23,6 +23,7 @@ import {
   ownName,
   ownOfType,
   programInput,
+  urnInput,
   whereaboutsOf,
 } from "./program";
 import type { PlacementName } from "./placement";
@@ -162,7 +163,7 @@ export function resourceClass<Args extends CommonArgs, Own>({
       noteDeclared(resourceId, type);
       if ("maxDisruption" in args && !isOfFiles(type))
         noteLimit(resourceId, args.maxDisruption, where);
-      const { token, told, aliases } = registrationOf(type, () => ({
+      const { token, told, aliases } = registrationOf(type, (token) => ({
         ...(exclusive
           ? { __program: programInput(resourceId, exclusive(args), where) }
           : {}),
@@ -182,6 +183,7 @@ export function resourceClass<Args extends CommonArgs, Own>({
           : {}),
         ...ignoredInput(),
         ...promiseInput(),
+        ...urnInput(token, name, options?.parent),
         // What is only looked up is not asked about.
         ...((options?.id ?? options?.urn) ? {} : { __count: countInput() }),
       }));
