@@ -51,6 +51,8 @@ async function furnished(lab: Lab): Promise<string> {
       // What pcs would call its own parts of new_ip: it has to find other names.
       `<constraints><rsc_location id="new_ip-instance_attributes-ip" rsc="a" node="node-01" score="1"/>` +
         `<rsc_location id="new_ip-monitor-interval-30s" rsc="b" node="node-01" score="1"/>` +
+        `<rsc_location id="a-stop-interval-0s" rsc="c" node="node-01" score="1"/>` +
+        `<rsc_location id="c-stop-interval-0s" rsc="d" node="node-01" score="1"/>` +
         `<rsc_location id="prefers" rsc="alone" node="node-01" score="10"/>` +
         `<rsc_order id="after" first="five" then="alone"/></constraints>` +
         `<tags><tag id="one"><obj_ref id="a"/></tag><tag id="many"><obj_ref id="a"/><obj_ref id="b"/></tag></tags>`,
@@ -170,6 +172,29 @@ const alike = {
   calls: 6,
 };
 
+/** The same of changes: `a` to `f` differ in their ids alone. */
+const changedAlike = {
+  commands: [
+    ...["a", "b", "c"].flatMap((id, index) => [
+      setOptions(id, { ip: `192.0.2.${30 + index}`, iflabel: `<&"'${id}` }),
+      setOperation(id, "monitor", { interval: "45s" }),
+      setMeta(id, { "resource-stickiness": "7", ...stagedMeta(`of-${id}`) }),
+    ]),
+    // Each keeps the values that it is not given.
+    ...["a", "b", "c"].map((id) => setOptions(id, { nic: "" })),
+    // These have other parts than those, and the last one has no group.
+    ...["d", "e", "alone"].map((id) =>
+      setOperation(id, "monitor", { interval: "45s" }),
+    ),
+    // The id that the first one's new operation would have is taken, and so is the last one's.
+    ...["a", "b", "c"].map((id) =>
+      setOperation(id, "stop", { interval: "0s", timeout: "62s" }),
+    ),
+  ],
+  /** Four for `a`, one each for `d` and `alone`, and all three stops. */
+  calls: 9,
+};
+
 const refused: Record<string, PcsCommand> = {
   "an id that is taken": createPrimitive(ip("alone", "192.0.2.25")),
   "an option that the agent does not have": setOptions("a", { nonsense: "1" }),
@@ -203,6 +228,27 @@ for (const suite of suitesOr("trixie"))
       const ordinary = await stageOn(lab(), cib, commands, "shell");
       assert.deepEqual(runner.calls, Array(calls).fill("forked"));
       assert.equal(differenceOf(runner), differenceOf(ordinary));
+    });
+
+    test("of several changes that are alike pcs makes the first, and the others are what it would have made", async () => {
+      const cib = await furnished(lab());
+      const { commands, calls } = changedAlike;
+      const runner = await stageOn(lab(), cib, commands, "python");
+      const ordinary = await stageOn(lab(), cib, commands, "shell");
+      assert.equal(differenceOf(runner), differenceOf(ordinary));
+      assert.deepEqual(runner.calls, Array(calls).fill("forked"));
+    });
+
+    test("an address that is changed to another one's is refused in pcs's words, however many changes are like it", async () => {
+      const cib = await furnished(lab());
+      const commands = [
+        setOptions("a", { ip: "192.0.2.31" }),
+        setOptions("b", { ip: "192.0.2.32" }),
+        setOptions("c", { ip: "192.0.2.32" }),
+      ];
+      const { staged } = await stageOn(lab(), cib, commands);
+      assert.ok("refusedCommand" in staged);
+      assert.equal(staged.refusedCommand, 2);
     });
 
     test("what pcs has to call otherwise is no example", async () => {
