@@ -10,8 +10,12 @@ import {
 } from "../../provider/src/cluster/outcome/start";
 import {
   observe,
+  observeRecent,
+  observeShared,
   observeStatus,
 } from "../../provider/src/cluster/transaction/observe";
+import { transact } from "../../provider/src/cluster/transaction/transact";
+import { setMeta } from "../../provider/src/pcs/commands";
 import { PacemakerError } from "../../provider/src/errors";
 import type { ClusterStatus } from "../../provider/src/model/status";
 import { FakeCluster, failed } from "./fakeCluster";
@@ -359,3 +363,61 @@ test(
     assert.ok(performance.now() - started < 3000);
   },
 );
+
+// One after the other: all fakes have the same hosts, and what ends a wait at one has the others looked at anew.
+describe("what was observed", () => {
+  test("of all that runs already, one look and one simulation tell, as long as nothing was changed", async () => {
+    const fake = new FakeCluster();
+    const ids = ["a", "b", "c"];
+    for (const id of ids)
+      fake.edit(`resource create ${id} ocf:heartbeat:Dummy`);
+    // As long as the CIB of some hundred resources, which serves for seconds.
+    fake.nodes[0]!.answer = async (argv, options) => {
+      if (!argv.includes("--query")) return undefined;
+      const real = await fake.run(fake.nodes[0]!, argv, options);
+      return { ...real, stdout: real.stdout + " ".repeat(3_000_000) };
+    };
+    const cluster = handle(fake);
+    for (const id of ids) {
+      assert.ok(await startedOn(cluster, id, [id]));
+      await new Promise((resolve) => setTimeout(resolve, 400));
+    }
+    for (const tool of ["crm_mon", "cibadmin", "crm_simulate"])
+      assert.equal(
+        fake.log.filter((line) => line.includes(tool)).length,
+        1,
+        tool,
+      );
+  });
+
+  test("what runs, and is about to be restarted, is waited for though nothing was changed", async () => {
+    const fake = withResource();
+    fake.edit("resource meta a target-role=");
+    fake.planned = '<rsc_action action="restart" resource="a"/>';
+    setTimeout(() => (fake.planned = ""), 700);
+    await startedOn(handle(fake), "a", ["a"]);
+    assert.equal(fake.planned, "");
+  });
+
+  test("what is changed by one connection is seen by another one to the same cluster", async () => {
+    const fake = withResource();
+    const other = clusterOf({ ...fake.connection, user: "other" }, fake.open);
+    await observeShared(other);
+    await transact(handle(fake), "a", () => [setMeta("a", { priority: "1" })]);
+    const { cib } = await observeShared(other);
+    assert.equal(cib.primitives.get("a")?.meta.priority, "1");
+  });
+
+  test("a read that takes long serves those who come meanwhile", async () => {
+    const fake = withResource();
+    const cluster = handle(fake);
+    let meanwhile: Promise<unknown> | undefined;
+    fake.nodes[0]!.answer = async (argv) => {
+      if (!argv.includes("--query") || meanwhile) return undefined;
+      await new Promise((resolve) => setTimeout(resolve, 600));
+      meanwhile = observeRecent(cluster);
+      return undefined;
+    };
+    assert.equal(await observeRecent(cluster), await meanwhile);
+  });
+});

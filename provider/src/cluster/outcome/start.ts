@@ -75,6 +75,7 @@ export async function startedOn(
           return node === undefined ? undefined : { node, cib: judged, status };
         },
         untilSettled,
+        ...(judged === first ? { seen } : {}),
         idleFor: dampeningFor(judged, waited),
         explain: async (status) =>
           explainNotStarted(

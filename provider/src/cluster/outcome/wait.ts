@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { PacemakerError } from "../../errors";
 import { tellOfWait } from "../report";
+import type { Plans } from "../../model/simulation";
 import {
   isUnderWay,
   withoutLooks,
@@ -11,6 +12,9 @@ import {
   isIdle,
   observePlans,
   observeStatus,
+  plansIn,
+  pushCount,
+  type Observation,
 } from "../transaction/observe";
 import { isLost, type Cluster } from "../nodes/members";
 
@@ -32,6 +36,8 @@ export interface Wait<Result> {
    * that it will restart still look as before.
    */
   readonly untilSettled?: boolean;
+  /** What was observed a moment ago. As long as this process has changed nothing, that may show the result already. */
+  readonly seen?: Observation;
   /** How long a cluster with nothing to do may still bring it, in milliseconds. Default 1500. */
   readonly idleFor?: number;
   /** Why it did not come, in words, given the last status. It may look further; it must not fail. */
@@ -63,13 +69,21 @@ export async function waitFor<Result>(
   cluster: Cluster,
   wait: Wait<Result>,
 ): Promise<Result> {
+  const { seen } = wait;
+  if (seen && pushCount(cluster) === 0) {
+    // One look serves all of the hundreds that may be taken over as they are.
+    const plans = () => plansIn(cluster, seen);
+    const result = await reachedBy(wait, seen.status, plans);
+    if (result !== undefined) return result;
+  }
   const started = Date.now();
   let pause = shortestPause;
   let idleSince: number | undefined;
   let tellAfter = firstTold;
   for (;;) {
     const status = await statusAgain(cluster);
-    const result = await reachedNow(cluster, wait, status);
+    const plans = () => observePlans(cluster, status);
+    const result = await reachedBy(wait, status, plans);
     if (result !== undefined) {
       // What was read before it was reached must not be planned with.
       forgetObservations(cluster);
@@ -78,12 +92,12 @@ export async function waitFor<Result>(
     const elapsed = Date.now() - started;
     if (elapsed > wait.timeoutSeconds * 1000) {
       // With a start-delay, a first look may be under way for minutes after all the rest.
-      const seen = await whenUnplanned(cluster, status, wait.resources);
+      const last = await whenUnplanned(plans(), status, wait.resources);
       const isBusy = wait.resources.some((id) =>
-        isUnderWay(seen?.resources.get(id)),
+        isUnderWay(last?.resources.get(id)),
       );
       const late =
-        seen && !isBusy ? wait.reached(withoutLooks(seen)) : undefined;
+        last && !isBusy ? wait.reached(withoutLooks(last)) : undefined;
       if (late !== undefined) {
         forgetObservations(cluster);
         return late;
@@ -106,7 +120,7 @@ export async function waitFor<Result>(
     }
     if (elapsed > idleBeforeDecided) {
       const settled = (await isIdle(cluster, status).catch(unlessLost))
-        ? await whenUnplanned(cluster, status, wait.resources)
+        ? await whenUnplanned(plans(), status, wait.resources)
         : undefined;
       if (!settled) {
         idleSince = undefined;
@@ -152,14 +166,14 @@ function unlessLost(error: unknown): undefined {
 }
 
 /** The result, where it is reached and stays so. */
-async function reachedNow<Result>(
-  cluster: Cluster,
+async function reachedBy<Result>(
   wait: Wait<Result>,
   status: ClusterStatus,
+  plans: () => Promise<Plans>,
 ): Promise<Result | undefined> {
   const result = wait.reached(status);
   if (result === undefined || !wait.untilSettled) return result;
-  const unplanned = await whenUnplanned(cluster, status, wait.resources);
+  const unplanned = await whenUnplanned(plans(), status, wait.resources);
   // Of a stop or start under way nothing is planned any more.
   const changes = wait.resources.some((id) =>
     isUnderWay(unplanned?.resources.get(id)),
@@ -172,11 +186,11 @@ async function reachedNow<Result>(
  * runs must be of one moment: between two looks, what was planned may have begun.
  */
 async function whenUnplanned(
-  cluster: Cluster,
+  planning: Promise<Plans>,
   status: ClusterStatus,
   ids: readonly string[],
 ): Promise<ClusterStatus | undefined> {
-  const plans = await observePlans(cluster, status).catch(unlessLost);
+  const plans = await planning.catch(unlessLost);
   const isPlanned = plans?.actions.some(
     ({ resource, blocked }) => ids.includes(resource) && !blocked,
   );

@@ -6,7 +6,7 @@ import { isFencing, parseCib, parseCibHeader, type Cib } from "../../model/cib";
 import { forFencing, type PcsCommand } from "../../pcs/commands";
 import { withoutGone } from "../../model/memories";
 import { versionedPatch } from "../../model/patch";
-import { parsePlans } from "../../model/simulation";
+import { parsePlans, type Plans } from "../../model/simulation";
 import type { ClusterStatus } from "../../model/status";
 import {
   onMember,
@@ -43,16 +43,23 @@ const oldCib = 103;
 const noAnswer = [102, 124, 137, 143];
 
 interface Snapshot {
-  readonly at: number;
   readonly observation: Promise<Observation>;
+  /** Once it is read: when that ended, and how many characters the CIB has. */
+  read?: { readonly at: number; readonly size: number };
 }
 
-/** What was read last, until this process changes anything. */
-const last = new WeakMap<Cluster, Snapshot>();
+/** By cluster, and by each connection to it: what was read last, until this process changes anything by any of these. */
+const snapshots = new Map<string, WeakMap<Cluster, Snapshot>>();
 
 /** How long what was read serves, in milliseconds. */
 const recentFor = 300;
 const sharedFor = 10_000;
+
+/**
+ * A large CIB is recent for longer: a millisecond for so many of its characters, which is three seconds for 300 resources. The
+ * nodes would do little else than show it otherwise.
+ */
+const charactersPerMillisecond = 300;
 
 /**
  * Reads the configuration and the status from a member of the quorate partition.
@@ -65,7 +72,8 @@ export async function observe(cluster: Cluster): Promise<Observation> {
 
 /**
  * What was read a moment ago serves those who would read it again, if this process has changed nothing since: where it is
- * out of date, the compare-and-swap refuses what was planned with it.
+ * out of date, the compare-and-swap refuses what was planned with it. Where there is nothing to do by it, what others have done
+ * since counts as done right after us.
  */
 export async function observeRecent(cluster: Cluster): Promise<Observation> {
   return snapshot(cluster, recentFor);
@@ -77,24 +85,34 @@ export async function observeShared(cluster: Cluster): Promise<Observation> {
 }
 
 function snapshot(cluster: Cluster, maxAge: number): Promise<Observation> {
+  const last = snapshots.get(cluster.key) ?? new WeakMap<Cluster, Snapshot>();
+  snapshots.set(cluster.key, last);
   const known = last.get(cluster);
-  // Nobody else changes a cluster on paper.
-  const isLasting = cluster.isPaper === true && maxAge > 0;
-  // A clock that was set back makes nothing younger.
-  if (known && (isLasting || Math.abs(Date.now() - known.at) < maxAge))
+  if (known && maxAge > 0 && serves(cluster, known, maxAge))
     return known.observation;
-  const observation = readAll(cluster);
-  const current = { at: Date.now(), observation };
+  const current: Snapshot = { observation: readAll(cluster) };
   last.set(cluster, current);
-  observation.catch(() => {
-    if (last.get(cluster) === current) last.delete(cluster);
-  });
-  return observation;
+  current.observation.then(
+    ({ whole }) => (current.read = { at: Date.now(), size: whole.length }),
+    () => {
+      if (last.get(cluster) === current) last.delete(cluster);
+    },
+  );
+  return current.observation;
+}
+
+/** Its age counts from the end of the read: a slow one would serve nobody otherwise, and each further one makes all of them slower. */
+function serves(cluster: Cluster, { read }: Snapshot, maxAge: number): boolean {
+  // Nobody else changes a cluster on paper.
+  if (!read || cluster.isPaper) return true;
+  const bySize = Math.min(sharedFor, read.size / charactersPerMillisecond);
+  // A clock that was set back makes nothing younger.
+  return Math.abs(Date.now() - read.at) < Math.max(maxAge, bySize);
 }
 
 /** Makes the next observation a new one. */
-export function forgetObservations(cluster: Cluster): void {
-  last.delete(cluster);
+export function forgetObservations({ key }: Cluster): void {
+  snapshots.delete(key);
 }
 
 /** By cluster: how often this process has pushed, and who wants to know of the next time. */
@@ -202,21 +220,36 @@ export const observePlans = shared((cluster, status: ClusterStatus) =>
       // Where that one was lost, the next member knows who has taken its place.
       ...atDc(member, seen ?? status),
     ]);
-    const text = await read(
-      member,
-      [
-        crmSimulate,
-        "--xml-pipe",
-        // The one plans, and the other also acts that out, which alone tells of memories that are still to go. For 300 resources
-        // to start, that takes a minute of a processor.
-        withoutGone(stdin) === stdin ? "--run" : "--simulate",
-        "--output-as=xml",
-      ],
-      { stdin, rights: "none" },
-    );
-    return parse(member, "crm_simulate", text, parsePlans);
+    return simulate(member, stdin);
   }),
 );
+
+const planned = new WeakMap<Observation, Promise<Plans>>();
+
+/** The same of what was observed: computed once, for all who ask. */
+export function plansIn(cluster: Cluster, seen: Observation): Promise<Plans> {
+  const plans =
+    planned.get(seen) ??
+    onMember(cluster, (member) => simulate(member, seen.whole));
+  planned.set(seen, plans);
+  return plans;
+}
+
+async function simulate(member: Member, stdin: string): Promise<Plans> {
+  const text = await read(
+    member,
+    [
+      crmSimulate,
+      "--xml-pipe",
+      // The one plans, and the other also acts that out, which alone tells of memories that are still to go. For 300 resources
+      // to start, that takes a minute of a processor.
+      withoutGone(stdin) === stdin ? "--run" : "--simulate",
+      "--output-as=xml",
+    ],
+    { stdin, rights: "none" },
+  );
+  return parse(member, "crm_simulate", text, parsePlans);
+}
 
 /** Whether the designated controller has carried out all that it planned. One that does not answer has not, for all we know. */
 export const isIdle = shared(
