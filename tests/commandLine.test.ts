@@ -1,6 +1,5 @@
 import test from "node:test";
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
 import {
   isPreviewCommand,
   leavesOut,
@@ -8,9 +7,9 @@ import {
   mayBePreview,
   namesPart,
   withOptionsOf,
-  shownByPs,
+  isUpdateWithPreview,
   namesReplacement,
-} from "../provider/src/engine";
+} from "../provider/src/commandLine";
 
 const urn =
   "urn:pulumi:test::infra::pacemaker:index:SmtpStack$pulumi-nodejs:dynamic/pacemaker:FloatingIp::smtp_ip";
@@ -100,7 +99,14 @@ test("a preview is not taken for the update after it, in Node.js or in Python", 
   assert.equal(mayBePreview(["node", "--engine", "e"]), false);
 });
 
+test("an update shows a preview first, unless it is told not to", () => {
+  assert.equal(isUpdateWithPreview(["up", "--yes"]), true);
+  assert.equal(isUpdateWithPreview(["up", "--skip-preview"]), false);
+  assert.equal(isUpdateWithPreview(["update", "-yf"]), false);
+});
+
 test("a stack may be called as a command", () => {
+  assert.equal(isUpdateWithPreview(["refresh", "--stack", "up"]), false);
   assert.equal(isPreviewCommand(["up", "--yes", "--stack", "pre"]), false);
   assert.equal(
     isPreviewCommand(["--non-interactive", "preview", "-s", "up"]),
@@ -123,15 +129,3 @@ test("what is left as it is: what others are named for, or what is excluded by i
   assert.equal(isLeft("--exclude", "**::db"), true);
   assert.equal(isLeft("--exclude-protected"), false);
 });
-
-const hasPs = spawnSync("ps", ["-p", String(process.pid)]).status === 0;
-
-test(
-  "ps says of a process what /proc does, where there is none",
-  { skip: !hasPs && "there is no such ps" },
-  () => {
-    const pid = String(process.pid);
-    assert.equal(shownByPs("ppid", pid), String(process.ppid));
-    assert.match(shownByPs("command", pid), /node/);
-  },
-);

@@ -7,6 +7,18 @@ import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import type { Message } from "./cluster/report";
+import {
+  isDestroyCommand,
+  isPreviewCommand,
+  isUpdateWithPreview,
+  isYes,
+  leavesOut,
+  mayBePreview,
+  namesOthers,
+  namesPart,
+  namesReplacement,
+  withOptionsOf,
+} from "./commandLine";
 
 /** By the properties that a handler is given: the resource that they are of. */
 const urns = new WeakMap<object, string>();
@@ -171,36 +183,25 @@ export const forCommand = "PACEMAKER_PREVIEW_FOR_COMMAND";
 /** Whether this process belongs to that preview: the command looks at the cluster itself, and nobody reads what is foreseen here. */
 export const isForCommand = (): boolean => process.env[forCommand] === "1";
 
-/** Options whose next word is their value, and no command: a stack may be called "pre". */
-const valued = ["--stack", "-s", "--message", "-m", "--cwd", "-C"];
-
-/** Whether a command line of the CLI, without its first word, is that of a preview. */
-export const isPreviewCommand = (words: readonly string[]): boolean =>
-  holdsCommand(words, ["preview", "pre"]);
-
-function holdsCommand(
-  words: readonly string[],
-  names: readonly string[],
-): boolean {
-  return words.some(
-    (word, at) => names.includes(word) && !valued.includes(words[at - 1] ?? ""),
-  );
-}
-
 /** Whether this process belongs to `pulumi destroy`; where that cannot be seen, it does not. */
-export const isDestroy = (): boolean =>
-  isCommandOfRun((words) => holdsCommand(words, ["destroy", "down", "dn"]));
+export const isDestroy = (): boolean => isCommandOfRun(isDestroyCommand);
 
 /** Whether this process belongs to `pulumi preview`, of which no update follows; where that cannot be seen, it does not. */
 export const isPreviewAlone = (): boolean => isCommandOfRun(isPreviewCommand);
 
-function isCommandOfRun(
+const isCommandOfRun = (
   isMeant: (words: readonly string[]) => boolean,
-): boolean {
+): boolean =>
+  holdsOfRun(
+    ([program = "", ...words]) =>
+      /(^|\/)pulumi$/.test(program) && isMeant(words),
+  );
+
+/** Whether it holds of the CLI's command line; where that cannot be seen, it does not. */
+function holdsOfRun(holds: (argv: readonly string[]) => boolean): boolean {
   if (!isProviderProcess()) return false;
   try {
-    const [program, ...words] = argvOfCli();
-    return /(^|\/)pulumi$/.test(program ?? "") && isMeant(words);
+    return holds(argvOfCli());
   } catch {
     return false;
   }
@@ -217,28 +218,7 @@ export function isAskedToReplace(
   type: string,
   urn: string | undefined,
 ): boolean {
-  if (!isProviderProcess()) return false;
-  try {
-    return namesReplacement(argvOfCli(), type, urn);
-  } catch {
-    return false;
-  }
-}
-
-/** Whether these words of a command line name such a resource in `--replace` or `--target-replace`, wildcards included. */
-export function namesReplacement(
-  argv: readonly string[],
-  type: string,
-  urn: string | undefined,
-): boolean {
-  const named = givenTo(argv, ["--replace", "--target-replace"]);
-  if (urn === undefined)
-    return named.some(
-      (name) =>
-        name.includes("*") ||
-        name.toLowerCase().includes(`:${type.toLowerCase()}::`),
-    );
-  return named.some((name) => patternOf(name).test(urn));
+  return holdsOfRun((argv) => namesReplacement(argv, type, urn));
 }
 
 /**
@@ -251,109 +231,25 @@ export function leavesGroupOut(
   group: string,
   member: string | undefined,
 ): boolean {
-  if (!isProviderProcess()) return false;
-  try {
-    return leavesOut(argvOfCli(), group, member);
-  } catch {
-    return false;
-  }
-}
-
-/**
- * Whether these words of a command line leave it out. A wildcard is held against the URN that the group has where the program calls it
- * as the cluster does.
- */
-export function leavesOut(
-  argv: readonly string[],
-  group: string,
-  member: string | undefined,
-): boolean {
-  const urn = member?.replace(/\w+::(?:(?!::).)*$/, `ResourceGroup::${group}`);
-  const names = (name: string): boolean =>
-    urn === undefined || patternOf(name).test(urn);
-  const targets = givenTo(argv, ["--target", "-t"]);
-  const isTarget = (name: string): boolean =>
-    name.includes("*") ? names(name) : /(ResourceGroup|SmtpStack)::/.test(name);
-  return (
-    (targets.length > 0 &&
-      !argv.includes("--target-dependents") &&
-      !targets.some(isTarget)) ||
-    (urn !== undefined && givenTo(argv, ["--exclude", "-x"]).some(names))
-  );
+  return holdsOfRun((argv) => leavesOut(argv, group, member));
 }
 
 /** Whether a person has named what the run that this process belongs to is to change, or not to. */
 export function isPartOnly(): boolean {
-  if (!isProviderProcess()) return false;
-  try {
-    return namesPart(argvOfCli());
-  } catch {
-    return false;
-  }
+  return holdsOfRun(namesPart);
 }
 
 /** Whether Pulumi checks each resource of the program in this run, and compares each that is in the state. */
 export const asksAboutAll = (): boolean =>
   !isPartOnly() && !isYes(process.env.PULUMI_ENABLE_LEGACY_DIFF);
 
-/** Whether these words of a command line choose among the resources. */
-export function namesPart(argv: readonly string[]): boolean {
-  const options = ["--target", "-t", "--exclude", "-x", "--target-replace"];
-  return (
-    givenTo(argv, options).length > 0 ||
-    argv.some((word) => /^--exclude-protected(=true)?$/.test(word))
-  );
-}
-
 /**
  * Whether a person has the run that this process belongs to leave an object as it is, by naming others, or it. Pulumi's name of it is
  * mostly its id.
  */
 export function leavesAsIs(id: string): boolean {
-  if (!isProviderProcess()) return false;
-  try {
-    return namesOthers(argvOfCli(), id);
-  } catch {
-    return false;
-  }
+  return holdsOfRun((argv) => namesOthers(argv, id));
 }
-
-/** The same of these words of a command line. */
-export function namesOthers(argv: readonly string[], id: string): boolean {
-  const isIts = (name: string): boolean =>
-    patternOf(name.split("::").at(-1)!).test(id) ||
-    patternOf(name).test(`urn:pulumi:stack::project::type::${id}`);
-  const targets = givenTo(argv, ["--target", "-t"]);
-  return targets.length > 0
-    ? !targets.some(isIts)
-    : givenTo(argv, ["--exclude", "-x"]).some(isIts);
-}
-
-/** What a command line gives to these options, each as the next word, behind "=", or right behind a single letter. */
-function givenTo(argv: readonly string[], options: string[]): string[] {
-  return argv.flatMap((word, at) => {
-    const [option = "", ...value] = word
-
-      // Letters that take no value may stand before it.
-      .replace(/^-[yrfdj]+(?=[tx])/, "-")
-      .replace(/^(-\w)(?=[^=])/, "$1=")
-      .split("=");
-    if (!options.includes(option)) return [];
-    return [value.length > 0 ? value.join("=") : (argv[at + 1] ?? "")];
-  });
-}
-
-/** One star stands for what holds no colon, two for anything. */
-function patternOf(name: string): RegExp {
-  const text = name
-    .replace(/[.+?^${}()|[\]\\]/g, "\\$&")
-    .replace(/\*+/g, (stars) => (stars === "*" ? "[^:]*" : ".*"));
-  return new RegExp(`^${text}$`);
-}
-
-/** Whether the command line of a program does not rule out a preview. Python's host has its own spelling, in an update too. */
-export const mayBePreview = (argv: readonly string[]): boolean =>
-  argv.includes("--dry-run") || argv.includes("--dry_run");
 
 function followsPreview(engine: string): boolean {
   try {
@@ -362,11 +258,8 @@ function followsPreview(engine: string): boolean {
       .map(argvOf)
       .filter((argv) => argv[argv.indexOf("--engine") + 1] === engine);
     if (programs.length !== 1 || mayBePreview(programs[0]!)) return false;
-    const [program, ...words] = argvOfCli();
     return (
-      /(^|\/)pulumi$/.test(program ?? "") &&
-      words.some((word) => word === "up" || word === "update") &&
-      !words.some((word) => /^(--skip-preview|-\w*f)/.test(word)) &&
+      isCommandOfRun(isUpdateWithPreview) &&
       !Object.keys(process.env).some((name) => /SKIP_PREVIEW$/.test(name))
     );
   } catch {
@@ -382,37 +275,6 @@ function argvOfCli(): readonly string[] {
     known = withOptionsOf(process.env, argvOf(cliOf(String(process.ppid))));
   return known;
 }
-
-/** A command line with the options that choose among the resources, where the environment gives them in its place. */
-export function withOptionsOf(
-  env: NodeJS.ProcessEnv,
-  argv: readonly string[],
-): readonly string[] {
-  if (argv.length === 0) return argv;
-  const variable = (option: string) =>
-    env[`PULUMI_OPTION_${option.slice(2).replace("-", "_").toUpperCase()}`];
-  const lists = [
-    ["--target", "-t"],
-    ["--exclude", "-x"],
-    ["--replace"],
-    ["--target-replace"],
-  ];
-  return [
-    ...argv,
-    ...lists
-      .filter((spellings) => givenTo(argv, spellings).length === 0)
-      .flatMap(([option = ""]) =>
-        (variable(option)?.split(",") ?? [])
-          .filter(Boolean)
-          .map((urn) => `${option}=${urn}`),
-      ),
-    ...["--target-dependents", "--exclude-protected"].filter((option) =>
-      isYes(variable(option)),
-    ),
-  ];
-}
-
-const isYes = (value = ""): boolean => /^(1|true)$/i.test(value);
 
 /** The CLI's process: between it and us there may be the script that it started, or its host for Node.js. */
 function cliOf(pid: string): string {
