@@ -41,7 +41,7 @@ import { runsTogether, startedOn } from "../cluster/outcome/start";
 import { sayingWhatStays, stopResources } from "../cluster/change/stop";
 import { untilItsTurn } from "../cluster/change/stopOrder";
 import { transact } from "../cluster/transaction/transact";
-import { isPartOnly } from "../engine";
+import { isPartOnly, leavesAsIs } from "../engine";
 import { PacemakerError } from "../errors";
 import type { Cib } from "../model/cib";
 import type { PcsCommand } from "../pcs/commands";
@@ -238,15 +238,19 @@ export const resourceGroup = define<Known>()({
       )
         await startedOn(cluster, member, [member]);
     const { cib: made } = await observeRecent(cluster);
-    // Pulumi may ask about one that stands alone only later: it has to start itself then, though its inputs are the same.
-    for (const member of previous?.members ?? []) {
+    const waiting = (previous?.members ?? []).filter((member) => {
       const found = made.primitives.get(member);
       const isLeft =
         found?.group === undefined && found?.meta[stagedMark] === resourceId;
-      if (isLeft && !members.includes(member)) noteWork(cluster, member);
-    }
+      return isLeft && !members.includes(member);
+    });
+    // Pulumi may ask about one that stands alone only later: it has to start itself then, though its inputs are the same.
+    for (const member of waiting) noteWork(cluster, member);
     return {
-      outputs: foreignIn(cluster, inputs, previous),
+      outputs: {
+        ...foreignIn(cluster, inputs, previous),
+        ...leftForLater(inputs, waiting),
+      },
       existed: before.groups.has(resourceId),
       isStaged: members.some((member) => {
         const found = made.primitives.get(member);
@@ -499,6 +503,24 @@ function foreignIn(
     (member) => !isDeclared(cluster, member) && !wasOwn(member),
   );
   return foreign.length > 0 ? { foreign } : {};
+}
+
+/**
+ * For the state: members that have left, and that Pulumi does not ask about in this run, are members still. Whether they are to stand
+ * alone or to go shows in the next run, in which nothing else would have changed.
+ */
+function leftForLater(
+  { resourceId, members }: Inputs,
+  waiting: readonly string[],
+): { members?: string[] } {
+  const left = waiting.filter(leavesAsIs);
+  for (const member of left)
+    warn(
+      member,
+      `has left the group ${resourceId} and is stopped: it is not among the targets of this run. The next "pulumi up" without ` +
+        `targets starts it, or deletes it.`,
+    );
+  return left.length > 0 ? { members: [...members, ...left] } : {};
 }
 
 /** Whether nobody else starts a member that its group lets go: it is somebody else's, or was never declared to be in one. */

@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { clusterOf } from "../cluster/nodes/members";
-import { whyForbidden } from "../cluster/preview/examine";
+import { whyForbidden, type Bound } from "../cluster/preview/examine";
 import { expectQuestions, expectRehearsal } from "../cluster/preview/ready";
 import { warn, withoutWords } from "../cluster/report";
 import { observeShared } from "../cluster/transaction/observe";
@@ -53,8 +53,15 @@ interface Asked {
   };
 }
 
-/** How long the look at the whole program may take, in milliseconds: it has several steps, each with a bound of its own. */
-const patience = 120_000;
+/** The look at the whole program has several steps, each with a bound of its own. */
+const bound: Bound = {
+  milliseconds: 120_000,
+  late: (seconds) =>
+    new PacemakerError(
+      "timeout",
+      `the simulation of the whole program has not ended within ${seconds} s.`,
+    ),
+};
 
 /** By what the program calls them. */
 const all = new Map<string, Asked>();
@@ -323,7 +330,7 @@ async function lookAtCluster(
       await telling;
       if (excesses.length > 0) throw beyondGate(excesses);
     },
-    patience,
+    bound,
   );
 }
 

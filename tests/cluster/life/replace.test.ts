@@ -159,6 +159,25 @@ new pacemaker.SystemdResource("f", { connection, unit: "life-two", monitorInterv
     succeeded(await project.destroy());
   });
 
+  test("is not needed for a member that its group has let go alone: it starts with the next run", async (t) => {
+    const program = (...members: string[]) =>
+      programOf(
+        address("a", 31),
+        address("b", 32),
+        group("web", members, { adopt: "update" }),
+      );
+    const project = await makeProject(t, lab(), { program: program("a", "b") });
+    succeeded(await project.up());
+    project.writeProgram(program("a"));
+    const alone = succeeded(await project.up(["--target", "**::web"]));
+    assert.match(alone.output, /has left the group web and is stopped/);
+    succeeded(await project.up());
+    await whereAre(lab(), ["b"]);
+    assert.deepEqual(await membersOf(lab(), "web"), ["a"]);
+    nothingChanged(await project.up());
+    succeeded(await project.destroy());
+  });
+
   test("puts each member back into its place, the only one too, and a resource that stands alone", async (t) => {
     const before = await configuration(lab());
     for (const unit of ["life-one", "life-two"]) await makeUnit(t, lab(), unit);

@@ -21,18 +21,31 @@ export function isUnanswered(error: unknown): boolean {
  */
 const patience = { first: 5000, whole: 30_000 };
 
+/** How long a look may take once a node has let us in, and what is said of one that takes longer. */
+export interface Bound {
+  readonly milliseconds: number;
+  readonly late: (seconds: number) => PacemakerError;
+}
+
+const ofNodes: Bound = {
+  milliseconds: patience.whole,
+  late: (seconds) =>
+    new PacemakerError(
+      "timeout",
+      `the nodes have not all answered within ${seconds} s.`,
+    ),
+};
+
 const told = new WeakSet<Cluster>();
 
 /**
  * Looks at the cluster, and returns why it forbids what is declared. Where nobody can be asked, a warning says so once, and
  * nothing is returned: the change itself meets the reason.
- *
- * @param whole how long the look may take once a node has let us in, in milliseconds
  */
 export async function whyForbidden(
   cluster: Cluster,
   examine: () => Promise<void>,
-  whole = patience.whole,
+  bound = ofNodes,
 ): Promise<PacemakerError | undefined> {
   const looked = examine().then(() => undefined, asPacemakerError);
   const answered = observeShared(cluster).catch(() => undefined);
@@ -48,15 +61,7 @@ export async function whyForbidden(
   const error =
     late && !cluster.isReached
       ? late
-      : await endOf(
-          looked,
-          whole,
-          (seconds) =>
-            new PacemakerError(
-              "timeout",
-              `the nodes have not all answered within ${seconds} s.`,
-            ),
-        );
+      : await endOf(looked, bound.milliseconds, bound.late);
   if (!error || !isUnanswered(error)) return error;
   if (!told.has(cluster))
     warn(
