@@ -50,3 +50,14 @@ export function shareNode(
     (!proxy || !other.proxy || shareNode(proxy, other.proxy))
   );
 }
+
+/** Whether it is surely the same cluster: a node may have gone to another one, and behind a jump host the same addresses are others. */
+export function isSameCluster(old: Connection, now: Connection): boolean {
+  const still = old.hosts.filter((host) => now.hosts.includes(host));
+  return (
+    2 * still.length > old.hosts.length &&
+    portOf(old) === portOf(now) &&
+    (old.proxy === undefined) === (now.proxy === undefined) &&
+    shareNode(old, now)
+  );
+}

@@ -37,14 +37,17 @@ const withoutControls = (text: string): string =>
 export class PacemakerError extends Error {
   override readonly name = "PacemakerError";
 
+  /** Whether it says that a unit, an agent or a program is not there on a node, and nothing else. */
+  readonly isOfMissing: boolean;
+
   constructor(
     readonly kind: ErrorKind,
     message: string,
     /** The ssh address that the error is about, where there is one. */
     readonly host?: string,
-    /** Whether it says that a unit, an agent or a program is not there on a node, and nothing else. */
-    readonly isOfMissing = false,
+    { isOfMissing = false } = {},
   ) {
     super(withoutControls(message));
+    this.isOfMissing = isOfMissing;
   }
 }

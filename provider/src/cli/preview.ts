@@ -121,7 +121,7 @@ async function runPreview(
   }
   if (shown.hiding.length > 0)
     output.err(
-      `The secrets of ${shown.hiding.join(", ")} count as those that the cluster has: Pulumi hides them. "pulumi preview" sees what other ones do.\n`,
+      `The secrets of ${shown.hiding.join(", ")} count as those that the cluster has: Pulumi hides them. Run "pulumi preview" to see what a changed secret does.\n`,
     );
   const { operations } = shown.lacksSames
     ? stepsIn(text, options.plan, await knownStates(options, output))

@@ -104,7 +104,7 @@ const life = settingsLife<Inputs, object>({
         `${resourceId}: ${path} is no program on ${nodes.join(", ")}. Put it there, and let it be run ("chmod 755 ${path}"), on ` +
           `every node. Nothing was changed.`,
         undefined,
-        true,
+        { isOfMissing: true },
       );
   },
 });

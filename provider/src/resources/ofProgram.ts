@@ -2,7 +2,7 @@
 import { noteProgram, type Declarations } from "../cluster/change/handover";
 import { clusterOf, type Cluster } from "../cluster/nodes/members";
 import { leaveToWholePlan } from "../cluster/preview/preview";
-import { portOf, shareNode, userOf, type Connection } from "../connection";
+import { isSameCluster, userOf, type Connection } from "../connection";
 import { asksAboutAll, isProviderProcess } from "../engine";
 import type { Properties } from "./boundary";
 import { holdsUnknown } from "./inputs";
@@ -30,17 +30,6 @@ const reached = new Set<Cluster>();
 /** Whether a diff is that of a refresh, which changes nothing: it comes before Pulumi has had anything of the program checked. */
 export const isOfRefresh = (connection: Connection): boolean =>
   isProviderProcess() && !reached.has(clusterOf(connection));
-
-/** Whether it is surely the same cluster: a node may have gone to another one, and behind a jump host the same addresses are others. */
-function isSameCluster(old: Connection, now: Connection): boolean {
-  const still = old.hosts.filter((host) => now.hosts.includes(host));
-  return (
-    2 * still.length > old.hosts.length &&
-    portOf(old) === portOf(now) &&
-    (old.proxy === undefined) === (now.proxy === undefined) &&
-    shareNode(old, now)
-  );
-}
 
 /**
  * How the program reaches what a state knows by an older connection: the key of that may not be accepted any more, and what this process

@@ -67,13 +67,14 @@ export async function tellPlan(
   // Of what nobody has looked at, and of what is refused, nobody knows that it does nothing.
   const isWhole = changes.every(isDone);
   const isCalm = inCluster.length === 0 && isWhole;
+  const cib = parseCib(paper.first.text);
   const wordsFor = (fate: Fate): string | undefined => {
     const { operation, outcome } = fate;
     const isChange = changesCluster(operation);
     const isUpdate =
       isChange && operation.verb !== "delete" && !isNew(operation);
     if (fate === only || (isCalm && isUpdate))
-      return `this change ${describeAll(paper, operation, inCluster)}.`;
+      return `this change ${describeAll(paper, cib, operation, inCluster)}.`;
     // Files are never looked at here.
     const isLeft =
       isChange || (hasWork(operation) && outcome !== "not looked at");
@@ -140,32 +141,22 @@ function onlyCause(
   effects: readonly Effect[],
 ): Fate | undefined {
   if (!change || others.length > 0 || !isDone(change)) return undefined;
-  const { operation, outcome } = change;
   const hasOwnWords =
-    isNew(operation) &&
-    (outcome === "taken over" || describeNew(change, undefined) !== undefined);
+    isNew(change.operation) && describeNew(change, undefined) !== undefined;
   const isInvolved = effects.some(({ orTo, times }) => orTo ?? times);
   return hasOwnWords || isInvolved ? undefined : change;
 }
 
 function describeAll(
   { first }: Paper,
+  cib: Cib,
   { kind, inputs }: Operation,
   effects: readonly Effect[],
 ): string {
   const named = [inputs.resourceId, inputs.members, putOn(kind, inputs)];
   const ids = named.flat().filter((one) => typeof one === "string");
-  const held = heldByOperator(first.status, cibOf(first), ids);
+  const held = heldByOperator(first.status, cib, ids);
   return describeChange(foresightOf(effects), first.text, held?.why);
-}
-
-const cibs = new WeakMap<Paper["first"], Cib>();
-
-/** Hundreds of changes may ask. */
-function cibOf(moment: Paper["first"]): Cib {
-  const cib = cibs.get(moment) ?? parseCib(moment.text);
-  cibs.set(moment, cib);
-  return cib;
 }
 
 const happening = ({ effects }: Pick<Fate, "effects">): string =>

@@ -154,28 +154,29 @@ export function declaredAs(
 
 /** By SynchronizedFiles of the program, as far as Pulumi has asked: their files. */
 export function filesDeclared(cluster: Cluster): [string, unknown][] {
-  const kind = "synchronizedFiles ";
-  return [...(programs.get(cluster)?.asked ?? [])].flatMap(
-    ([what, declared]): [string, unknown][] =>
-      what.startsWith(kind)
-        ? [[what.slice(kind.length), (declared as { files?: unknown }).files]]
-        : [],
-  );
+  return askedOf(cluster, "synchronizedFiles").map(([id, declared]) => [
+    id,
+    (declared as { files?: unknown }).files,
+  ]);
 }
 
 /** By id: the primitives of the program, as far as Pulumi has asked. */
 export function primitivesDeclared(
   cluster: Cluster,
 ): Map<string, Pick<Primitive, "agent" | "options">> {
-  const kind = "primitive ";
   return new Map(
-    [...(programs.get(cluster)?.asked ?? [])].flatMap(([what, declared]) => {
+    askedOf(cluster, "primitive").map(([id, declared]) => {
       const { agent = "", options = {} } = declared as Partial<Primitive>;
-      return what.startsWith(kind)
-        ? [[what.slice(kind.length), { agent, options }] as const]
-        : [];
+      return [id, { agent, options }];
     }),
   );
+}
+
+/** The ids and inputs of those of one kind. */
+function askedOf(cluster: Cluster, kind: string): [string, unknown][] {
+  return [...(programs.get(cluster)?.asked ?? [])]
+    .filter(([what]) => what.startsWith(`${kind} `))
+    .map(([what, declared]) => [what.slice(kind.length + 1), declared]);
 }
 
 /** Whether the program declares it, and none but this group to hold it: once that lets it go, its own update starts nothing. */

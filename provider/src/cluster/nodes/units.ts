@@ -177,7 +177,7 @@ function refuseUnusable(
         `. Install the service there ("systemctl status ${declared}" shows what systemd knows), or correct "unit". ` +
         `Nothing was changed.`,
       undefined,
-      true,
+      { isOfMissing: true },
     );
   const names = new Set(found.map(({ unit }) => unit.name));
   if (names.size > 1)

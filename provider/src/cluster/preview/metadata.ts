@@ -52,8 +52,11 @@ export async function refuseUnlessDescribed(
         `Nothing was changed.`,
       undefined,
       // Each node that lacks it has one line, and any other line is a mistake.
-      wrong.length ===
-        [...looked.values()].filter((one) => one === undefined).length,
+      {
+        isOfMissing:
+          wrong.length ===
+          [...looked.values()].filter((one) => one === undefined).length,
+      },
     );
   }
   warnOfUnseen(
