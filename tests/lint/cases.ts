@@ -305,6 +305,15 @@ export const cases: Readonly<Record<string, Case>> = {
     has: [
       [
         "web",
+        undefined,
+        {
+          resources:
+            `<template id="units" class="systemd" type="nginx"><operations><op id="m" name="monitor" interval="10min"/></operations></template>` +
+            `<primitive id="web" template="units"/>`,
+        },
+      ],
+      [
+        "web",
         "pcs resource update web op monitor interval=30s timeout=60s on-fail=block",
         {
           resources: primitive("web", "systemd:nginx", {

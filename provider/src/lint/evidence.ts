@@ -122,18 +122,19 @@ export function defaultTimeout({
 
 /**
  * The command that changes an operation. pcs takes away what is not said again; what is nested in one cannot be said, so that there is none.
+ * Nor is there one for a primitive from a template: pcs finds no agent in it, and would leave the template's operation as it is.
  *
  * @param words what changes, in pcs's words
  */
 export function commandFor(
-  id: string,
+  { id, template }: Pick<Primitive, "id" | "template">,
   operation: Operation | undefined,
   words: string,
 ): { command?: string } {
   const kept = Object.entries(operation?.attributes ?? {})
     .filter(([name]) => name !== "timeout")
     .map(([name, value]) => ` ${name}=${value}`);
-  return operation?.nested
+  return operation?.nested || template !== undefined
     ? {}
     : { command: `pcs resource update ${id} ${words}${kept.join("")}` };
 }

@@ -89,7 +89,7 @@ export const nodeRules = {
             `A slow stop gets its node fenced, or leaves it blocked where there is no fencing: Pacemaker gives up after ${timeout}, and ` +
             `systemd would have ended it after ${seconds} s.`,
           ...commandFor(
-            found.id,
+            found,
             found.operations.find((one) => one.name === "stop"),
             `op stop timeout=${seconds + 10}s`,
           ),

@@ -118,7 +118,7 @@ export const resourceRules = {
         const { timeout, role: own } = idle.attributes;
         const interval = freeInterval(monitors.filter((one) => one !== idle));
         return commandFor(
-          id,
+          found,
           { ...idle, attributes },
           `op monitor interval=${interval}` +
             (timeout === undefined ? "" : ` timeout=${timeout}`) +
@@ -171,7 +171,7 @@ export const resourceRules = {
                   `only, and none comes meanwhile.`,
                 ...(isQuick &&
                   commandFor(
-                    found.id,
+                    found,
                     monitor,
                     `op monitor interval=${monitor.interval} timeout=60s`,
                   )),
@@ -202,7 +202,7 @@ export const resourceRules = {
         {
           object: found.id,
           why,
-          ...commandFor(found.id, monitor, `op monitor ${timesWithin(latest)}`),
+          ...commandFor(found, monitor, `op monitor ${timesWithin(latest)}`),
           otherwise: `Or declare "monitorInterval"; of a Primitive, "operations".`,
         },
       ];
