@@ -23,6 +23,14 @@ describe("an address that another resource holds", () => {
     });
   });
 
+  test("is no reason to change the id of a resource that is there", () => {
+    const both = holder("theirs", "192.0.2.80") + holder("mine", "192.0.2.81");
+    assert.throws(
+      look(both, "192.0.2.80"),
+      /already\. Choose another address.*give one of them a free address first/,
+    );
+  });
+
   test("in whatever spelling, by whatever agent, in a group or a clone", () => {
     assert.throws(
       look(holder("a", "2001:DB8:0::25"), "2001:db8::25"),

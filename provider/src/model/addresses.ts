@@ -65,8 +65,11 @@ export function refuseSecondHolder(
       `${id}: the cluster's resource ${other.id} holds the address ${ip} already. ` +
         (other.parent
           ? `It is in the ${other.parent.kind} ${other.parent.id}: leave the address to that, or remove it first. `
-          : `Set resourceId to "${other.id}" to take it over, or remove it first ("pcs resource delete ${other.id}"). Where it ` +
-            `is this one under another Pulumi name, keep its id (an SmtpStack's: idPrefix) and name the old one in aliases. `) +
+          : primitives.has(id)
+            ? `Choose another address, or take it from ${other.id} first. Where resources are to exchange their addresses, give one of ` +
+              `them a free address first, in a run of its own. `
+            : `Set resourceId to "${other.id}" to take it over, or remove it first ("pcs resource delete ${other.id}"). Where it ` +
+              `is this one under another Pulumi name, keep its id (an SmtpStack's: idPrefix) and name the old one in aliases. `) +
         `Nothing was changed.`,
     );
   }
