@@ -5,6 +5,7 @@ import * as pulumi from "@pulumi/pulumi";
 import {
   FloatingIp,
   LocationConstraint,
+  Tag,
   type ConnectionArgs,
 } from "../../provider/src";
 
@@ -124,4 +125,20 @@ test("behind another jump host, the same address is in another cluster", async (
     vip: ["location-vip-paris-03--INFINITY"],
   });
   assert.deepEqual(told("__program"), { vip: ["10.0.0.26"] });
+});
+
+test("what is put on a tag is put on what the tag names", async () => {
+  const registered = startProgram();
+  const connection = { hosts: ["192.0.2.11"] };
+  const named = new FloatingIp("named", { connection, ip: "192.0.2.25" });
+  const tag = new Tag("night", { connection, resources: [named, "theirs"] });
+  new Tag("day", { connection, resources: ["other"] });
+  const away = { node: "node-03", score: "-INFINITY" };
+  new LocationConstraint("away", { connection, resource: tag, ...away });
+  await pulumi.runtime.disconnect();
+  const told = JSON.parse(registered.get("named")!.__awaited as string);
+  assert.deepEqual(
+    [told.named, told.theirs, told.other],
+    [["away"], ["away"], undefined],
+  );
 });

@@ -443,13 +443,20 @@ function noteAll({ cluster, connection }: Paper, work: readonly Work[]): void {
       }),
     ),
   );
+  const tagged = new Map(
+    declared.flatMap(({ operation, inputs: { resourceId, resources } }) =>
+      operation.kind === "tag" && Array.isArray(resources)
+        ? [[resourceId, resources as string[]] as const]
+        : [],
+    ),
+  );
   noteAwaited(
     cluster,
     byId(
       declared.flatMap(({ operation, inputs }) =>
-        putOn(operation.kind, inputs).map(
-          (resource) => [resource, String(inputs.resourceId)] as const,
-        ),
+        putOn(operation.kind, inputs)
+          .flatMap((one) => [one, ...(tagged.get(one) ?? [])])
+          .map((resource) => [resource, String(inputs.resourceId)] as const),
       ),
     ),
   );

@@ -24,6 +24,9 @@ const dummies = (...ids: string[]): string =>
 const constraint = (kind: string, id: string, inputs: string): string =>
   `new pacemaker.${kind}Constraint("${id}", { connection, ${inputs} });\n`;
 
+const tag = (what: string): string =>
+  `const night = new pacemaker.Tag("night", { connection, resources: [${what}] });\n`;
+
 for (const suite of suitesOr("trixie"))
   onLab(suite, "what constraints are on", (lab) => {
     test("runs at no time where they forbid it", async (t) => {
@@ -52,6 +55,8 @@ for (const suite of suitesOr("trixie"))
       for (const [program, id] of [
         [address + away("address"), "address"],
         [group + away("both"), "member"],
+        [group + tag("both") + away("night"), "member"],
+        [address + tag("address") + away("night"), "address"],
         [
           dummies("a") +
             address +

@@ -10,6 +10,8 @@ interface Run {
   readonly written: Map<string, Promise<string>>;
   /** The objects that this program puts on resources from outside, such as constraints. One id may stand in several clusters. */
   readonly awaited: Awaited[];
+  /** The resources that this program's tags name: what is put on a tag is put on these. */
+  readonly tagged: Awaited[];
   /** What may not be disturbed at will. One id may stand in several clusters. */
   readonly limits: Limit[];
   /** The ids of all that the program declares, where they are known at once, and the type of each. */
@@ -51,7 +53,7 @@ function currentRun(): Run {
   const root = pulumi.runtime.getStackResource() ?? noRoot;
   const found = runs.get(root) ?? {
     ...{ declared: [], written: new Map(), awaited: [], ids: new Map() },
-    ...{ named: new Map(), groups: [], count: 0, limits: [] },
+    ...{ named: new Map(), groups: [], count: 0, limits: [], tagged: [] },
   };
   runs.set(root, found);
   return found;
@@ -101,11 +103,28 @@ export function noteAwaited(
   resources: readonly (string | undefined)[],
   where: Whereabouts,
 ): void {
-  if (typeof id !== "string") return;
-  const { awaited } = currentRun();
-  for (const resource of new Set(resources))
-    if (resource !== undefined) awaited.push({ id, resource, where });
+  currentRun().awaited.push(...naming(id, resources, where));
 }
+
+/** The same of the resources that a tag names. */
+export function noteTagged(
+  id: pulumi.Input<string>,
+  resources: readonly (string | undefined)[],
+  where: Whereabouts,
+): void {
+  currentRun().tagged.push(...naming(id, resources, where));
+}
+
+const naming = (
+  id: pulumi.Input<string>,
+  resources: readonly (string | undefined)[],
+  where: Whereabouts,
+): Awaited[] =>
+  [...new Set(resources)].flatMap((resource) =>
+    typeof id === "string" && resource !== undefined
+      ? [{ id, resource, where }]
+      : [],
+  );
 
 /** How long a resource waits to hear in which clusters others are, in milliseconds: where those depend on it, they do not say. */
 const longest = 1000;
@@ -129,15 +148,20 @@ async function othersKnown(
 export function awaitedInput(
   where: Whereabouts,
 ): pulumi.Output<string | undefined> {
-  const { awaited } = currentRun();
+  const { awaited, tagged } = currentRun();
   // Pulumi waits for the connection in any case.
   return where.known.apply(() =>
     atEnd(async () => {
-      await othersKnown(awaited);
+      await othersKnown([...awaited, ...tagged]);
+      const isHere = (one: Awaited) => !isElsewhere(where, one.where);
       const here: Record<string, string[]> = {};
-      for (const one of awaited)
-        if (!isElsewhere(where, one.where))
-          (here[one.resource] ??= []).push(one.id);
+      for (const one of awaited.filter(isHere)) {
+        const named = tagged.filter(
+          (tag) => tag.id === one.resource && isHere(tag),
+        );
+        for (const { resource } of [one, ...named])
+          (here[resource] ??= []).push(one.id);
+      }
       return Object.keys(here).length > 0 ? JSON.stringify(here) : undefined;
     }),
   );

@@ -19,6 +19,7 @@ import {
   noteDeclared,
   noteLimit,
   noteGroup,
+  noteTagged,
   ownInput,
   ownName,
   ownOfType,
@@ -77,6 +78,8 @@ interface ResourceKind<Args, Own> {
   readonly exclusive?: (args: Args) => pulumi.Input<string>;
   /** What it is put on from outside: that waits for it, where the program makes both. */
   readonly isOn?: (args: Args) => readonly (ResourceReference | undefined)[];
+  /** What it is a name for: what is put on it is put on these. */
+  readonly standsFor?: (args: Args) => readonly ResourceReference[];
   /** Whether it may wait for what is put on it. */
   readonly waits?: boolean;
   /** Whether resources may be its members. */
@@ -134,6 +137,7 @@ export function resourceClass<Args extends CommonArgs, Own>({
   outputs,
   exclusive,
   isOn,
+  standsFor,
   waits,
   isGroup,
   trades,
@@ -206,6 +210,8 @@ export function resourceClass<Args extends CommonArgs, Own>({
       noteId(this, made.resourceId, resourceId);
       beside?.(this as never, name, args, options?.retainOnDelete);
       if (named) noteAwaited(resourceId, named, where);
+      if (standsFor)
+        noteTagged(resourceId, standsFor(args).map(knownId), where);
     }
   }
   return Declared as unknown as ResourceClass<Args, Own>;

@@ -26,7 +26,8 @@ interface TagOutputs {
 
 /**
  * A name for several resources (`pcs tag create`). Constraints and `pcs resource disable` accept it in place of a
- * resource. It starts and stops nothing by itself.
+ * resource. It starts and stops nothing by itself. A new resource waits for the new constraints on its tags. If the
+ * constraints are there already, it may start before the tag names it, and move then.
  *
  * @example
  * const night = new Tag("night", { resources: [smtp.group, web] });
@@ -35,6 +36,7 @@ interface TagOutputs {
 export class Tag extends resourceClass<TagArgs, CommonOutputs & TagOutputs>({
   type: "Tag",
   outputs: {},
+  standsFor: ({ resources }) => (Array.isArray(resources) ? resources : []),
   prepare: ({ resources, ...args }) => ({
     ...args,
     resources: Array.isArray(resources) ? resources.map(idOf) : resources,
