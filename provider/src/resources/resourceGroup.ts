@@ -512,7 +512,7 @@ function foreignIn(
 function leftForLater(
   { resourceId, members }: Inputs,
   waiting: readonly string[],
-): { members?: string[] } {
+): { members?: string[]; incomplete?: true } {
   const left = waiting.filter(leavesAsIs);
   for (const member of left)
     warn(
@@ -520,7 +520,9 @@ function leftForLater(
       `has left the group ${resourceId} and is stopped: it is not among the targets of this run. The next "pulumi up" without ` +
         `targets starts it, or deletes it.`,
     );
-  return left.length > 0 ? { members: [...members, ...left] } : {};
+  return left.length > 0
+    ? { members: [...members, ...left], incomplete: true }
+    : {};
 }
 
 /** Whether nobody else starts a member that its group lets go: it is somebody else's, or was never declared to be in one. */

@@ -171,6 +171,12 @@ new pacemaker.SystemdResource("f", { connection, unit: "life-two", monitorInterv
     project.writeProgram(program("a"));
     const alone = succeeded(await project.up(["--target", "**::web"]));
     assert.match(alone.output, /has left the group web and is stopped/);
+    // The program is as it was, and the cluster is not.
+    project.writeProgram(program("a", "b"));
+    succeeded(await project.up());
+    await whereAre(lab(), ["a", "b"]);
+    project.writeProgram(program("a"));
+    succeeded(await project.up(["--target", "**::web"]));
     succeeded(await project.up());
     await whereAre(lab(), ["b"]);
     assert.deepEqual(await membersOf(lab(), "web"), ["a"]);
