@@ -1,5 +1,5 @@
 /** What a program says of members and their groups, each by itself, as far as Pulumi has asked about them in this process. */
-import { returningWith } from "../cluster/change/waiting";
+import { isLostWithTag, returningWith } from "../cluster/change/waiting";
 import type { Cluster } from "../cluster/nodes/members";
 import { warn } from "../cluster/report";
 import { PacemakerError } from "../errors";
@@ -83,7 +83,8 @@ export function awaits(
 ): string[] {
   const returning = returningWith(cluster, cib, ids, coming);
   const found = awaitedBy(cluster, cib, ids).filter(
-    (id) => !coming.has(id) && !returning.includes(id),
+    (id) =>
+      !coming.has(id) && !returning.includes(id) && !isLostWithTag(cluster, id),
   );
   const all = waitedFor.get(cluster) ?? new Set();
   waitedFor.set(cluster, all);

@@ -374,7 +374,6 @@ function comesBefore(one: Operation, other: Operation): boolean {
 
 /** Whether the one makes something without which the other cannot be. */
 function makesWhatIsNamed(one: Operation, other: Operation): boolean {
-  const { members, devices } = other.inputs;
   if (one.kind === "synchronizedFiles") {
     const file = neededOf(one.inputs.files, other.kind, other.inputs);
     const before = Object.keys((one.previous?.files ?? {}) as object);
@@ -389,9 +388,7 @@ function makesWhatIsNamed(one: Operation, other: Operation): boolean {
   return (
     one.verb === "create" &&
     other.verb !== "delete" &&
-    [...putOn(other.kind, other.inputs), members, devices]
-      .flat()
-      .includes(one.inputs.resourceId)
+    namedIn(other.kind, other.inputs).includes(one.inputs.resourceId)
   );
 }
 
@@ -499,6 +496,15 @@ export function putOn(kind: ProviderName, inputs: Properties): string[] {
   return [resource, withResource, first, then, ...inSets].filter(
     (one): one is string => typeof one === "string",
   );
+}
+
+/** The objects without which it cannot be: those, the members of a group, the devices of a level, the resources of a tag. */
+export function namedIn(kind: ProviderName, inputs: Properties): unknown[] {
+  const { members, devices, resources } = inputs;
+  return [
+    ...putOn(kind, inputs),
+    ...[members, devices, resources].filter(Array.isArray).flat(),
+  ];
 }
 
 /** Whether the cluster is to be something else by it: another connection, or another limit, is only stored. */

@@ -33,7 +33,7 @@ import {
   effectsIn,
   effectsOfProgram,
   effectsToTell,
-  putOn,
+  namedIn,
   rehearseProgram,
   type Operation,
 } from "./rehearsal";
@@ -214,13 +214,7 @@ function operationsOf(asked: readonly Asked[]): Operation[] {
   const bringing = asked.filter(({ kind }) => kind === "synchronizedFiles");
   return asked.flatMap(({ name, kind, urn, inputs, outcome }): Operation[] => {
     const { verb, previous } = outcome!;
-    const { members, devices } = inputs;
-    const named = [members, devices].flatMap((one) =>
-      Array.isArray(one) ? (one as unknown[]) : [],
-    );
-    const after = [...putOn(kind, inputs), ...named].flatMap(
-      (id) => urns.get(id) ?? [],
-    );
+    const after = namedIn(kind, inputs).flatMap((id) => urns.get(id) ?? []);
     // Pulumi does not tell what a resource depends on.
     for (const one of bringing)
       if (neededOf(one.inputs.files, kind, inputs) !== undefined)

@@ -90,6 +90,22 @@ for (const suite of suitesOr("trixie"))
       }
     });
 
+    test("starts where it is replaced, and its tag has gone with it", async (t) => {
+      const away = `resource: night, node: "node-03", score: "-INFINITY"`;
+      const project = await makeProject(t, lab(), {
+        program: dummies("a") + tag("a") + constraint("Location", "away", away),
+      });
+      succeeded(await project.up());
+      const made = await configuration(lab());
+      const foreseen = succeeded(await project.preview(["--replace", "**::a"]));
+      assert.doesNotMatch(foreseen.output, /would not run|will stop|refused/);
+      succeeded(await project.up(["--replace", "**::a"]));
+      assert.equal(await configuration(lab()), made);
+      succeeded(await project.up(["--target-replace", "**::a"]));
+      assert.equal((await statuses(lab())).get("a")?.role, "Started");
+      succeeded(await project.destroy());
+    });
+
     test("starts where they are gone from the program", async (t) => {
       const away = constraint(
         "Location",

@@ -38,6 +38,8 @@ interface Known {
   readonly bereft: Set<string>;
   /** By id: constraints that have gone with what they were about. */
   readonly lost: Map<string, XmlElement>;
+  /** Those of them that went with a tag, which had named nothing else. */
+  readonly lostWithTag: Set<string>;
   /** What is being deleted, or has been: of several members at once, none sees its group empty. */
   readonly leaving: Set<string>;
   /** What is being taken out this moment. */
@@ -66,6 +68,7 @@ function knownOf(cluster: Cluster): Known {
     disabled: new Set(),
     bereft: new Set(),
     lost: new Map(),
+    lostWithTag: new Set(),
     leaving: new Set(),
     going: new Set(),
     declared: new Map(),
@@ -304,7 +307,7 @@ export function isWaitedFor(
 
 /** A resource is about to go. Where it comes again, as in a replacement, what names it has to name it anew. */
 export function noteBereft(cluster: Cluster, cib: Cib, id: string): void {
-  const { bereft, lost, leaving } = knownOf(cluster);
+  const { bereft, lost, lostWithTag, leaving } = knownOf(cluster);
   leaving.add(id);
   const emptied = emptiedGroup(cib, [id, ...leaving]);
   const hot = standbyOf(cib, id);
@@ -315,7 +318,9 @@ export function noteBereft(cluster: Cluster, cib: Cib, id: string): void {
     ...(hot?.service === id ? [cloneOf(id)] : []),
   ];
   // A tag goes with the last that it names, and takes along what is on it.
-  const gone = [...going, ...tagsOnlyOf(cib, ...going, ...leaving)];
+  const tags = tagsOnlyOf(cib, ...going, ...leaving);
+  for (const one of goingWith(cib, tags)) lostWithTag.add(one.id);
+  const gone = [...going, ...tags];
   // What binds those that stand by for a group of the program is made with them: see `returnToStandby`.
   const { members } =
     [...knownOf(cluster).standby.values()].find((one) =>
@@ -331,6 +336,11 @@ export function noteBereft(cluster: Cluster, cib: Cib, id: string): void {
       bereft.add(one.id);
       if (one.called !== undefined) bereft.add(one.called);
     }
+}
+
+/** Whether a constraint has gone with its tag. Nothing waits for it: Pulumi may have left both as they are by then. */
+export function isLostWithTag(cluster: Cluster, id: string): boolean {
+  return knownOf(cluster).lostWithTag.has(id);
 }
 
 /** It has work to do, though its inputs are the same. */

@@ -26,8 +26,8 @@ interface TagOutputs {
 
 /**
  * A name for several resources (`pcs tag create`). Constraints and `pcs resource disable` accept it in place of a
- * resource. It starts and stops nothing by itself. A new resource waits for the new constraints on its tags. If the
- * constraints are there already, it may start before the tag names it, and move then.
+ * resource. It starts and stops nothing by itself. A new resource waits for the new constraints on its tags as for
+ * its own. If the constraints are there already, it may start before the tag names it, and move then.
  *
  * @example
  * const night = new Tag("night", { resources: [smtp.group, web] });
