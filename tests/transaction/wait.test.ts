@@ -418,6 +418,8 @@ describe("what was observed", () => {
       meanwhile = observeRecent(cluster);
       return undefined;
     };
-    assert.equal(await observeRecent(cluster), await meanwhile);
+    const seen = await observeRecent(cluster);
+    assert.equal(await meanwhile, seen);
+    assert.equal(await observeRecent(cluster), seen, "and right after it");
   });
 });

@@ -12,6 +12,7 @@ import {
 import type { TagArgs } from "./classes/tag";
 import { define, inputsOf } from "./define";
 import { adopt, connection, id } from "./inputs";
+import { declaredOn, isAwaited } from "./program";
 import { sameObject } from "./replaced";
 import { settingsLife } from "./settings";
 import { thereSeconds, untilThere } from "./there";
@@ -84,6 +85,14 @@ export const tag = define<object>()({
   name: "tag",
   schema,
   ...life,
+
+  // It may have gone with the last resource that it named, and a constraint on it cannot come back without it.
+  isWaitedFor({ connection, resourceId }) {
+    const cluster = clusterOf(connection);
+    return declaredOn(cluster, [resourceId]).some((id) =>
+      isAwaited(cluster, id),
+    );
+  },
 
   async read(state) {
     const { cib } = await observeShared(clusterOf(state.connection));

@@ -59,7 +59,7 @@ const bound: Bound = {
   late: (seconds) =>
     new PacemakerError(
       "timeout",
-      `the simulation of the whole program has not ended within ${seconds} s.`,
+      `the simulation of the whole program has not ended within ${seconds} s. Run "npx pulumi-pacemaker preview", which has no such limit.`,
     ),
 };
 

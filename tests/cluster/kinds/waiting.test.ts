@@ -7,6 +7,7 @@ import {
   makeProject,
   nothingChanged,
   onLab,
+  onNode,
   Sampler,
   statuses,
   succeeded,
@@ -103,6 +104,21 @@ for (const suite of suitesOr("trixie"))
       assert.equal(await configuration(lab()), made);
       succeeded(await project.up(["--target-replace", "**::a"]));
       assert.equal((await statuses(lab())).get("a")?.role, "Started");
+      // As a run leaves it that is killed between the deletion and the creation: the state still has the tag and the constraint.
+      await onNode(
+        lab(),
+        "node-01",
+        "pcs",
+        "resource",
+        "delete",
+        "a",
+        "--force",
+      );
+      assert.doesNotMatch(await configuration(lab()), /"night"/);
+      succeeded(await project.up(["--replace", "**::a"]));
+      assert.equal((await statuses(lab())).get("a")?.role, "Started");
+      assert.equal(await configuration(lab()), made);
+      nothingChanged(await project.up());
       succeeded(await project.destroy());
     });
 
