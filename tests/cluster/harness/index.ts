@@ -29,5 +29,5 @@ export {
 } from "./sampler";
 export { shareFolder } from "./share";
 export { smtpStack } from "./stack";
-export { eventually } from "./wait";
+export { during, eventually } from "./wait";
 export { wholeLife } from "./wholeLife";

@@ -4,6 +4,7 @@ import { execFileSync } from "node:child_process";
 import { test } from "node:test";
 import { inNamespace, type Lab } from "../../../lab";
 import {
+  during,
   eventually,
   makeProject,
   nothingChanged,
@@ -93,7 +94,7 @@ onLab("bookworm", "an engine that is killed", (lab) => {
         project.writeProgram(program("life-slow"));
         let cli = 0;
         const run = project.up([], { onStart: (pid) => (cli = pid) });
-        await eventually("the service to start", async () => {
+        await during(run, "the service starts", async () => {
           const text = "ls /run/life-starts 2>/dev/null || true";
           const found = Object.values(await onEveryNode(lab(), text));
           return found.some((one) => one !== "") || undefined;
