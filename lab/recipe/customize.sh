@@ -24,6 +24,12 @@ for generator in cryptsetup debug fstab getty gpt-auto hibernate-resume integrit
   ln -s /dev/null "$root/etc/systemd/system-generators/systemd-$generator-generator"
 done
 
+# pcsd starts ten workers, each of which loads all of pcs, and asks them ten times a second: most of the time of a boot.
+cat >>"$root/etc/default/pcsd" <<'PCSD'
+PCSD_WORKER_COUNT=1
+PCSD_CHECK_INTERVAL_MS=1000
+PCSD
+
 # The cluster that the packages bring along is not ours.
 rm -f "$root"/var/lib/pacemaker/cib/* "$root"/etc/corosync/corosync.conf "$root"/etc/corosync/authkey \
   "$root"/etc/pacemaker/authkey "$root"/etc/ssh/ssh_host_*_key "$root"/etc/ssh/ssh_host_*_key.pub
