@@ -19,6 +19,9 @@ export type Log = (line: string) => void;
 
 const BUILD_LIMIT = 40 * 60_000;
 
+/** The compiler is a Go program too, and most of its runs end before it would have to collect any garbage. */
+const FEW_COLLECTIONS = { GOGC: "off", GOMEMLIMIT: "1GiB" };
+
 /** "go1.25.11" or "1.26" as numbers. */
 export function goVersion(text: string): number[] {
   return (/(\d+(?:\.\d+)*)/.exec(text)?.[1] ?? "0").split(".").map(Number);
@@ -82,7 +85,7 @@ export async function compile(
   ];
   const result = await command("nice", args, {
     cwd: program.module,
-    env: { GOTMPDIR: temporary, ...goEnvironment() },
+    env: { GOTMPDIR: temporary, ...FEW_COLLECTIONS, ...goEnvironment() },
     timeout: BUILD_LIMIT,
     onStderrLine: () => packages++,
   });

@@ -15,12 +15,17 @@ export interface GoProgram {
 const VERSION_VARIABLE =
   "github.com/pulumi/pulumi/sdk/v3/go/common/version.Version";
 
-/** The flags of the vendor's own release builds, and a result that does not depend on the folder. */
+/**
+ * The flags of the vendor's own release builds, a result that does not depend on the folder, and less work for the compiler: nothing
+ * for a debugger, which the linker would drop anyway, and no inlining but in Go's own library, where the ciphers are.
+ */
 export function flags(version: string, ...more: string[]): string[] {
   return [
     "-mod=readonly",
     "-buildvcs=false",
     "-trimpath",
+    "-gcflags=all=-dwarf=false -l",
+    "-gcflags=std=-dwarf=false",
     ...more,
     "-ldflags",
     `-s -w -X ${VERSION_VARIABLE}=v${version}`,
