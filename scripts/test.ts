@@ -13,7 +13,7 @@ import {
   testLine,
 } from "./testing/print";
 import { endAll, runFile } from "./testing/run-file";
-import { findTests, largestFirst, select } from "./testing/select";
+import { findTests, groupOf, select } from "./testing/select";
 import { ensureSshd } from "./testing/sshd";
 import {
   NOTHING,
@@ -24,7 +24,8 @@ import {
   strict,
 } from "./testing/tally";
 import type { Tally } from "./testing/tally";
-import { commitOf, turnOf } from "./testing/turns";
+import { longestFirst, readTimes, recordTime } from "./testing/times";
+import { commitOf, fitsIn, turnOf } from "./testing/turns";
 
 const FILE_LIMIT = 15 * 60_000;
 const FAST_AT_ONCE = 2;
@@ -50,13 +51,23 @@ function testEnv(more: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return env;
 }
 
+/** Is asked when a file is next, with those that have ended by then. */
+type MayBegin = (file: string, ended: readonly FileResult[]) => boolean;
+
 async function runFiles(
   files: readonly string[],
   atOnce: number,
   more: (lane: number) => NodeJS.ProcessEnv,
+  mayBegin: MayBegin = () => true,
 ): Promise<Outcome> {
   const live = atOnce === 1; // one after another: show what happens while it happens
-  const results = await inPool(files, atOnce, async (file, lane) => {
+  const results: FileResult[] = [];
+  const notes: string[] = [];
+  await inPool(files, atOnce, async (file, lane) => {
+    if (!mayBegin(file, results)) {
+      notes.push(`${file}: it would not have ended in the time that was left`);
+      return;
+    }
     const started = Date.now();
     let current = "";
     let last = Date.now();
@@ -93,14 +104,24 @@ async function runFiles(
     }
     if (result.failures.length > 0) say(failureReport(result, !live));
     say("");
-    return result;
+    results.push(result);
+    if (isMeasured(result)) recordTime(REPO, result);
   });
   return {
     tally: results.map(({ tally }) => tally).reduce(add, NOTHING),
     ran: results,
     failed: results.filter(({ failures }) => failures.length > 0),
-    notes: [],
+    notes,
   };
+}
+
+/** A file that has failed may have ended early. */
+function isMeasured({ file, failures }: FileResult): boolean {
+  return (
+    process.env.PACEMAKER_TEST_MEASURE === "1" &&
+    groupOf(file) === "cluster" &&
+    failures.length === 0
+  );
 }
 
 async function prepareFast(files: readonly string[]): Promise<void> {
@@ -130,21 +151,27 @@ async function prepareCluster(
 ): Promise<PulumiCli | string[]> {
   const obstacles = await labObstacles(REPO);
   if (obstacles.length > 0) return obstacles;
-  try {
+  const bringCli = async (): Promise<PulumiCli> => {
     const cli = await ensurePulumi(say);
     if (files.some((file) => file.includes("/languages.")))
       await ensureLanguages(say);
-    // A person who runs one file may need one suite alone: that file's lab brings it.
-    if (isCI()) await prepareLabs(REPO, say);
     return cli;
-  } catch (error) {
-    return [(error as Error).message];
-  }
+  };
+  // Side by side, since a base keeps one core busy at most; and both to their end, so that no build outlives the run.
+  const [cli, labs] = await Promise.allSettled([
+    bringCli(),
+    // A person who runs one file may need one suite alone: that file's lab brings it.
+    isCI() ? prepareLabs(REPO, say) : undefined,
+  ]);
+  if (cli.status === "rejected") return [(cli.reason as Error).message];
+  if (labs.status === "rejected") return [(labs.reason as Error).message];
+  return cli.value;
 }
 
 async function runCluster(
   files: readonly string[],
   cli: PulumiCli | string[],
+  mayBegin: MayBegin,
 ): Promise<Outcome> {
   if (Array.isArray(cli)) return skipAll(files, cli);
   const { bin, version, source } = cli;
@@ -161,11 +188,16 @@ async function runCluster(
       REPO,
       say,
       (record) =>
-        runFiles(files, CLUSTER_AT_ONCE, (lane) => ({
-          PACEMAKER_TEST_CLI: bin,
-          PACEMAKER_TEST_LABS: record,
-          PACEMAKER_TEST_LANE: lanes[lane],
-        })),
+        runFiles(
+          files,
+          CLUSTER_AT_ONCE,
+          (lane) => ({
+            PACEMAKER_TEST_CLI: bin,
+            PACEMAKER_TEST_LABS: record,
+            PACEMAKER_TEST_LANE: lanes[lane],
+          }),
+          mayBegin,
+        ),
       // A person may keep a lab up between runs.
       isCI() ? lanes : [],
     );
@@ -230,28 +262,43 @@ function passSignalsOn(): void {
   }
 }
 
-/** What CI leaves to another commit's turn is said; who names files, or wants every suite, gets all of them. */
-function inTurn(files: readonly string[], words: readonly string[]): string[] {
+/**
+ * What CI leaves to another commit's turn is said; who names files, or wants every suite, gets all of them, however long it takes.
+ *
+ * @param started from when PACEMAKER_TEST_SECONDS counts
+ */
+function inTurn(
+  files: readonly string[],
+  words: readonly string[],
+  started: number,
+): { cluster: string[]; mayBegin: MayBegin } {
   const all =
     !isCI() ||
     process.env.PACEMAKER_EVERY_SUITE === "1" ||
     words.some((word) => word !== "fast" && word !== "cluster");
+  const times = readTimes(REPO);
   const { now, later } = turnOf(
-    largestFirst(REPO, files),
+    longestFirst(files, times),
     all ? undefined : commitOf(REPO),
   );
   if (later.length > 0)
     say(
       `Left to another commit's turn:\n${later.map((file) => `  ${file}`).join("\n")}\n`,
     );
-  return now;
+  const seconds = Number(process.env.PACEMAKER_TEST_SECONDS || Infinity);
+  return {
+    cluster: now,
+    mayBegin: (file, ended) =>
+      all ||
+      fitsIn(seconds - (Date.now() - started) / 1000, file, times, ended),
+  };
 }
 
 async function main(): Promise<number> {
   const started = Date.now();
   const words = process.argv.slice(2);
   const { fast, cluster: chosen } = select(findTests(REPO), words);
-  const cluster = inTurn(chosen, words);
+  const { cluster, mayBegin } = inTurn(chosen, words, started);
   if (fast.length + cluster.length === 0) {
     say(`no test file matches: ${words.join(" ") || "(all)"}`);
     say(closingLine({ ...NOTHING, failed: 0 }));
@@ -264,7 +311,8 @@ async function main(): Promise<number> {
   const cli = cluster.length > 0 ? prepareCluster(cluster) : [];
   if (fast.length > 0)
     outcomes.push(await runFiles(fast, FAST_AT_ONCE, () => ({})));
-  if (cluster.length > 0) outcomes.push(await runCluster(cluster, await cli));
+  if (cluster.length > 0)
+    outcomes.push(await runCluster(cluster, await cli, mayBegin));
   return summarize(outcomes, Date.now() - started);
 }
 

@@ -2,6 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { join } from "node:path";
+import { secondsOf, type Timed, type Times } from "./times";
 
 /** The first job, and random work of all kinds. */
 const ALWAYS = ["smtp-stack", "soak/chaos", "soak/preview"].map(
@@ -10,6 +11,7 @@ const ALWAYS = ["smtp-stack", "soak/chaos", "soak/preview"].map(
 const TURNS = 8;
 
 export interface Turn {
+  /** In the order in which they are to begin. */
   now: string[];
   /** Left to another commit's turn. */
   later: string[];
@@ -17,7 +19,7 @@ export interface Turn {
 
 /**
  * Which files a commit's turn is: an eighth of those in turns, and the few others. One commit's are always the same; with its
- * next one another eighth may come.
+ * next one another eighth may come. Where time is short, the last ones are left out (`fitsIn`), so each is the first for some commits.
  *
  * @param files in the order in which they are to be shared out: neighbours come in different turns
  * @param commit its name; undefined: all run
@@ -26,15 +28,38 @@ export function turnOf(
   files: readonly string[],
   commit: string | undefined,
 ): Turn {
+  if (commit === undefined) return { now: [...files], later: [] };
+  const hash = createHash("sha256").update(commit).digest();
+  const turn = hash.readUInt32BE(0) % TURNS;
   const inTurns = files.filter((file) => !ALWAYS.includes(file));
-  const turn =
-    commit === undefined
-      ? undefined
-      : createHash("sha256").update(commit).digest().readUInt32BE() % TURNS;
-  const later = inTurns.filter(
-    (_, index) => turn !== undefined && index % TURNS !== turn,
-  );
-  return { now: files.filter((file) => !later.includes(file)), later };
+  const ours = inTurns.filter((_, index) => index % TURNS === turn);
+  const first = hash.readUInt32BE(4) % ours.length;
+  const order = [...ours.slice(first), ...ours.slice(0, first)];
+  const always = files.filter((file) => ALWAYS.includes(file));
+  return {
+    // The first one begins at once: a long file would never fit behind the others.
+    now: [...order.slice(0, 1), ...always, ...order.slice(1)],
+    later: inTurns.filter((file) => !ours.includes(file)),
+  };
+}
+
+/**
+ * Whether a file may begin: it runs for every commit, or will end in time at the pace of this machine.
+ *
+ * @param ended the files of this run that have ended, which tell the pace
+ */
+export function fitsIn(
+  secondsLeft: number,
+  file: string,
+  times: Times,
+  ended: readonly Timed[],
+): boolean {
+  if (ALWAYS.includes(file)) return true;
+  const known = ended.filter((one) => one.file in times);
+  const took = known.reduce((sum, one) => sum + one.milliseconds / 1000, 0);
+  const usual = known.reduce((sum, one) => sum + secondsOf(one.file, times), 0);
+  const pace = took > usual ? took / usual : 1;
+  return secondsOf(file, times) * pace <= secondsLeft;
 }
 
 /** The commit that is checked out; undefined where there is none. */

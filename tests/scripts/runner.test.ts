@@ -28,7 +28,12 @@ import {
   isCI,
   strict,
 } from "../../scripts/testing/tally";
-import { commitOf, turnOf } from "../../scripts/testing/turns";
+import {
+  longestFirst,
+  readTimes,
+  recordTime,
+} from "../../scripts/testing/times";
+import { commitOf, fitsIn, turnOf } from "../../scripts/testing/turns";
 import { REPO } from "../../scripts/cli/places";
 
 suite("the closing line", () => {
@@ -98,6 +103,53 @@ suite("which files run", () => {
     const ran = new Set(turns.flatMap(({ now }) => now));
     assert.deepEqual([...ran].sort(), all);
     assert.deepEqual(turnOf(all, undefined), { now: all, later: [] });
+  });
+
+  test("each file is the first of some commit, and begins before those that always run", () => {
+    const all = findTests(REPO).filter((file) => file.includes("/cluster/"));
+    const turns = Array.from({ length: 1500 }, (_, at) => turnOf(all, `${at}`));
+    const firsts = new Set(turns.map(({ now }) => now[0]));
+    const always = all.filter((file) => !firsts.has(file));
+    assert.equal(always.length, 3);
+    for (const { now } of turns) assert.deepEqual(now.slice(1, 4), always);
+  });
+
+  test("a file begins if it will end in time, at the pace that the run has had", () => {
+    const times = { a: 100, b: 200 };
+    const ended = (file: string, seconds: number) => [
+      { file, milliseconds: seconds * 1000 },
+    ];
+    assert.equal(fitsIn(200, "b", times, []), true);
+    assert.equal(fitsIn(199, "b", times, []), false);
+    assert.equal(fitsIn(300, "b", times, ended("a", 150)), true);
+    assert.equal(fitsIn(299, "b", times, ended("a", 150)), false);
+    // What has failed at once does not make the machine fast, and what was never measured does not make it slow.
+    assert.equal(fitsIn(199, "b", times, ended("a", 1)), false);
+    assert.equal(fitsIn(200, "b", times, ended("new", 900)), true);
+    assert.equal(fitsIn(300, "new", times, []), false);
+    assert.equal(fitsIn(Infinity, "new", times, []), true);
+    const always = "tests/cluster/smtp-stack.test.ts";
+    assert.equal(fitsIn(-1, always, times, []), true);
+  });
+
+  test("a time that is measured replaces the file's own, and no other", (t) => {
+    const repo = mkdtempSync(join(tmpdir(), "pacemaker-times-"));
+    t.after(() => rmSync(repo, { recursive: true, force: true }));
+    mkdirSync(join(repo, "scripts/testing"), { recursive: true });
+    writeFileSync(join(repo, "scripts/testing/times.json"), '{"a":1,"b":5}');
+    recordTime(repo, { file: "a", milliseconds: 9_400 });
+    const times = readTimes(repo);
+    assert.deepEqual(times, { a: 9, b: 5 });
+    assert.deepEqual(longestFirst(["b", "a", "new"], times), ["new", "a", "b"]);
+  });
+
+  test("no time is kept of a file that is gone", () => {
+    const all = findTests(REPO);
+    const timed = Object.keys(readTimes(REPO));
+    assert.deepEqual(
+      timed.filter((file) => !all.includes(file)),
+      [],
+    );
   });
 
   test("a commit is found by its name, and its absence is none", (t) => {
