@@ -115,10 +115,12 @@ async function runFiles(
   };
 }
 
-/** A file that has failed may have ended early. */
-function isMeasured({ file, failures }: FileResult): boolean {
+/** Outside CI more suites run, and a file that has failed may have ended early. */
+function isMeasured({ file, failures, tally }: FileResult): boolean {
   return (
     process.env.PACEMAKER_TEST_MEASURE === "1" &&
+    isCI() &&
+    tally.skipped === 0 &&
     groupOf(file) === "cluster" &&
     failures.length === 0
   );
@@ -276,11 +278,9 @@ function inTurn(
     !isCI() ||
     process.env.PACEMAKER_EVERY_SUITE === "1" ||
     words.some((word) => word !== "fast" && word !== "cluster");
+  const commit = all ? undefined : commitOf(REPO);
   const times = readTimes(REPO);
-  const { now, later } = turnOf(
-    longestFirst(files, times),
-    all ? undefined : commitOf(REPO),
-  );
+  const { now, later } = turnOf(longestFirst(files, times), commit);
   if (later.length > 0)
     say(
       `Left to another commit's turn:\n${later.map((file) => `  ${file}`).join("\n")}\n`,
@@ -289,8 +289,8 @@ function inTurn(
   return {
     cluster: now,
     mayBegin: (file, ended) =>
-      all ||
-      fitsIn(seconds - (Date.now() - started) / 1000, file, times, ended),
+      commit === undefined ||
+      fitsIn(seconds - (Date.now() - started) / 1000, file, now, times, ended),
   };
 }
 

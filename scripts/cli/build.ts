@@ -117,7 +117,7 @@ export async function build(go: string, dir: string, log: Log): Promise<void> {
   const bin = join(aside, "bin");
   mkdirSync(bin, { recursive: true });
   log(
-    `building the Pulumi CLI ${OWN_VERSION} from its Go modules: about 5 minutes on 2 cores, once`,
+    `building the Pulumi CLI ${OWN_VERSION} from its Go modules: about 6 minutes on 2 cores, once`,
   );
   for (const program of PROGRAMS) await compile(go, program, bin, log);
   const script = join(bin, basename(RESOURCE_SCRIPT));

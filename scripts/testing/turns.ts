@@ -44,22 +44,29 @@ export function turnOf(
 }
 
 /**
- * Whether a file may begin: it runs for every commit, or will end in time at the pace of this machine.
+ * Whether a file may begin: it runs for every commit, or all will end in time with it, at the pace of this machine.
  *
+ * @param order the files of this run: those behind it that always run may have to share the other lane
  * @param ended the files of this run that have ended, which tell the pace
  */
 export function fitsIn(
   secondsLeft: number,
   file: string,
+  order: readonly string[],
   times: Times,
   ended: readonly Timed[],
 ): boolean {
   if (ALWAYS.includes(file)) return true;
+  const sumOf = (files: readonly string[]) =>
+    files.reduce((sum, one) => sum + secondsOf(one, times), 0);
   const known = ended.filter((one) => one.file in times);
   const took = known.reduce((sum, one) => sum + one.milliseconds / 1000, 0);
-  const usual = known.reduce((sum, one) => sum + secondsOf(one.file, times), 0);
+  const usual = sumOf(known.map((one) => one.file));
   const pace = took > usual ? took / usual : 1;
-  return secondsOf(file, times) * pace <= secondsLeft;
+  const owed = order
+    .slice(order.indexOf(file) + 1)
+    .filter((one) => ALWAYS.includes(one));
+  return Math.max(sumOf([file]), sumOf(owed)) * pace <= secondsLeft;
 }
 
 /** The commit that is checked out; undefined where there is none. */

@@ -119,17 +119,22 @@ suite("which files run", () => {
     const ended = (file: string, seconds: number) => [
       { file, milliseconds: seconds * 1000 },
     ];
-    assert.equal(fitsIn(200, "b", times, []), true);
-    assert.equal(fitsIn(199, "b", times, []), false);
-    assert.equal(fitsIn(300, "b", times, ended("a", 150)), true);
-    assert.equal(fitsIn(299, "b", times, ended("a", 150)), false);
+    assert.equal(fitsIn(200, "b", [], times, []), true);
+    assert.equal(fitsIn(199, "b", [], times, []), false);
+    assert.equal(fitsIn(300, "b", [], times, ended("a", 150)), true);
+    assert.equal(fitsIn(299, "b", [], times, ended("a", 150)), false);
     // What has failed at once does not make the machine fast, and what was never measured does not make it slow.
-    assert.equal(fitsIn(199, "b", times, ended("a", 1)), false);
-    assert.equal(fitsIn(200, "b", times, ended("new", 900)), true);
-    assert.equal(fitsIn(300, "new", times, []), false);
-    assert.equal(fitsIn(Infinity, "new", times, []), true);
+    assert.equal(fitsIn(199, "b", [], times, ended("a", 1)), false);
+    assert.equal(fitsIn(200, "b", [], times, ended("new", 900)), true);
+    assert.equal(fitsIn(300, "new", [], times, []), false);
+    assert.equal(fitsIn(Infinity, "new", [], times, []), true);
     const always = "tests/cluster/smtp-stack.test.ts";
-    assert.equal(fitsIn(-1, always, times, []), true);
+    assert.equal(fitsIn(-1, always, [], times, []), true);
+    // It takes no lane from what has to run in any case.
+    const owed = { ...times, [always]: 500 };
+    assert.equal(fitsIn(499, "a", ["a", always], owed, []), false);
+    assert.equal(fitsIn(500, "a", ["a", always], owed, []), true);
+    assert.equal(fitsIn(100, "a", [always, "a"], owed, []), true);
   });
 
   test("a time that is measured replaces the file's own, and no other", (t) => {
