@@ -47,7 +47,14 @@ async function run(
   child.stdout.setEncoding("utf8").on("data", (text) => (stdout += text));
   child.stderr.setEncoding("utf8").on("data", (text) => (stderr += text));
   const closed = once(child, "close");
-  await during?.(child);
+  try {
+    await during?.(child);
+  } catch (error) {
+    child.kill("SIGKILL");
+    await closed;
+    const said = `${args[0]} had printed:\n${stdout}${stderr}`;
+    throw new Error(`${(error as Error).message}\n${said}`, { cause: error });
+  }
   const [code] = (await closed) as [number];
   return { code, stdout, stderr };
 }

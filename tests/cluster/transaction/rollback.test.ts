@@ -4,7 +4,7 @@ import type { Lab } from "../../../lab";
 import { parseCib, type Cib } from "../../../provider/src/model/cib";
 import {
   cibText,
-  eventually,
+  during,
   failedWith,
   makeProject,
   onEveryNode,
@@ -13,6 +13,7 @@ import {
   statuses,
   succeeded,
   whereAre,
+  type Outcome,
 } from "../harness";
 
 const unit = "/etc/systemd/system/broken.service";
@@ -45,19 +46,15 @@ new pacemaker.ResourceGroup("web", {
 const read = async (lab: Lab): Promise<Cib> => parseCib(await cibText(lab));
 
 /** Operators who work on while the group is on its way: on a property, on a member, and on a constraint. */
-async function operate(lab: Lab): Promise<void> {
-  await eventually(
-    "the service to fail",
-    async () => {
-      const text = await onNode(
-        lab,
-        lab.nodes[1]!.name,
-        ...["crm_mon", "-1", "--output-as=xml"],
-      );
-      return /<failure /.test(text) ? true : undefined;
-    },
-    120,
-  );
+async function operate(lab: Lab, run: Promise<Outcome>): Promise<void> {
+  await during(run, "the service fails", async () => {
+    const text = await onNode(
+      lab,
+      lab.nodes[1]!.name,
+      ...["crm_mon", "-1", "--output-as=xml"],
+    );
+    return /<failure /.test(text) ? true : undefined;
+  });
   const node = lab.nodes[1]!.name;
   await onNode(
     lab,
@@ -100,7 +97,8 @@ onLab("bookworm", "a start that fails, with rollback", (lab) => {
     const project = await makeProject(t, lab(), {
       program: program(["address", "service"]),
     });
-    const [outcome] = await Promise.all([project.up(), operate(lab())]);
+    const run = project.up();
+    const [outcome] = await Promise.all([run, operate(lab(), run)]);
     failedWith(
       outcome,
       "waited for web to start",
@@ -134,7 +132,8 @@ onLab("bookworm", "a start that fails, with rollback", (lab) => {
     succeeded(await project.up());
     const node = await whereAre(lab(), ["address"]);
     project.writeProgram(program(["address", "service"]));
-    const [outcome] = await Promise.all([project.up(), operate(lab())]);
+    const run = project.up();
+    const [outcome] = await Promise.all([run, operate(lab(), run)]);
     failedWith(
       outcome,
       "waited for web to start",
