@@ -210,16 +210,8 @@ function operationsOf({ sections }: Adopted): Operation[] {
 }
 
 function changesIn({ results, paper, stopped }: Rehearsal): string[] {
-  const configurationIn = ({ text }: Moment) =>
-    /<configuration[^]*<\/configuration>/.exec(text)?.[0];
-  const isSame = configurationIn(paper.first) === configurationIn(paper.now());
   const changed = results
-    .filter(
-      ({ outcome }) =>
-        outcome !== "taken over" &&
-        // What has no object of its own, as a group that stands by hot, counts as created.
-        !(isSame && outcome === "created"),
-    )
+    .filter(({ outcome }) => outcome !== "taken over")
     .map(({ operation, outcome, why }) =>
       [
         `${operation.name} ${outcome === "not looked at" ? "could not be checked" : `would be ${outcome}`}`,

@@ -43,6 +43,7 @@ import { wasMadeAhead } from "./ahead";
 import { noteAwaited, noteCopy, noteDeclared } from "./program";
 import { noteReplaced } from "./replaced";
 import type { ProviderName } from "./shim";
+import { standbyFound } from "./standby";
 
 /** What Pulumi is going to do with one resource. */
 export interface Operation {
@@ -525,7 +526,7 @@ export function hasWork({
 }
 
 async function rehearseOne(
-  { now, connection, cluster }: Paper,
+  { first, now, connection, cluster }: Paper,
   { kind: name, verb, urn, inputs: given }: Operation,
   inputs: Properties,
   previous: Properties | undefined,
@@ -588,14 +589,18 @@ async function rehearseOne(
     kind.isWaitedFor?.(wanted) !== true
   )
     return { outcome: "unchanged" };
-  const before = objectOf(now(), name, wanted.resourceId);
+  // A group that stands by hot has no object of its own: it is a clone and constraints.
+  const isHot = verb === "create" && standsByHot(first, inputs);
+  const object = () =>
+    isHot ? configurationOf(now()) : objectOf(now(), name, wanted.resourceId);
+  const before = object();
   await kind.apply(wanted, verb === "same" ? (state ?? wanted) : state);
   noteWhole(cluster, names);
   const isNew =
     before === undefined || wasMadeAhead(cluster, wanted.resourceId);
   if (isNew && verb === "create") return { outcome: "created" };
-  const after = objectOf(now(), name, wanted.resourceId);
-  // Of what has no object of its own, such as a group that stands by hot, it does not show.
+  const after = object();
+  // Of what has no object of its own it does not show.
   const isSame = before !== undefined && before === after;
   return {
     outcome: !isSame
@@ -648,6 +653,21 @@ function objectOf(
   const part = parts[kind];
   const found = part === undefined ? byId.get(id) : child(configuration, part);
   return found && renderXml(found);
+}
+
+function configurationOf(moment: Moment): string | undefined {
+  const { configuration } = elementsOf(moment);
+  return configuration && renderXml(configuration);
+}
+
+/** Whether these inputs declare a group that stands by hot, and the cluster has it so. */
+function standsByHot(
+  { text }: Moment,
+  { standby, resourceId, members }: Properties,
+): boolean {
+  if (standby !== "hot" || !Array.isArray(members)) return false;
+  const ids = members.map(String);
+  return standbyFound(parseCib(text), String(resourceId), ids) === "hot";
 }
 
 interface Elements {

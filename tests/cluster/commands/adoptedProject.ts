@@ -4,6 +4,7 @@ import { chmodSync, mkdirSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import type { TestContext } from "node:test";
 import type { Lab } from "../../../lab";
+import type { Report } from "../../../provider/src/rehearsal/report";
 import {
   configuration,
   epoch,
@@ -12,7 +13,7 @@ import {
   type Project,
 } from "../harness";
 import { runInLab } from "../harness/pulumi";
-import { ours } from "../postfix/command";
+import { ours, oursIn } from "../postfix/command";
 
 /** Runs the commands at the head of the program, as a person does, in a new project of it. */
 export async function projectOf(
@@ -60,6 +61,15 @@ export async function takenOverWhole(
   assert.equal(code, 0);
   assert.doesNotMatch(stdout, /PRIVATE KEY|Not declared|Left as it is/);
   const project = await projectOf(test, lab, stdout);
+  const previewed = await oursIn(project, ["preview", "--json"]);
+  assert.equal(previewed.code, 0, previewed.stdout + previewed.stderr);
+  const { results, effects } = JSON.parse(previewed.stdout) as Report;
+  assert.ok(results.length > 0);
+  assert.deepEqual(
+    results.filter(({ outcome }) => outcome !== "taken over"),
+    [],
+  );
+  assert.deepEqual(effects, []);
   const up = succeeded(await project.up());
   assert.deepEqual(Object.keys(up.changes), ["create"]);
   assert.equal(await epoch(lab), version, "the CIB was changed");

@@ -14,6 +14,7 @@ import {
   succeeded,
   type Project,
 } from "../harness";
+import { takenOverWhole } from "../commands/adoptedProject";
 import { inAnyOrder, sampled, stackOf } from "./hotStack";
 
 // Nothing in it depends on Pacemaker's version.
@@ -48,6 +49,7 @@ ${stackOf("hot", second)}`);
     const made = inAnyOrder(await configuration(lab()));
     assert.match(made, /colocation-smtp_ip2-smtp_ip-INFINITY/);
     nothingChanged(await project.up(["--refresh", "--expect-no-changes"]));
+    await takenOverWhole(t, lab());
 
     // What others change is shown, and mended.
     for (const script of [
