@@ -142,7 +142,7 @@ for (const suite of suitesOr("trixie"))
     });
 
     // What is in the state does not depend on the cluster's versions.
-    if (suite !== "bookworm") return;
+    if (suite !== "trixie") return;
 
     test("installed, then linked, then edited: one state, one text of the provider", async (t) => {
       const clean = await configuration(lab());
