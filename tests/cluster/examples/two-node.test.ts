@@ -5,6 +5,7 @@ import {
   execOnNode,
   labDown,
   startNode,
+  stopNode,
   waitOnline,
   type Lab,
 } from "../../../lab";
@@ -115,6 +116,24 @@ for (const suite of suitesOr("trixie"))
           await waitOnline(lab);
           await watch.begin(lost);
           assert.equal(await serves(lab, other), other);
+
+          // Without power it answers no client, from the first moment.
+          await watch.end(other);
+          const off = Date.now();
+          await stopNode(lab, other);
+          await eventually(
+            `the web server on ${lost}`,
+            async () =>
+              (await whereAre(lab, ["web_ip", "web_service"], lost)) === lost ||
+              undefined,
+            60,
+          );
+          assert.equal(await serves(lab, lost), lost);
+          const seconds = ((Date.now() - off) / 1000).toFixed(1);
+          t.diagnostic(`power lost: the other node answers after ${seconds} s`);
+          await startNode(lab, other);
+          await waitOnline(lab);
+          await watch.begin(other);
         },
       });
     });
