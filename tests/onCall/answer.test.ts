@@ -375,7 +375,7 @@ off does not run:
   );
   assert.ok(
     text.includes(`
-What else there is runs: mail on node-02; web-clone on node-01 and node-02;
+All other resources run: mail on node-02; web-clone on node-01 and node-02;
   web_ip on node-01.
 `),
   );

@@ -74,7 +74,7 @@ Differs from the stack
 
 Mail queues: node-01 3 (oldest 2 h), node-02 empty, node-03 unknown
 
-Why, and what ends it: npx pulumi-pacemaker explain
+For the cause and the fix: npx pulumi-pacemaker explain
 `;
 
 for (const suite of suites)

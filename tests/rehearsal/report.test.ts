@@ -155,7 +155,7 @@ suite("what a rehearsal has shown", () => {
       no
       not | so, for a <group>
     1 unchanged
-What this program does not declare goes along:
+Also affected, but not in this program:
     theirs moves from two to one
 On the nodes:
     systemctl disable web.service on two

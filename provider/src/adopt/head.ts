@@ -39,7 +39,7 @@ export function headOf(
       ? `Made by "pulumi-pacemaker adopt". First read its messages: they say what "pulumi up" would change, or cannot take over.`
       : `Made by "pulumi-pacemaker adopt": "pulumi up" takes all of it over, and changes nothing.`,
     "",
-    "How it is reached, where the stack does not know that yet:",
+    "These commands store the connection in the stack. Run them once:",
     ...commandsFor(connection, keysOf, keyFile).map((line) => `    ${line}`),
     ...(commands.length > 0
       ? [

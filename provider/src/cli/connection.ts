@@ -22,7 +22,7 @@ export const connectionOptions = {
 export const connectionHelp = `  --host HOST          the ssh address of a node; once for each node. Without it, the
                        connection is that of the Pulumi stack in this folder:
                        its pacemaker:connection, or else the one in its state.
-                       The next four count before what that connection says
+                       The next four options override that connection
   --port PORT          the ssh port (22)
   --user USER          the login user (root)
   --identity FILE      a private key without a passphrase (those of the agent)

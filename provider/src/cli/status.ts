@@ -23,7 +23,7 @@ export const statusCommand = command({
   usage: "[--watch | --json] [CONNECTION]",
   help: `status shows the nodes, what runs where, the addresses, the last failovers as far as
 Pacemaker remembers them, failures, and Postfix's queues; in the folder of a
-Pulumi project also what the cluster has otherwise than the stack's state.
+Pulumi project also how the cluster differs from the stack's state.
 
   --watch              looks every 2 s, until Ctrl-C
   --json               for programs
@@ -68,7 +68,7 @@ async function status(
   { watch, json, stack }: StatusOptions,
   { out }: Output,
 ): Promise<number> {
-  if (watch && json) throw new WrongUsage("--watch goes without --json");
+  if (watch && json) throw new WrongUsage("--watch cannot be used with --json");
   const look = looker(clusterOf(connection), stack);
   if (watch) return watchOn(look, out);
   const report = await look();

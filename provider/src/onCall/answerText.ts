@@ -17,7 +17,7 @@ export function answersAsText(
   const places = right.map(({ id, nodes }) => `${id} on ${listed(nodes)}`);
   const all =
     wrong.length > 0
-      ? "What else there is runs"
+      ? "All other resources run"
       : remarks.length > 0
         ? "All of it runs"
         : "All is well";

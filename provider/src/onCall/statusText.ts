@@ -35,10 +35,12 @@ export function statusAsText(report: StatusReport): string {
       remarks.map(({ why }) => fit(`  - ${why}`)),
     ),
     ...section("Differs from the stack", driftLines(drift)),
-    ...(drift?.length === 0 ? ["", "All is as the stack has it."] : []),
+    ...(drift?.length === 0
+      ? ["", "The cluster matches the stack's state."]
+      : []),
     ...(queues ? ["", ...wrap(queueLine(queues), "Mail queues: ")] : []),
     ...(resources.some(({ state }) => state !== "runs") || remarks.length > 0
-      ? ["", "Why, and what ends it: npx pulumi-pacemaker explain"]
+      ? ["", "For the cause and the fix: npx pulumi-pacemaker explain"]
       : []),
   ]
     .map((line) => `${line}\n`)

@@ -32,7 +32,7 @@ export function asMarkdown(report: Report): string {
         ]
       : ["No resource of this cluster changes.", ""]),
     ...list(
-      "What this program does not declare goes along:",
+      "Also affected, but not in this program:",
       others.map(({ resource, words }) => `\`${resource}\` ${words}`),
     ),
     ...list(

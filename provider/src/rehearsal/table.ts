@@ -40,7 +40,7 @@ export function asTable(report: Report): string {
     `Cluster of ${hosts.join(", ")}:`,
     ...lines,
     ...(same > 0 ? [`    ${same} unchanged`] : []),
-    ...section("What this program does not declare goes along:", others),
+    ...section("Also affected, but not in this program:", others),
     ...section(
       "On the nodes:",
       units.map((unit) => `    ${unit}`),

@@ -68,7 +68,7 @@ for (const suite of suitesOr("bookworm"))
         "off does not run:\n  - off is disabled by an operator (target-role=Stopped)\n        pcs resource enable off\n",
         "  - banned is banned from node-02 by the constraint ban-2\n        pcs constraint delete ban-2\n",
         "broken does not run:\n  - broken failed to ",
-        `What else there is runs: smtp-stack on ${second}.\n`,
+        `All other resources run: smtp-stack on ${second}.\n`,
         `  - ${first} is in standby\n        pcs node unstandby ${first}\n`,
       ])
         assert.ok(
@@ -171,9 +171,8 @@ for (const suite of suitesOr("bookworm"))
       await eventually(
         "three looks",
         () => seen.split("nodes ready, quorate").length > 3 || undefined,
-      );
-      // As a terminal passes Ctrl-C on.
-      child.stdin.write("\x03");
+        // As a terminal passes Ctrl-C on.
+      ).finally(() => child.stdin.write("\x03"));
       await closed;
       assert.match(seen, /The cluster has no resources/);
     });
