@@ -7,7 +7,6 @@ import { isThere, selected, unknownIn } from "../adopt/select";
 import { clusterOf, reachEach, type Cluster } from "../cluster/nodes/members";
 import { listensNow } from "../cluster/outcome/proof";
 import { disabledBy, runsTogether } from "../cluster/outcome/start";
-import type { Moment } from "../cluster/rehearsal/paper";
 import { actionsOf } from "../cluster/preview/actions";
 import { expectQuestions } from "../cluster/preview/ready";
 import { reportBy } from "../cluster/report";
