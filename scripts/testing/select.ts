@@ -1,47 +1,64 @@
+/** Which test files a command runs. The answer depends on its arguments alone. */
 import { readdirSync } from "node:fs";
-import { join, relative, sep } from "node:path";
+import { join } from "node:path";
 
-export type Group = "fast" | "cluster";
+/**
+ * The cluster tests of `npm test`, chosen so that a break in anything important shows within half an hour.
+ * They start in this order, so the long ones come first.
+ */
+export const STANDARD_CLUSTER_TESTS: readonly string[] = [
+  "everyType", // each resource type is created, updated, refreshed and deleted; a replacement
+  "smtp-stack", // the main job with a failover, on Debian 12 and 13
+  "commands/adopted", // adoption
+  "life/golden", // an upgrade from each stored state
+  "package", // the installs from a git URL and from the tarball
+  "life/engine", // a killed run
+  "commands/onCall", // status, explain and graph
+  "transaction/writers", // concurrent writers
+].map((name) => `tests/cluster/${name}.test.ts`);
 
 export interface Selection {
   fast: string[];
   cluster: string[];
 }
 
-/** Every tests/**\/*.test.ts below `repo`, as sorted paths with "/" relative to it. */
+/** The paths of all test files, relative to `repo` and sorted. */
 export function findTests(repo: string): string[] {
-  const walk = (dir: string): string[] =>
-    readdirSync(dir, { withFileTypes: true }).flatMap((entry) => {
-      const path = join(dir, entry.name);
-      if (entry.isDirectory())
-        return entry.name === "node_modules" ? [] : walk(path);
-      return entry.name.endsWith(".test.ts") ? [path] : [];
-    });
-  return walk(join(repo, "tests"))
-    .map((path) => relative(repo, path).split(sep).join("/"))
+  return readdirSync(join(repo, "tests"), { recursive: true, encoding: "utf8" })
+    .filter((path) => path.endsWith(".test.ts"))
+    .map((path) => `tests/${path}`)
     .sort();
 }
 
-export function groupOf(file: string): Group {
-  return file.startsWith("tests/cluster/") ? "cluster" : "fast";
-}
-
-/** "fast" and "cluster" choose a group, every other word a part of the path; words of one kind add up. */
+/**
+ * @param words "fast" and "cluster" choose a group. Any other word chooses every file whose path contains it.
+ * @param all whether the cluster tests outside the standard list run although no word names them
+ */
 export function select(
   files: readonly string[],
   words: readonly string[],
+  all: boolean,
 ): Selection {
   const groups = words.filter((word) => word === "fast" || word === "cluster");
   const parts = words
     .filter((word) => word !== "fast" && word !== "cluster")
     .map((word) => word.replace(/^\.\//, ""));
-  const chosen = files.filter(
-    (file) =>
-      (groups.length === 0 || groups.includes(groupOf(file))) &&
-      (parts.length === 0 || parts.some((part) => file.includes(part))),
+  const unknown = parts.find(
+    (part) => !files.some((file) => file.includes(part)),
   );
+  if (unknown !== undefined)
+    throw new Error(`No test file has "${unknown}" in its path.`);
+  const named = files.filter(
+    (file) => parts.length === 0 || parts.some((part) => file.includes(part)),
+  );
+  const isCluster = (file: string): boolean =>
+    file.startsWith("tests/cluster/");
+  const wants = (group: "fast" | "cluster"): boolean =>
+    groups.length === 0 || groups.includes(group);
+  const cluster =
+    all || parts.length > 0 ? named.filter(isCluster) : STANDARD_CLUSTER_TESTS;
   return {
-    fast: chosen.filter((file) => groupOf(file) === "fast"),
-    cluster: chosen.filter((file) => groupOf(file) === "cluster"),
+    fast: wants("fast") ? named.filter((file) => !isCluster(file)) : [],
+    cluster: wants("cluster") ? [...cluster] : [],
   };
 }

@@ -1,26 +1,24 @@
+/** Test counts, and the closing line that .ci/run reads. */
+
 export interface Tally {
   passed: number;
   failed: number;
   skipped: number;
 }
 
-export const NOTHING: Tally = { passed: 0, failed: 0, skipped: 0 };
-
-export function add(a: Tally, b: Tally): Tally {
+export function sum(tallies: readonly Tally[]): Tally {
+  const total = (key: keyof Tally): number =>
+    tallies.reduce((count, tally) => count + tally[key], 0);
   return {
-    passed: a.passed + b.passed,
-    failed: a.failed + b.failed,
-    skipped: a.skipped + b.skipped,
+    passed: total("passed"),
+    failed: total("failed"),
+    skipped: total("skipped"),
   };
 }
 
-/** On a build machine nobody reads a skip: there it is a failure. */
-export function strict(tally: Tally): Tally {
-  return {
-    passed: tally.passed,
-    failed: tally.failed + tally.skipped,
-    skipped: 0,
-  };
+/** In CI a skipped test counts as a failure, because nobody would read the notice. */
+export function withSkipsAsFailures({ passed, failed, skipped }: Tally): Tally {
+  return { passed, failed: failed + skipped, skipped: 0 };
 }
 
 export function closingLine({ passed, failed, skipped }: Tally): string {
@@ -33,6 +31,6 @@ export function exitCode({ passed, failed, skipped }: Tally): number {
   return failed > 0 || passed + skipped === 0 ? 1 : 0;
 }
 
-export function isCI(env: NodeJS.ProcessEnv = process.env): boolean {
+export function isCI(env: NodeJS.ProcessEnv): boolean {
   return !["", "0", "false"].includes((env.CI ?? "").toLowerCase());
 }

@@ -10,7 +10,7 @@ import { enteringCgroups, machineName, mountRoot } from "../../lab/containers";
 import { makeLabFolder } from "../../lab/folder";
 import { installTools } from "../../lab/host";
 import { cacheRoot } from "../../lab/paths";
-import { recordLab, testLabName } from "./harness/labs";
+import { testLabName } from "./harness/labs";
 
 const checkout = join(__dirname, "../..");
 const say = (line: string): void => console.log(line);
@@ -111,7 +111,6 @@ test(
     await installTools(say);
     for (const suite of suites) await ensureBase(suite, say);
     const name = testLabName("host");
-    recordLab(name);
     await labDown(name);
     try {
       const { code, said } = await bootOver(name);

@@ -4,6 +4,7 @@ import { execOnNode, type Lab } from "../../lab";
 import {
   configuration,
   epoch,
+  isFullRun,
   makeProject,
   nothingChanged,
   onEveryNode,
@@ -110,8 +111,7 @@ onLab("bookworm", "a hundred resources at once", (lab) => {
   });
 });
 
-/** In CI, less of it. */
-const isWhole = !process.env.CI || process.env.PACEMAKER_EVERY_SUITE === "1";
+const isWhole = isFullRun();
 const primitives = isWhole ? 100 : 60;
 
 /** Resources that wait for a group, and so many constraints of them, of the four kinds. */

@@ -111,15 +111,6 @@ test("what lint says stands under its heading, although it runs beside other ste
   assert.match(lines[at + 1] ?? "", /^== lint: FAILED with exit code 3/);
 });
 
-test("the tests are told the time that the steps before have left them", () => {
-  const { lines } = runCi({
-    "npm ci": "sleep 2",
-    "npm test": 'echo "$PACEMAKER_TEST_SECONDS passed, 0 failed"',
-  });
-  const seconds = parseInt(lines.at(-1) ?? "");
-  assert.ok(seconds > 30 * 60 && seconds <= 34 * 60 - 2, lines.join("\n"));
-});
-
 suite("the last line of .ci/run", () => {
   for (const [what, change, closing] of closings)
     test(`when ${what}: ${closing}`, () => {

@@ -1,5 +1,6 @@
 /** Reading the cluster with Pacemaker's own tools, on the nodes, past everything that is under test. */
 import { execOnNode, type Lab } from "../../../lab";
+import { timed } from "./timing";
 import { all, one, parseXml, type Element } from "./xml";
 
 /** Runs a program on a node as root; it has to succeed. */
@@ -8,7 +9,9 @@ export async function onNode(
   node: string,
   ...argv: string[]
 ): Promise<string> {
-  const result = await execOnNode(lab, node, argv, { timeoutMs: 60_000 });
+  const result = await timed("commands on nodes", () =>
+    execOnNode(lab, node, argv, { timeoutMs: 60_000 }),
+  );
   if (result.code !== 0)
     throw new Error(
       `"${argv.join(" ")}" on ${node} ended with code ${result.code}: ${result.stderr || result.stdout}`,

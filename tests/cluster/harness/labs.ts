@@ -1,46 +1,38 @@
-/** The labs that the tests use: names of their own, so that a lab that a person works with is left alone. */
-import { appendFileSync } from "node:fs";
+/** The labs of the tests. They have names of their own, so that a lab that a person works with is left alone. */
 import { after, before, beforeEach, describe } from "node:test";
+import { labReset, labUp, suites, type Lab, type Suite } from "../../../lab";
 import {
-  describeLab,
-  labReset,
-  labUp,
-  suites,
-  type Lab,
-  type Suite,
-} from "../../../lab";
-
-/** The file to which the names of the labs that were brought up here are added: who ends the run takes them down. */
-const recordFile = process.env.PACEMAKER_TEST_LABS;
+  elapsedTimes,
+  processorTimes,
+  processorTimesSince,
+  timed,
+  type ProcessorTimes,
+} from "./timing";
 
 const upMinutes = 12; // with an empty cache, a lab's base is made first
 
-/**
- * The suites of tests whose subject is ours or Pulumi's more than the node's: both, but in CI the one that is given, so that
- * CI ends in time. PACEMAKER_EVERY_SUITE=1: both there as well.
- */
-export function suitesOr(inCi: Suite): readonly Suite[] {
-  const every = !process.env.CI || process.env.PACEMAKER_EVERY_SUITE === "1";
-  return every ? suites : [inCi];
+/** Whether this is `npm run test:all`, which runs the larger variant of a test where there are two. */
+export function isFullRun(): boolean {
+  return process.env.PACEMAKER_EVERY_SUITE === "1";
 }
 
-/** Files that run at the same time, in lanes, have labs of their own. */
+/** The Debian releases for a test that hardly depends on them: both in `npm run test:all`, and otherwise the given one. */
+export function suitesOr(usual: Suite): readonly Suite[] {
+  return isFullRun() ? suites : [usual];
+}
+
+/** The name includes the file's lane, by which the runner finds the lab and takes it down. */
 export function testLabName(kind: string): string {
   return `tests${process.env.PACEMAKER_TEST_LANE ?? ""}-${kind}`;
 }
 
-/** Whatever becomes of this process, the lab is taken down when the run ends. */
-export function recordLab(name: string): void {
-  if (recordFile) appendFileSync(recordFile, `${name}\n`);
-}
-
-/** @param nodes how many: another number than usual has a lab of its own */
-export async function bringUp(suite: Suite, nodes?: number): Promise<Lab> {
+/** @param nodes the number of nodes, if it is not the usual one; such a lab has a name of its own */
+export function bringUp(suite: Suite, nodes?: number): Promise<Lab> {
   const name = [testLabName(suite), nodes].filter(Boolean).join("-");
-  const wasThere = describeLab(name) !== undefined;
-  if (!wasThere) recordLab(name);
-  return labUp({ suite, name, nodes }, (line) =>
-    console.log(`lab ${name}: ${line}`),
+  return timed("lab boot", () =>
+    labUp({ suite, name, nodes }, (line) =>
+      console.log(`lab ${name}: ${line}`),
+    ),
   );
 }
 
@@ -56,19 +48,33 @@ export function onLab(
 ): void {
   describe(`${what} (${suite})`, { concurrency: false }, () => {
     let found: Lab | undefined;
+    let started = 0;
+    let processorBefore: ProcessorTimes = {};
     const lab = (): Lab => {
       if (!found) throw new Error(`The lab for ${suite} is not up.`);
       return found;
     };
+    const reset = (): Promise<void> =>
+      timed("lab reset", () => labReset(lab()));
     before(
       async () => {
+        started = performance.now();
         found = await bringUp(suite);
+        processorBefore = processorTimes(found);
       },
       { timeout: upMinutes * 60_000 },
     );
-    beforeEach(() => labReset(lab()), { timeout: 120_000 });
+    beforeEach(reset, { timeout: 120_000 });
     tests(lab);
-    // What the last test left must not keep resources running beside the next lab's.
-    after(() => (found ? labReset(found) : undefined), { timeout: 120_000 });
+    after(
+      async () => {
+        if (!found) return;
+        // What the last test left must not keep resources running beside the next lab's.
+        await reset();
+        console.log(elapsedTimes(started));
+        console.log(processorTimesSince(found, processorBefore));
+      },
+      { timeout: 120_000 },
+    );
   });
 }

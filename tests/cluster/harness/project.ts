@@ -16,6 +16,7 @@ import type { Lab } from "../../../lab";
 import { ensurePulumi, offlineEnv, pathWith } from "../../../scripts/cli";
 import { snapshotModules } from "./modules";
 import { runInLab, succeeded, type Outcome } from "./pulumi";
+import { timed } from "./timing";
 
 /** What a program may say of a connection; the product's own type is not used on purpose. */
 export interface LabConnection {
@@ -197,13 +198,15 @@ export class Project {
     settings: RunSettings = {},
     eventLog?: string,
   ): Promise<Outcome> {
-    return runInLab(this.lab, ["pulumi", ...args, "--non-interactive"], {
-      cwd: this.dir,
-      env: this.env,
-      timeoutSeconds: usualSeconds,
-      eventLog,
-      ...settings,
-    });
+    return timed("Pulumi", () =>
+      runInLab(this.lab, ["pulumi", ...args, "--non-interactive"], {
+        cwd: this.dir,
+        env: this.env,
+        timeoutSeconds: usualSeconds,
+        eventLog,
+        ...settings,
+      }),
+    );
   }
 
   private operation(

@@ -1,6 +1,7 @@
 /** Bounded waiting. */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Outcome } from "./pulumi";
+import { timed } from "./timing";
 
 /**
  * Looks again and again until `look` gives something other than undefined, and returns that.
@@ -13,13 +14,15 @@ export async function eventually<T>(
   seconds = 30,
 ): Promise<T> {
   const deadline = Date.now() + seconds * 1000;
-  for (;;) {
-    const { found, failure } = await attempt(look);
-    if (found !== undefined) return found;
-    if (Date.now() >= deadline)
-      throw new Error(`Waited ${seconds} s for ${what}${failure}`);
-    await sleep(100);
-  }
+  return timed("waits", async () => {
+    for (;;) {
+      const { found, failure } = await attempt(look);
+      if (found !== undefined) return found;
+      if (Date.now() >= deadline)
+        throw new Error(`Waited ${seconds} s for ${what}${failure}`);
+      await sleep(100);
+    }
+  });
 }
 
 /**

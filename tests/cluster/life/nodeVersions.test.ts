@@ -5,11 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { pathWith } from "../../../scripts/cli";
-import {
-  ensureNode,
-  ensureSdk,
-  otherVersions,
-} from "../../../scripts/testing/nodeVersions";
+import { ensureNode, ensureSdk, otherVersions } from "../harness/otherVersions";
 import {
   configuration,
   makeProject,

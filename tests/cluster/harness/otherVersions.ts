@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { cacheRoot } from "../cli/places";
+import { cacheRoot } from "../../../scripts/cli/places";
 
 /**
  * One of each release line of Node.js that package.json allows and the tests do not run on anyway; with the one the oldest `@pulumi/pulumi`

@@ -1,0 +1,19 @@
+/** Loaded into the process of each test file, before the file itself. */
+import { claimLane } from "./lanes";
+
+function prepareTestProcess(): void {
+  // Node's report does not name the files. This line does, and it tells run.ts whose events follow.
+  console.log(`\n# ${process.argv[1]?.replace(`${process.cwd()}/`, "")}`);
+  claimLane(process.env);
+
+  // Node's runner takes exit code 0 for success, even if process.exit() has cut the remaining tests off.
+  let ranToTheEnd = false;
+  process.once("beforeExit", () => (ranToTheEnd = true));
+  process.once("exit", (code) => {
+    if (code === 0 && !ranToTheEnd) process.exitCode = 1;
+  });
+}
+
+// A process that a test starts with process.execArgv loads this file too, and must be left alone.
+if (process.env.PACEMAKER_TEST_RUNNER === String(process.ppid))
+  prepareTestProcess();
