@@ -13,7 +13,7 @@ export const STANDARD_CLUSTER_TESTS: readonly string[] = [
   "life/golden", // an upgrade from each stored state
   "package", // the installs from a git URL and from the tarball
   "life/engine", // a killed run
-  "commands/onCall", // status, explain and graph
+  "commands/everyCommand", // each command of the command line
   "transaction/writers", // concurrent writers
 ].map((name) => `tests/cluster/${name}.test.ts`);
 
