@@ -1,22 +1,15 @@
 import assert from "node:assert/strict";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import test, { describe } from "node:test";
-import { run } from "../../provider/src/cli/run";
 import { REPO } from "../../scripts/cli/places";
+import { docs, examples, pages, read } from "./pages";
 
-const read = (path: string): string => readFileSync(join(REPO, path), "utf8");
-
-const docs = readdirSync(join(REPO, "docs"))
-  .filter((name) => name.endsWith(".md"))
-  .map((name) => `docs/${name}`);
-const examples = readdirSync(join(REPO, "examples")).map(
-  (name) => `examples/${name}/README.md`,
-);
-const pages = [
-  ...["README.md", "CONTRIBUTING.md", "lab/README.md", "provider/README.md"],
-  ...docs,
-  ...examples,
+/** What the package contains besides its code. A link to anything else is dead in an installed package. */
+const packed = [
+  /^(README\.md|CHANGELOG\.md|CONTRIBUTING\.md|LICENSE|lab\/README\.md)$/,
+  /^(docs|examples)(\/|$)/,
+  /^bench\/(.+\.svg|(.+\/)?results\.json)$/,
 ];
 
 const withoutCode = (text: string): string =>
@@ -64,41 +57,19 @@ describe("the documentation", () => {
       assert.deepEqual(broken, []);
     });
 
-  test("README.md is short", () => {
-    assert.ok(read("README.md").trimEnd().split("\n").length <= 150);
-  });
-
-  test("provider/README.md stands alone, as npm shows it", () => {
-    assert.deepEqual(linksOf("provider/README.md"), []);
-  });
-
-  for (const page of ["README.md", "provider/README.md"])
-    test(`${page} names each command`, async () => {
-      let help = "";
-      await run(["--help"], {
-        out: (text) => (help += text),
-        err: assert.fail,
-      });
-      const names = [
-        ...help.matchAll(/^(?:Usage:| {6}) pulumi-pacemaker (\S+)/gm),
-      ];
-      const named = [
-        ...read(page).matchAll(/npx pulumi-pacemaker ([a-z][\w-]+)/g),
-      ];
-      assert.deepEqual(
-        [...new Set(named.map(([, name]) => name))].sort(),
-        names.map(([, name]) => name).sort(),
-      );
-    });
-
-  test("each page is linked from another one", () => {
-    const linked = pages.flatMap((page) =>
+  test("each link leads to a file that the package contains", () => {
+    const outside = pages.flatMap((page) =>
       linksOf(page)
-        .map(({ path }) => path)
-        .filter((path) => path !== page),
+        .filter(({ path }) => !packed.some((pattern) => pattern.test(path)))
+        .map(({ path }) => `${page}: ${path}`),
     );
+    assert.deepEqual(outside, []);
+  });
+
+  test("README.md links to each page and each example", () => {
+    const linked = linksOf("README.md").map(({ path }) => path);
     assert.deepEqual(
-      docs.filter((page) => !linked.includes(page)),
+      [...docs, ...examples].filter((page) => !linked.includes(page)),
       [],
     );
   });
