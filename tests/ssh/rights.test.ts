@@ -173,17 +173,6 @@ test("a timeout is ours only when the time is over, and the code is its keeper's
   assert.equal(timedOut(124, 30_010, 30, "sudo"), false);
 });
 
-test("docs/security.md has the sudoers lines that docs/connection.md has", () => {
-  const lines = (file: string) => {
-    const text = readFileSync(join(__dirname, "../..", file), "utf8");
-    return [...text.matchAll(/^```sudoers\n([^]*?)^```$/gm)]
-      .map(([, block]) => block)
-      .join("");
-  };
-  assert.match(lines("docs/security.md"), /^Defaults:pulumi [^]*cibadmin/);
-  assert.equal(lines("docs/security.md"), lines("docs/connection.md"));
-});
-
 describe("on a node", () => {
   const folder = scratch();
   const pool = createPool(SHORT);
@@ -319,7 +308,7 @@ describe("on a node", () => {
       error.message,
       `127.0.0.1:${fake.port}: "deploy" may not run /usr/sbin/pcs as root: a password is required. Let it, by these ` +
         "lines in /etc/sudoers.d/pacemaker on every node:\n  Defaults:deploy user_command_timeouts\n" +
-        "  deploy ALL=(root) NOPASSWD: /usr/sbin/pcs status\nor log in as root. docs/connection.md has all the lines " +
+        "  deploy ALL=(root) NOPASSWD: /usr/sbin/pcs status\nor log in as root. docs/security.md has all the lines " +
         "that a program needs.",
     );
   });

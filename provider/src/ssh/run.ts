@@ -145,7 +145,7 @@ async function runOn(
           .map((line) => `  ${line}`)
           .join(
             "\n",
-          )}\nor log in as root. docs/connection.md has all the lines that a program needs.`,
+          )}\nor log in as root. docs/security.md has all the lines that a program needs.`,
     );
   }
   if (timedOut(code, elapsed, timeoutSeconds, way)) {

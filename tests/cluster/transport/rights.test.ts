@@ -21,7 +21,7 @@ import { intoLab, onTransportLab, privateKey, writeOn } from "./lab";
 
 /** The sudoers lines that the documentation gives: for a user in haclient, and what another one needs besides. */
 function documented(): [string, string] {
-  const file = join(__dirname, "../../../docs/connection.md");
+  const file = join(__dirname, "../../../docs/security.md");
   const blocks = readFileSync(file, "utf8").matchAll(
     /^```sudoers\n([^]*?)^```$/gm,
   );

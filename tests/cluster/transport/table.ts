@@ -1,5 +1,6 @@
 /**
- * Writes docs/transport.md: what each fault of the first host costs, measured on a lab of three nodes.
+ * Writes docs/transport.md: the error for each fault of the first host, on a lab of three nodes. It prints what each
+ * fault costs, for docs/measurements.md.
  *
  *     node scripts/start.mjs tests/cluster/transport/table.ts [LAB] [--quick]
  *
@@ -19,15 +20,25 @@ function cell(text: string): string {
   return text.replace(/\s+/g, " ").replaceAll("|", "\\|");
 }
 
-function table(rows: readonly Row[]): string {
+function messages(rows: readonly Row[]): string {
   return [
-    "| stage | the first host ... | the next one worked after | what is said where there is no other host |",
+    "| stage | the first host ... | the error |",
+    "| --- | --- | --- |",
+    ...rows.flatMap(({ stage, fault, alone }) =>
+      alone
+        ? `| ${stage} | ${fault} | ${alone.kind}: ${cell(alone.message)} |`
+        : [],
+    ),
+  ].join("\n");
+}
+
+function times(rows: readonly Row[]): string {
+  return [
+    "| stage | the first host ... | the next host worked after | without another host, the error came after |",
     "| --- | --- | --- | --- |",
     ...rows.map(({ stage, fault, next, alone }) => {
-      const told = alone
-        ? `after ${alone.seconds.toFixed(1)} s, ${alone.kind}: ${alone.message}`
-        : "";
-      return `| ${stage} | ${fault} | ${next.seconds.toFixed(1)} s | ${cell(told)} |`;
+      const failed = alone ? `${alone.seconds.toFixed(1)} s` : "";
+      return `| ${stage} | ${fault} | ${next.seconds.toFixed(1)} s | ${failed} |`;
     }),
   ].join("\n");
 }
@@ -61,9 +72,10 @@ async function main(): Promise<void> {
   const heading =
     `On ${lab.nodes.length} nodes of Debian (${lab.suite}), Pacemaker ${lab.versions.pacemaker}. With a healthy first host the ` +
     `same work took ${healthy.toFixed(1)} s.`;
+  console.log(`${heading}\n\n${times(rows)}`);
   writeFileSync(
     file,
-    `${before}${begin}\n\n${heading}\n\n${table(rows)}\n\n${end}${after}`,
+    `${before}${begin}\n\n${messages(rows)}\n\n${end}${after}`,
   );
 }
 
