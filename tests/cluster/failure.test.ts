@@ -10,6 +10,7 @@ import {
   smtpStack,
   succeeded,
 } from "./harness";
+import { noWaitTimedOut } from "./life/waits";
 
 interface Failure {
   file: string;
@@ -17,8 +18,6 @@ interface Failure {
   break: string;
   /** What a person must be told. */
   says: (string | RegExp)[];
-  /** Within which time, in seconds. */
-  within: number;
 }
 
 const failures: Record<string, Failure> = {
@@ -30,16 +29,17 @@ const failures: Record<string, Failure> = {
         (node) => `smtp_service failed to start on ${node}`,
       ),
       "journalctl -u postfix@-",
+      "but the cluster has stopped trying",
     ],
-    within: 90,
   },
   "Postfix starts, and takes no mail": {
     file: "master.cf",
     break: "postconf -M# smtp/inet",
     says: [
       /smtp-stack is Started on node-0\d, but nothing listens on port 25 there at 192\.0\.2\.25/,
+      // The wait for the port has its own limit, far below that of a start.
+      ', after 20 s. See "ss -lntp"',
     ],
-    within: 60,
   },
 };
 
@@ -58,7 +58,7 @@ onLab("bookworm", "a failure after creation", (lab) => {
 
       const failed = failedWith(await project.up(), ...failure.says);
       t.diagnostic(`the failure took ${failed.seconds.toFixed(1)} s`);
-      assert.ok(failed.seconds < failure.within, `${failed.seconds} s`);
+      noWaitTimedOut(failed);
       const partly = (await project.resources()).filter(
         ({ initErrors }) => (initErrors ?? []).length > 0,
       );

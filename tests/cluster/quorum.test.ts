@@ -11,6 +11,8 @@ import {
   statuses,
   succeeded,
 } from "./harness";
+import { remoteCommands } from "./life/commands";
+import { noWaitTimedOut, recordConnectionAttempts } from "./life/waits";
 
 onLab("bookworm", "a cluster with nodes down", (lab) => {
   test("works with the first host down, and refuses without quorum", async (t) => {
@@ -22,9 +24,14 @@ onLab("bookworm", "a cluster with nodes down", (lab) => {
     const project = await makeProject(t, lab(), {
       program: smtpStack.program,
     });
+    const attemptsTo = recordConnectionAttempts(project);
     const up = succeeded(await project.up());
     t.diagnostic(`up with the first host down: ${up.seconds.toFixed(1)} s`);
-    assert.ok(up.seconds < 45, `it took ${up.seconds} s`);
+    noWaitTimedOut(up);
+    // The failure is remembered for a minute, so that not every command waits for the host that is down.
+    const attempts = attemptsTo(lab().hosts[0]!, 22);
+    const allowed = 1 + Math.floor(up.seconds / 60);
+    assert.ok(attempts >= 1 && attempts <= allowed, `${attempts} attempts`);
     await smtpStack.serves(lab(), third);
     assert.match(
       up.output,
@@ -36,6 +43,7 @@ onLab("bookworm", "a cluster with nodes down", (lab) => {
       const asked = await execOnNode(lab(), third, ["crm_node", "--quorum"]);
       return asked.stdout.trim() === "0" ? true : undefined;
     });
+    project.env.PACEMAKER_DEBUG = "1";
     for (const run of [
       () => project.refresh(),
       () => project.destroy(),
@@ -56,8 +64,13 @@ onLab("bookworm", "a cluster with nodes down", (lab) => {
         "192.0.2.12:22: ",
       );
       t.diagnostic(`${outcome.command}: ${outcome.seconds.toFixed(1)} s`);
-      assert.ok(outcome.seconds < 30, `it took ${outcome.seconds} s`);
+      // Each handler reads the status a few times. Waiting for quorum would read it every 100 ms for 30 s.
+      const reads = remoteCommands(outcome).filter((command) =>
+        command.includes("crm_mon"),
+      );
+      assert.ok(reads.length >= 1 && reads.length <= 30, outcome.output);
     }
+    delete project.env.PACEMAKER_DEBUG;
     // A cluster may be told to go on all the same: what is changed there is lost once the others are back.
     for (const [policy, more] of [
       ["ignore", ", and yet it goes on (no-quorum-policy=ignore): "],

@@ -9,7 +9,9 @@ import {
   onEveryNode,
   onLab,
 } from "./harness";
+import { recordConnectionAttempts } from "./life/waits";
 
+const closedPort = 2021;
 const silentPort = 2022;
 
 const program = `
@@ -25,7 +27,7 @@ new pacemaker.SmtpStack("silent", { connection: silent, ip, cidrNetmask });
 `;
 
 onLab("bookworm", "a cluster that cannot be used", (lab) => {
-  test("is an error within 30 s, with host, port, cause and the way out", async (t) => {
+  test("is an error without retries, with host, port, cause and the way out", async (t) => {
     await onEveryNode(
       lab(),
       `nft add table inet test
@@ -47,7 +49,7 @@ onLab("bookworm", "a cluster that cannot be used", (lab) => {
     });
     const one = { ...usual, hosts: [host], hostKeys: { [host]: hostKey } };
     const connections = {
-      closed: { ...usual, port: 2021 },
+      closed: { ...usual, port: closedPort },
       nobody: { ...one, hosts: ["192.0.2.99"], hostKeys: {} },
       silent: { ...usual, port: silentPort },
       unknown: { ...one, hostKeys: {} },
@@ -59,10 +61,22 @@ onLab("bookworm", "a cluster that cannot be used", (lab) => {
       connection: connections as never,
     });
 
+    const attemptsTo = recordConnectionAttempts(project);
     const outcome = await project.up(["--continue-on-error"]);
     t.diagnostic(`${outcome.seconds.toFixed(1)} s`);
     failedWith(outcome);
-    assert.ok(outcome.seconds < 30, `it took ${outcome.seconds} s`);
+    // The check and the create of a resource each try a host. Waiting 30 s for it would add an attempt every 10 s.
+    for (const address of usual.hosts)
+      for (const [port, allowed] of [
+        [closedPort, 3],
+        [silentPort, 4],
+      ] as const) {
+        const attempts = attemptsTo(address, port);
+        assert.ok(
+          attempts >= 1 && attempts <= allowed,
+          `${attempts} attempts to ${address}:${port}`,
+        );
+      }
 
     const said = (name: string): string =>
       outcome.diagnostics
@@ -72,7 +86,10 @@ onLab("bookworm", "a cluster that cannot be used", (lab) => {
         .map(({ message }) => message)
         .join("\n");
     for (const address of usual.hosts) {
-      assert.match(said("closed"), new RegExp(`${address}:2021: .*refused`));
+      assert.match(
+        said("closed"),
+        new RegExp(`${address}:${closedPort}: .*refused`),
+      );
       const silence = new RegExp(`${address}:${silentPort}: no answer.*5 s`);
       assert.match(said("silent_ip"), silence);
       assert.match(said("silent_service"), silence);

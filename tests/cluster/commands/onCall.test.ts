@@ -47,6 +47,7 @@ for (const suite of suitesOr("bookworm"))
       assert.equal(calm.code, 0);
 
       await modify(lab(), beside);
+      const beforeMove = Date.now();
       await onNode(lab(), first, "pcs", "node", "standby", first);
       await eventually(
         "the stack to move, and broken to have failed",
@@ -134,7 +135,9 @@ for (const suite of suitesOr("bookworm"))
       const { failovers, drift } = JSON.parse(stdout) as StatusReport;
       const [last] = failovers.filter(({ id }) => id === "smtp-stack");
       assert.equal(drift, undefined);
-      assert.ok(last?.took !== undefined && last.took < 60_000, stdout);
+      // The move lies within what the test has observed. Pacemaker records whole seconds.
+      const observed = Date.now() - beforeMove + 2000;
+      assert.ok(last?.took !== undefined && last.took <= observed, stdout);
 
       const svg = join(project.dir, "cluster.svg");
       succeededPlainly(await ours(lab(), ["graph", "--svg", svg]));

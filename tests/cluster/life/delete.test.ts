@@ -15,6 +15,7 @@ import {
 } from "../harness";
 import { byId, membersOf } from "./observe";
 import { address, group, makeUnit, programOf, service } from "./programs";
+import { recordConnectionAttempts } from "./waits";
 
 const web = { group: "web" };
 const members = ["web_ip", "web_service"];
@@ -49,12 +50,16 @@ for (const suite of suitesOr("trixie"))
         lab(),
         "systemctl stop ssh.socket ssh 2>/dev/null || true",
       );
-      const lost = failedWith(
+      const attemptsTo = recordConnectionAttempts(project);
+      failedWith(
         await project.destroy(),
-        "192.0.2.11",
-        "192.0.2.13",
+        ...lab().hosts.map((host) => `${host}:22: connection refused`),
       );
-      assert.ok(lost.seconds < 40, `${lost.seconds} s`);
+      // A provider that waited 30 s for the hosts to come back would try each of them again every 10 s.
+      for (const host of lab().hosts) {
+        const attempts = attemptsTo(host, 22);
+        assert.ok(attempts >= 1 && attempts <= 2, `${attempts} to ${host}`);
+      }
       await onEveryNode(lab(), "systemctl start ssh");
       assert.deepEqual(await kept(), all);
 

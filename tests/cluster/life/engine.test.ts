@@ -20,6 +20,7 @@ import {
 import { changesIn, family, interrupted, slowStop } from "./interrupt";
 import { remoteCommands } from "./commands";
 import { address, group, makeUnit, programOf, service } from "./programs";
+import { noWaitTimedOut } from "./waits";
 
 const web = { group: "web" };
 const members = ["web_ip", "web_service"];
@@ -173,7 +174,12 @@ onLab("bookworm", "what a person is told", (lab) => {
     assert.match(both.join("\n"), /web_ip/);
     assert.equal(new Set(both).size, both.length, both.join("\n"));
     for (const line of both) assert.doesNotMatch(line, /cannot be foreseen/);
-    assert.ok(outcome.seconds < 25, `it took ${outcome.seconds} s`);
+    // Simulations that block each other on the node run into one of these limits.
+    assert.doesNotMatch(
+      outcome.output,
+      /looking at single changes has taken|could not be checked|did not end within/,
+    );
+    noWaitTimedOut(outcome);
 
     // A node is lost, and the run which sees that says in its outputs where things are.
     delete project.env.PULUMI_PARALLEL_DIFF;

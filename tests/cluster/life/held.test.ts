@@ -17,8 +17,6 @@ import { address, group, makeUnit, programOf, service } from "./programs";
 
 const web = { group: "web" };
 const members = ["web_ip", "web_service"];
-/** How long a command may take that has nothing to wait for, on a machine with much else to do. */
-const quick = 25;
 
 for (const suite of suitesOr("trixie"))
   onLab(suite, "what would stop resources", (lab) => {
@@ -76,9 +74,11 @@ for (const suite of suitesOr("trixie"))
           );
           const hindered = failedWith(
             await (attempt === "destroy" ? project.destroy() : project.up()),
-            words,
+            `cannot be stopped, ${words}`,
+            "Nothing was changed.",
           );
-          assert.ok(hindered.seconds < quick, `${hindered.seconds} s`);
+          // It is refused before the stop, not reported after a wait for it.
+          assert.doesNotMatch(hindered.output, /waited for .* to stop, but/);
         }
         write("life-one", "web_ip", "solo_ip");
         for (const id of members)

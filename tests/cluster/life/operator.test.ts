@@ -14,11 +14,10 @@ import {
 } from "../harness";
 import { byId, values } from "./observe";
 import { address, group, makeUnit, programOf, service } from "./programs";
+import { noWaitTimedOut } from "./waits";
 
 const web = { group: "web" };
 const members = ["web_ip", "web_service"];
-/** A command that takes less has not waited for a start, which would have been for 300 s; a busy machine takes its time for the rest. */
-const quick = 100;
 
 onLab("bookworm", "what operators do", (lab) => {
   test("is left as it is, and said where it hinders", async (t) => {
@@ -88,7 +87,7 @@ onLab("bookworm", "what operators do", (lab) => {
           `${disabled} is disabled by an operator \\(target-role=Stopped\\); left so`,
         ),
       );
-      assert.ok(told.seconds < quick, `${told.seconds} s`);
+      noWaitTimedOut(told);
       assert.equal(
         values(await byId(lab(), disabled))["target-role"],
         "Stopped",
@@ -120,7 +119,7 @@ onLab("bookworm", "what operators do", (lab) => {
       succeeded(await project.up());
       write("23s", last);
       const hindered = failedWith(await project.up(), words);
-      assert.ok(hindered.seconds < quick, `${hindered.seconds} s`);
+      noWaitTimedOut(hindered);
       assert.equal(await theirs(), frozen);
       await pcs(end);
       succeeded(await project.up());
@@ -140,7 +139,7 @@ onLab("bookworm", "what operators do", (lab) => {
       "in standby: ",
       `web is banned from ${other} by the constraint cli-ban-web-on-${other}`,
     );
-    assert.ok(nowhere.seconds < quick, `${nowhere.seconds} s`);
+    noWaitTimedOut(nowhere);
     await pcs(`pcs node unstandby ${node}`);
     succeeded(await project.up());
 

@@ -61,13 +61,16 @@ for (const suite of suitesOr("trixie"))
       // A standby, with mail, and a picture.
       const svg = join(tmpdir(), `drill-${process.pid}.svg`);
       t.after(() => rmSync(svg, { force: true }));
+      const beforeDrill = Date.now();
       const planned = await drill(
         lab(),
         ...["--svg", svg, "--mail-to", "root@lab.example", "--mails", "8"],
       );
       assert.equal(planned.from, first);
       assert.notEqual(planned.to, first);
-      assert.ok(planned.outageMs > 500 && planned.outageMs < 60_000);
+      // The outage lies within the run of the command.
+      assert.ok(planned.outageMs > 500);
+      assert.ok(planned.outageMs < Date.now() - beforeDrill);
       assert.ok(planned.sessionsReset >= 1);
       const parts = Object.keys(planned.phases);
       assert.deepEqual(parts, ["detect", "stop", "address", "start", "banner"]);

@@ -82,6 +82,7 @@ for (const suite of suitesOr("trixie"))
       );
       assert.deepEqual((await project.outputs()).queues, allEmpty);
 
+      const beforeMail = Date.now();
       await leaveMail(lab(), first, 3);
       const ids = await onNode(
         lab(),
@@ -124,7 +125,12 @@ for (const suite of suitesOr("trixie"))
         hold: 1,
         incoming: 0,
       });
-      assert.ok(oldestSeconds > 0 && oldestSeconds < 600, `${oldestSeconds} s`);
+      // No message is older than the test. Its time of arrival has whole seconds.
+      const sinceMail = (Date.now() - beforeMail) / 1000 + 1;
+      assert.ok(
+        oldestSeconds > 0 && oldestSeconds <= sinceMail,
+        `${oldestSeconds} s`,
+      );
 
       // Nothing that would strand it is done; nothing is touched.
       const version = await epoch(lab());

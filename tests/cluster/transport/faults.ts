@@ -25,6 +25,7 @@ import { createPool, type Pool } from "../../../provider/src/ssh/pool";
 import { answer, listen, startFake, type FakeOptions } from "../../ssh/fake";
 import { makeKey } from "../../ssh/keys";
 import { eventually, labConnection, onNode } from "../harness";
+import { watchHandover, type Handover } from "./handover";
 import { open, shut } from "./lab";
 
 /** With that as the first host, the next one is to do the work. */
@@ -33,8 +34,8 @@ export interface Row {
   stage: string;
   /** What a program is told that has no other host; undefined where the fault comes too late for that question. */
   alone?: { kind: string; message: string; seconds: number };
-  /** The node that did the work, and after how many seconds. */
-  next: { node: string; seconds: number };
+  /** The node that did the work, after how many seconds, and the first host's error if that came before it was asked. */
+  next: { node: string; seconds: number; askedAfter?: string };
 }
 
 interface Fault {
@@ -79,8 +80,10 @@ export async function measure(
   const work = (how: Connection) =>
     withPool(async (pool) => {
       const since = performance.now();
-      const { member } = await observe(clusterOf(how, pool.openHost));
-      return { node: member.node, seconds: seconds(since) };
+      const handover = watchHandover(pool.openHost);
+      const { member } = await observe(clusterOf(how, handover.open));
+      const askedAfter = handover.askedAfter();
+      return { node: member.node, seconds: seconds(since), askedAfter };
     });
   const told = (how: Connection) =>
     withPool(async (pool) => {
@@ -271,17 +274,19 @@ export async function measure(
    * cluster has taken it in again by its own word too.
    */
   const onFirst = async (
-    task: (cluster: Cluster, host: Host) => Promise<Row>,
+    task: (cluster: Cluster, host: Host, handover: Handover) => Promise<Row>,
   ): Promise<Row> => {
     await eventually(`${first.name} to be asked first`, async () => {
       const { node } = await work(usual);
       return node === first.name ? true : undefined;
     });
     return withPool(async (pool) => {
-      const cluster = clusterOf(usual, pool.openHost);
+      const handover = watchHandover(pool.openHost);
+      const cluster = clusterOf(usual, handover.open);
       const { member } = await observe(cluster);
       if (member.node !== first.name) throw new Error(`on ${member.node}`);
-      return task(cluster, member.host);
+      handover.reset();
+      return task(cluster, member.host, handover);
     });
   };
 
@@ -319,14 +324,18 @@ export async function measure(
         ...["sh", "-ec"],
         `for tool in cibadmin crm_mon crm_node; do cd /usr/sbin; ${script}; done`,
       );
-    return onFirst(async (cluster) => {
+    return onFirst(async (cluster, _host, handover) => {
       await onTools(
         `mv $tool $tool.away; printf '#!/bin/sh\\nexec sleep 600\\n' >$tool; chmod 755 $tool`,
       );
       try {
         const since = performance.now();
         const observed = await observe(cluster);
-        const next = { node: observed.member.node, seconds: seconds(since) };
+        const next = {
+          node: observed.member.node,
+          seconds: seconds(since),
+          askedAfter: handover.askedAfter(),
+        };
         const fault = "is in use, and then its commands hang";
         return { fault, stage: "command", next };
       } finally {

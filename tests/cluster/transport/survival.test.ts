@@ -21,15 +21,6 @@ import { onTransportLab, open, shut } from "./lab";
 
 const program = `new pacemaker.FloatingIp("plain", { connection, ip, cidrNetmask });`;
 
-/**
- * How many seconds a first host with this fault may cost more than a healthy one: the goal is 5, whether it was in use or
- * not. Where its cable is pulled, the other nodes go on believing for 8 s (corosync's token and consensus) that it is the
- * designated controller, whose copy of the configuration is asked for.
- */
-function mostBesides(fault: string): number {
-  return fault.startsWith("its cable") ? 8 + 5 : 5;
-}
-
 onTransportLab("a first host that fails", (lab) => {
   test("at any stage: the next one does the work", async (t) => {
     const table = join(__dirname, "table.ts");
@@ -38,10 +29,7 @@ onTransportLab("a first host that fails", (lab) => {
       ["--import", "tsx", table, lab().name, "--quick"],
       { timeout: 240_000 },
     );
-    const { healthy, rows } = JSON.parse(stdout) as {
-      healthy: number;
-      rows: Row[];
-    };
+    const { rows } = JSON.parse(stdout) as { rows: Row[] };
     const stages = new Set(rows.map(({ stage }) => stage));
     assert.deepEqual([...stages].sort(), [
       ...["banner", "channel", "cluster", "command", "connect"],
@@ -52,10 +40,13 @@ onTransportLab("a first host that fails", (lab) => {
       if (fault.startsWith("its sshd is killed")) continue;
       const [first, second] = lab().nodes.map(({ name }) => name);
       // The second one may be waiting for the first one still, and the third one is asked beside it.
-      if (fault.startsWith("its cable")) assert.notEqual(next.node, first);
-      else assert.equal(next.node, second, fault);
-      const bound = healthy + mostBesides(fault);
-      assert.ok(next.seconds < bound, `${fault}: ${next.seconds} s`);
+      if (fault.startsWith("its cable")) {
+        assert.notEqual(next.node, first);
+        continue;
+      }
+      assert.equal(next.node, second, fault);
+      // The next host is asked when the first one refuses, or while it is still silent, but never only after a timeout.
+      assert.doesNotMatch(next.askedAfter ?? "", /within [\d.]+ s/, fault);
     }
   });
 
