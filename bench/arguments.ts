@@ -1,22 +1,25 @@
 /** The command line of the measurements, as data. */
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { suites, type Suite } from "../lab";
 
 export const parts = [
-  "smtp",
-  "scale",
-  "preview",
-  "clusters",
-  "writers",
-  "placement",
   "failover",
   "drill",
+  "smtp",
+  "scale",
+  "clusters",
+  "placement",
+  "writers",
+  "preview",
+  "preview-changes",
 ] as const;
 export type Part = (typeof parts)[number];
 
 export interface BenchOptions {
   help: boolean;
+  /** Nothing is measured: the files are written again from results.json. */
+  report: boolean;
   suite: Suite;
   /** How often each thing is measured. */
   rounds: number;
@@ -35,17 +38,28 @@ export interface BenchOptions {
 
 export const usage = `Usage: npm run bench -- [OPTIONS]
 
-Measures on a lab of its own, which it brings up and takes down again.
+Measures on a lab of its own, which it brings up and takes down again. After each part it writes results.json,
+results.svg and the tables of docs/measurements.md.
 
-  --only PART      one of ${parts.join(", ")}; may be repeated (default: all).
-                   The figures of the others stay as they were
+  --only PART      may be repeated (default: all). The figures of the other parts stay as they were
+                     failover         a planned failover, in cold and hot standby
+                     drill            a stopped node, a killed Postfix, a cut network
+                     smtp             up and destroy of an SmtpStack, beside pcs and Ansible
+                     scale            many addresses (slow)
+                     clusters         many clusters in one program (slow)
+                     placement        whether Postfix ever runs without its address
+                     writers          whether concurrent writers lose changes (slow)
+                     preview          a preview of new addresses
+                     preview-changes  a preview of changed addresses (slow)
   --rounds N       how often each is measured (5)
-  --sizes LIST     numbers of primitives for "scale" and "preview", in groups of five (10,100,300); above 100, "scale" makes them
-                   once, by ours alone
+  --sizes LIST     numbers of addresses, in groups of five (10,100,300). The previews take the largest. Above 100,
+                   "scale" creates them once, and with Pulumi alone
   --clusters N     for "clusters" (10)
   --writers N      rounds of "writers" (200)
   --suite NAME     bookworm or trixie (bookworm)
-  --out FOLDER     where results.json and results.svg go (bench; of another suite, bench/SUITE)
+  --out FOLDER     where results.json and results.svg go (bench; of another suite, bench/SUITE). With any
+                   other folder, docs/measurements.md stays as it is
+  --report         measure nothing, and write the files again from results.json
   --keep           leave the lab up, and use one that is`;
 
 export function parseArguments(words: readonly string[]): BenchOptions {
@@ -53,6 +67,7 @@ export function parseArguments(words: readonly string[]): BenchOptions {
     args: [...words],
     options: {
       help: { type: "boolean", short: "h", default: false },
+      report: { type: "boolean", default: false },
       only: { type: "string", multiple: true, default: [] },
       rounds: { type: "string", default: "5" },
       sizes: { type: "string", default: "10,100,300" },
@@ -71,6 +86,7 @@ export function parseArguments(words: readonly string[]): BenchOptions {
       throw new Error(`"${name}" is none of ${parts.join(", ")}.`);
   return {
     help: values.help,
+    report: values.report,
     suite,
     rounds: count("--rounds", values.rounds),
     only: only.length > 0 ? (only as Part[]) : [...parts],
@@ -78,10 +94,13 @@ export function parseArguments(words: readonly string[]): BenchOptions {
     clusters: count("--clusters", values.clusters),
     writerRounds: count("--writers", values.writers),
     keep: values.keep,
-    // Figures of different surroundings stand apart.
-    out:
-      values.out ?? (suite === "bookworm" ? __dirname : join(__dirname, suite)),
+    out: resolve(values.out ?? folderOf(suite)),
   };
+}
+
+/** Where the repository keeps the results of a suite. */
+export function folderOf(suite: Suite): string {
+  return suite === "bookworm" ? __dirname : join(__dirname, suite);
 }
 
 function count(option: string, text: string): number {

@@ -1,121 +1,112 @@
-/** How long a failover is seen by clients, cold and hot side by side: one that is planned, and one of a master that was killed. */
-import { setTimeout as sleep } from "node:timers/promises";
+/** Failovers of an SmtpStack, as `npx pulumi-pacemaker drill` makes and measures them. */
+import { readFileSync, writeFileSync } from "node:fs";
 import { labReset, type Lab } from "../lab";
-import { startProber, type Prober } from "../scripts/demo/outage";
-import { eventually, onNode, whereAre } from "../tests/cluster/harness";
-import { median, type Way } from "./measure";
+import { ours } from "../tests/cluster/postfix/command";
+import type { Way } from "./measure";
 import { BenchProject } from "./project";
-import { units } from "./smtp";
 
-/** The clients' pause between two attempts, in milliseconds. */
-const probeMs = 20;
+/** The stack's inputs, by the name that the figures have. */
+const standbys = {
+  cold: `standby: "cold"`,
+  hot: `standby: "hot"`,
+  "cold with timeouts of 5 s": `standby: "cold", timeouts: { start: "5s", stop: "5s" }`,
+} as const;
+type Standby = keyof typeof standbys;
 
-/** Short, so that not all of the time is spent on finding out: that part is measured apart. */
+/** Shorter than the default of 30 s, so that less of a run is spent until Pacemaker notices a killed process. */
 const monitorSeconds = 10;
 
-const kinds = {
-  cold: "",
-  "cold, timeouts of 5 s": `timeouts: { start: "5s", stop: "5s" },`,
-  hot: `standby: "hot",`,
-};
+/** Longer than any failover takes: a slow one is a figure, too. */
+const drillSeconds = 240;
 
-const program = (inputs: string) =>
-  `new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask, monitorInterval: "${monitorSeconds}s", ${inputs} });`;
+interface Report {
+  readonly outageMs: number;
+  /** Counted from the fault. */
+  readonly outageBeganMs?: number;
+  readonly phases: { readonly detect?: number };
+  readonly bounds: { readonly tokenMs?: number; readonly consensusMs?: number };
+}
 
-/** How often the stack is moved in a round: a single move says little. */
-const moves = 3;
-
-export async function failoverWays(
+/**
+ * The planned failover: the active node goes into standby.
+ *
+ * @param picture gets the timeline of the median round in cold standby
+ */
+export function plannedFailoverWays(
   lab: Lab,
+  picture: string,
   cleanUp: (() => void)[],
 ): Promise<Way[]> {
+  const drawn: { outageMs: number; svg: string }[] = [];
+  const all = Object.keys(standbys) as Standby[];
+  return stackWays(lab, all, cleanUp, async (standby) => {
+    const isDrawn = standby === "cold";
+    const options = isDrawn ? ["--svg", picture] : [];
+    const { outageMs } = await drill(lab, "standby", options);
+    if (isDrawn) {
+      drawn.push({ outageMs, svg: readFileSync(picture, "utf8") });
+      drawn.sort((one, other) => one.outageMs - other.outageMs);
+      writeFileSync(picture, drawn[Math.floor(drawn.length / 2)]!.svg);
+    }
+    return { [`drill: ${standby}, standby`]: outageMs / 1000 };
+  });
+}
+
+/** The other kinds of failover: a stopped node, a killed process, a cut network. */
+export function faultWays(lab: Lab, cleanUp: (() => void)[]): Promise<Way[]> {
+  return stackWays(lab, ["cold", "hot"], cleanUp, async (standby) => {
+    const found: Record<string, number> = {};
+    for (const kind of ["stop-node", "kill", "cut"]) {
+      const report = await drill(lab, kind, []);
+      const { outageMs, outageBeganMs = 0, phases, bounds } = report;
+      const name = `drill: ${standby}, ${kind}`;
+      found[name] = outageMs / 1000;
+      if (kind === "kill" && phases.detect !== undefined)
+        found[`${name}, from its detection`] =
+          (outageBeganMs + outageMs - phases.detect) / 1000;
+      const { tokenMs = 0, consensusMs = 0 } = bounds;
+      found["drill: token and consensus"] = (tokenMs + consensusMs) / 1000;
+    }
+    return found;
+  });
+}
+
+/** One way for each kind of standby. Each round creates the stack on an empty cluster, and then measures. */
+async function stackWays(
+  lab: Lab,
+  wanted: readonly Standby[],
+  cleanUp: (() => void)[],
+  measure: (standby: Standby) => Promise<Record<string, number>>,
+): Promise<Way[]> {
   const ways: Way[] = [];
-  for (const [kind, inputs] of Object.entries(kinds)) {
-    const project = await BenchProject.make(lab, program(inputs), cleanUp);
+  for (const standby of wanted) {
+    const project = await BenchProject.make(
+      lab,
+      `new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask, monitorInterval: "${monitorSeconds}s", ${standbys[standby]} });`,
+      cleanUp,
+    );
     ways.push({
-      name: kind,
+      name: standby,
       async run() {
         await labReset(lab);
         await project.run("up");
         project.forget();
-        const ended = new AbortController();
-        const prober = startProber(lab, ended.signal, probeMs);
-        try {
-          const planned: number[] = [];
-          for (let move = 0; move < moves; move += 1)
-            planned.push(await plannedMove(lab, prober));
-          return {
-            [`failover: ${kind}, planned`]: median(planned),
-            ...(await killed(lab, prober, kind)),
-          };
-        } finally {
-          ended.abort();
-          await prober.stop();
-        }
+        return measure(standby);
       },
     });
   }
   return ways;
 }
 
-/** Sends the active node into standby, and takes it out again once another one serves. */
-async function plannedMove(lab: Lab, prober: Prober): Promise<number> {
-  const node = await whereAre(lab, ["smtp_ip"]);
-  const since = Date.now();
-  await prober.greeted(10, since);
-  await onNode(lab, node, "pcs", "node", "standby", node);
-  await served(lab, prober, node);
-  const outage = prober.outageSince(since);
-  await onNode(lab, node, "pcs", "node", "unstandby", node);
-  // Of the clone, the node's own instance has to be up again.
-  await sleep(8_000);
-  return outage / 1000;
-}
-
-async function served(lab: Lab, prober: Prober, but?: string): Promise<void> {
-  await eventually(
-    "the address on another node",
-    async () => {
-      const now = await whereAre(lab, ["smtp_ip"]);
-      return now === but ? undefined : now;
-    },
-    90,
-  );
-  await prober.greeted(10, Date.now());
-}
-
-/** Kills the active node's master. Pacemaker notes in its log when it has found out. */
-async function killed(
+async function drill(
   lab: Lab,
-  prober: Prober,
   kind: string,
-): Promise<Record<string, number>> {
-  const node = await whereAre(lab, ["smtp_ip"]);
-  const log = "/var/log/pacemaker/pacemaker.log";
-  const lines = Number(await onNode(lab, node, "sh", "-c", `wc -l <${log}`));
-  const since = Date.now();
-  await prober.greeted(10, since);
-  const unit = units[lab.suite];
-  await onNode(lab, node, "systemctl", "kill", "--signal=KILL", unit);
-  const found = await eventually(
-    "Pacemaker to find out",
-    async () => {
-      const text = await onNode(
-        lab,
-        ...[node, "sh", "-c"],
-        `tail -n +${lines + 1} ${log} | grep -m1 'Result of monitor operation for smtp_service on ${node}: not running' || true`,
-      );
-      const [, when] = /^(\w+ \d+ [\d:.]+) /.exec(text) ?? [];
-      return when === undefined
-        ? undefined
-        : Date.parse(`${when} ${new Date().getUTCFullYear()} UTC`);
-    },
-    3 * monitorSeconds,
-  );
-  await prober.greeted(10, found);
-  return {
-    [`failover: ${kind}, master killed`]: prober.outageSince(since) / 1000,
-    [`failover: ${kind}, master killed, from its detection`]:
-      (prober.firstSince(found) - found) / 1000,
-  };
+  options: readonly string[],
+): Promise<Report> {
+  const { code, stdout, stderr } = await ours(lab, [
+    ...["drill", "--json", "--kind", kind, "--seconds", String(drillSeconds)],
+    ...options,
+  ]);
+  if (code !== 0) throw new Error(`the drill "${kind}" failed: ${stderr}`);
+  return JSON.parse(stdout) as Report;
 }

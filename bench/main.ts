@@ -1,6 +1,5 @@
 /** The measurements, side by side in one go: npm run bench. */
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { cpus } from "node:os";
+import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import {
   labDown,
@@ -13,27 +12,20 @@ import {
 } from "../lab";
 import {
   parseArguments,
-  parts,
   usage,
   type BenchOptions,
   type Part,
 } from "./arguments";
 import { endRunning } from "../tests/cluster/harness/pulumi";
-import { chart } from "./chart";
 import { measureClusters } from "./clusters";
-import { drillTable, drillWays } from "./drill";
-import { failoverWays } from "./failover";
-import { Figures, inTurns, load, type Way } from "./measure";
-import { panels } from "./panels";
+import { faultWays, plannedFailoverWays } from "./failover";
+import { describeMachine, thisMachine } from "./machine";
+import { inTurns, load, type Figures } from "./measure";
 import { placementWays } from "./placement";
 import { changeWays, previewWays } from "./preview";
-import {
-  earlier,
-  results,
-  surroundings,
-  tables,
-  type Surroundings,
-} from "./report";
+import { publish } from "./publish";
+import { tables } from "./report";
+import { readResults } from "./results";
 import { mostCompared, scaleWays, standingWay } from "./scale";
 import { smtpWays } from "./smtp";
 import { measureWriters } from "./writers";
@@ -78,19 +70,20 @@ const work: Record<
     return failures;
   },
   preview: async ({ options: { sizes, rounds }, lab, figures, cleanUp }) => {
-    const measured = (ways: Way[]) => inTurns(ways, rounds, figures, say);
-    return [
-      ...(await measured(await previewWays(lab, sizes, cleanUp))),
-      ...(await measured(await changeWays(lab, Math.max(...sizes), cleanUp))),
-    ];
+    const ways = await previewWays(lab, Math.max(...sizes), cleanUp);
+    return inTurns(ways, rounds, figures, say);
   },
-  failover: async ({ options, lab, figures, cleanUp }) =>
-    inTurns(await failoverWays(lab, cleanUp), options.rounds, figures, say),
+  "preview-changes": async ({ options, lab, figures, cleanUp }) => {
+    const ways = await changeWays(lab, Math.max(...options.sizes), cleanUp);
+    return inTurns(ways, options.rounds, figures, say);
+  },
+  failover: async ({ options, lab, figures, cleanUp }) => {
+    const picture = join(options.out, "failover.svg");
+    const ways = await plannedFailoverWays(lab, picture, cleanUp);
+    return inTurns(ways, options.rounds, figures, say);
+  },
   drill: async ({ options, lab, figures, cleanUp }) =>
-    inTurns(
-      await drillWays(lab, join(options.out, "failover.svg"), cleanUp),
-      ...([options.rounds, figures, say] as const),
-    ),
+    inTurns(await faultWays(lab, cleanUp), options.rounds, figures, say),
   writers: ({ options, lab, figures }) =>
     measureWriters(lab, options.writerRounds, figures, say),
 };
@@ -102,8 +95,8 @@ async function measure(
 ): Promise<void> {
   const { suite, rounds, clusters } = options;
   mkdirSync(options.out, { recursive: true });
-  let figures = new Figures();
-  let around = surroundings(suite, {});
+  const figures = readResults(options.out);
+  let machine = thisMachine(suite, {});
   const part = async (
     name: Part,
     measuring: () => Promise<string[]>,
@@ -120,16 +113,16 @@ async function measure(
       date: new Date().toISOString(),
       rounds: times,
       load: [before, load()],
+      machine,
       failures,
     });
-    write(options, figures, around);
+    await publish(options.out, figures);
   };
   const name = `bench-${suite}`;
   // Where only clusters are measured, it tells the versions.
   const lab = await labUp({ suite, name, nodes: 3 }, say);
   try {
-    around = surroundings(suite, lab.versions);
-    figures = known(options, around);
+    machine = thisMachine(suite, lab.versions);
     for (const wanted of options.only)
       if (wanted !== "clusters")
         await part(
@@ -147,51 +140,18 @@ async function measure(
         ...([suite, clusters, rounds, figures, cleanUp, say] as const),
       ),
     );
-  print(figures, around);
+  print(figures);
 }
 
-/** Parts that are not measured this time stay as they were. */
-function known(options: BenchOptions, around: Surroundings): Figures {
-  const file = join(options.out, "results.json");
-  const isWhole = parts.every((part) => options.only.includes(part));
-  return isWhole || !existsSync(file)
-    ? new Figures()
-    : earlier(readFileSync(file, "utf8"), around);
-}
-
-function write(
-  options: BenchOptions,
-  figures: Figures,
-  around: Surroundings,
-): void {
-  writeFileSync(join(options.out, "results.json"), results(figures, around));
-  writeFileSync(
-    join(options.out, "results.svg"),
-    chart(panels(figures, options.sizes), footer(figures, around)),
-  );
-}
-
-function print(figures: Figures, around: Surroundings): void {
-  console.log(tables(figures));
-  const drills = drillTable(figures);
-  if (drills !== undefined) console.log(`\n${drills}`);
-  console.log(`\n${footer(figures, around)}`);
-  for (const [part, { date, rounds, load, failures }] of figures.parts) {
+function print(figures: Figures): void {
+  console.log(`${tables(figures)}\n`);
+  for (const [part, run] of figures.parts) {
+    const { date, rounds, load, machine, failures } = run;
     console.log(
-      `${part}: ${date}, ${rounds} rounds, load ${load.join(" before, ")} after`,
+      `${part}: ${date}, ${rounds} rounds, load ${load.join(" before, ")} after; ${describeMachine(machine)}`,
     );
     for (const failure of failures) console.log(`  not measured: ${failure}`);
   }
-}
-
-function footer(figures: Figures, { suite, versions }: Surroundings): string {
-  const rounds = Math.min(
-    ...[...figures.parts.values()].map((part) => part.rounds),
-  );
-  return (
-    `${rounds === 1 ? "One round of some, medians of the others" : `Medians of ${rounds} rounds or more`}, in turns, on one machine of ${cpus().length} cores that runs the three nodes too ` +
-    `(${[suite, ...Object.entries(versions).map((pair) => pair.join(" "))].join(", ")}).`
-  );
 }
 
 /** Ctrl-C and the like leave nothing behind: the labs that this run brings up are the only ones with these names. */
@@ -219,6 +179,14 @@ async function main(): Promise<number> {
   const options = parseArguments(process.argv.slice(2));
   if (options.help) {
     console.log(usage);
+    return 0;
+  }
+  if (options.report) {
+    const figures = readResults(options.out);
+    if (figures.parts.size === 0)
+      throw new Error(`${options.out} has no results to report.`);
+    await publish(options.out, figures);
+    print(figures);
     return 0;
   }
   const obstacles = labObstacles();

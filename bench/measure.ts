@@ -1,5 +1,6 @@
 /** Figures: taken in turns, so that what disturbs the machine disturbs all alike. */
 import { loadavg } from "node:os";
+import type { Machine } from "./machine";
 
 /** How a part was measured. */
 export interface Circumstances {
@@ -9,6 +10,7 @@ export interface Circumstances {
   rounds: number;
   /** The machine's load of the last minute, before and after. */
   load: [string, string];
+  machine: Machine;
   /** What could not be measured, and why. */
   failures: string[];
 }
@@ -38,7 +40,7 @@ export class Figures {
 
   add(name: string, value: number): void {
     const known = this.values.get(name) ?? [];
-    this.values.set(name, [...known, value]);
+    this.values.set(name, [...known, rounded(value)]);
     this.partOf.set(name, this.part);
   }
 
@@ -60,10 +62,12 @@ export class Figures {
     return pairs.length > 0 ? median(pairs) : undefined;
   }
 
-  /** The median of what the rounds took more for the first than for the second. */
-  difference(more: string, less: string): number | undefined {
-    const values = this.differences([more, less]);
-    return values.length > 0 ? median(values) : undefined;
+  /** The numbers of addresses that the part "scale" has created, in ascending order. */
+  sizes(): number[] {
+    return [...this.values.keys()]
+      .flatMap((name) => /^(\d+): ours$/.exec(name)?.[1] ?? [])
+      .map(Number)
+      .sort((a, b) => a - b);
   }
 
   /** The first, less the others, round by round. */
@@ -120,6 +124,11 @@ export async function inTurns(
       }
     }
   return [...failed].map(([name, message]) => `${name}: ${message}`);
+}
+
+/** To the precision that is stored, so that figures give the same tables before and after they were read back. */
+export function rounded(value: number): number {
+  return Math.round(value * 1000) / 1000;
 }
 
 export function shown(value: number): string {

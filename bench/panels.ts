@@ -33,21 +33,6 @@ const scale = (size: number): Wanted => ({
   ],
 });
 
-const failover: Wanted = {
-  title:
-    "A failover, as clients see it: planned, and after Pacemaker found a killed master",
-  bars: [
-    ["planned, cold", "failover: cold, planned"],
-    [
-      "planned, cold, timeouts of 5 s",
-      "failover: cold, timeouts of 5 s, planned",
-    ],
-    ["planned, hot", "failover: hot, planned", true],
-    ["killed, cold", "failover: cold, master killed, from its detection"],
-    ["killed, hot", "failover: hot, master killed, from its detection", true],
-  ],
-};
-
 const drills: Wanted = {
   title:
     "Each kind of failover, as a drill's client sees it, seconds without a banner",
@@ -57,8 +42,8 @@ const drills: Wanted = {
   ]),
 };
 
-export function panels(figures: Figures, sizes: readonly number[]): Panel[] {
-  return [smtp, ...sizes.map(scale), failover, drills]
+export function panels(figures: Figures): Panel[] {
+  return [smtp, ...figures.sizes().map(scale), drills]
     .map(({ title, bars }) => ({
       title,
       unit: "s",

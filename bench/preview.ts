@@ -2,39 +2,26 @@
 import { labReset, type Lab } from "../lab";
 import { idle } from "./handlers";
 import type { Way } from "./measure";
-import { BenchProject, type Run } from "./project";
+import { BenchProject } from "./project";
 import { patchIn, program, questions, remoteCommands } from "./scale";
 
 export async function previewWays(
   lab: Lab,
-  sizes: readonly number[],
+  size: number,
   cleanUp: (() => void)[],
 ): Promise<Way[]> {
   await labReset(lab);
-  const ways = sizes.flatMap((size) => {
-    const name = `preview of ${size}`;
-    return [
-      wayOf(lab, size, `${name}, nobody looks`, cleanUp, {
-        [idle]: "check diff",
+  const empty = await BenchProject.make(lab, program(0), cleanUp);
+  const project = await BenchProject.make(lab, program(size), cleanUp);
+  return [
+    {
+      name: "an empty preview",
+      run: async () => ({
+        "an empty preview": (await empty.run("preview")).outcome.seconds,
       }),
-      wayOf(lab, size, name, cleanUp, { PACEMAKER_DEBUG: "1" }),
-    ];
-  });
-  return Promise.all([wayOf(lab, 0, "an empty preview", cleanUp), ...ways]);
-}
-
-async function wayOf(
-  lab: Lab,
-  size: number,
-  name: string,
-  cleanUp: (() => void)[],
-  env: Record<string, string> = {},
-): Promise<Way> {
-  const project = await BenchProject.make(lab, program(size), cleanUp, env);
-  return {
-    name,
-    run: async () => figuresOf(name, await project.run("preview"), env),
-  };
+    },
+    ...withBaseline(`preview of ${size}`, project, program(size)),
+  ];
 }
 
 /** Makes that many, and has each of them get another interval of its monitor. */
@@ -51,32 +38,46 @@ export async function changeWays(
     [idle]: "create",
   });
   await project.run("up");
-  const way = (name: string, env: Record<string, string>): Way => ({
-    name,
-    async run() {
-      project.change(program(size, { monitorInterval: "45s" }), env);
-      return figuresOf(name, await project.run("preview"), env);
-    },
-  });
-  const name = `preview of ${size} changes`;
-  return [
-    way(`${name}, nobody looks`, { [idle]: "check diff", PACEMAKER_DEBUG: "" }),
-    way(name, { [idle]: "", PACEMAKER_DEBUG: "1" }),
-  ];
+  const changed = program(size, { monitorInterval: "45s" });
+  return withBaseline(`preview of ${size} changes`, project, changed);
 }
 
-function figuresOf(
+/**
+ * A preview and its baseline: the same program, state and provider, whose check and diff return at once. A round counts
+ * only if the baseline ran no remote command, and the real preview ran some.
+ */
+function withBaseline(
   name: string,
-  seen: Run,
-  env: Record<string, string>,
-): Record<string, number> {
-  return {
-    [name]: seen.outcome.seconds,
-    ...(env.PACEMAKER_DEBUG === "1"
-      ? {
-          [`${name}: remote commands`]: remoteCommands(seen),
-          [`${name}: questions asked by them`]: questions(seen),
-        }
-      : {}),
+  project: BenchProject,
+  text: string,
+): Way[] {
+  const preview = (idleHandlers: string) => {
+    project.change(text, { [idle]: idleHandlers, PACEMAKER_DEBUG: "1" });
+    return project.run("preview");
   };
+  const baseline = `${name}, no cluster contacted`;
+  return [
+    {
+      name: baseline,
+      async run() {
+        const run = await preview("check diff");
+        if (remoteCommands(run) + questions(run) > 0)
+          throw new Error("the baseline has contacted the cluster");
+        return { [baseline]: run.outcome.seconds };
+      },
+    },
+    {
+      name,
+      async run() {
+        const run = await preview("");
+        if (remoteCommands(run) === 0)
+          throw new Error("the preview has not reached the cluster");
+        return {
+          [name]: run.outcome.seconds,
+          [`${name}: remote commands`]: remoteCommands(run),
+          [`${name}: questions asked by them`]: questions(run),
+        };
+      },
+    },
+  ];
 }

@@ -1,24 +1,6 @@
-/** The table that is printed, and the file with everything in it. */
-import { cpus } from "node:os";
-import { isDeepStrictEqual } from "node:util";
+/** The tables that are printed. */
 import { comparisons, goals } from "./goals";
-import { Figures, median, shown, type Circumstances } from "./measure";
-
-/** Figures of different surroundings say nothing about each other. */
-export interface Surroundings {
-  suite: string;
-  /** The versions of Pacemaker and pcs. */
-  versions: Record<string, string>;
-  cpus: number;
-  node: string;
-}
-
-export function surroundings(
-  suite: string,
-  versions: Record<string, string>,
-): Surroundings {
-  return { suite, versions, cpus: cpus().length, node: process.version };
-}
+import { median, shown, type Figures } from "./measure";
 
 export function tables(figures: Figures): string {
   const measured = [...figures.values].map(([name, values]) => [
@@ -70,62 +52,3 @@ function table(head: string[], rows: string[][]): string {
     )
     .join("\n");
 }
-
-/** What the file holds. */
-interface Results {
-  surroundings: Surroundings;
-  parts: Record<string, Circumstances>;
-  measured: Record<string, { part: string; median: number; values: number[] }>;
-}
-
-/** The figures of an earlier run in the same surroundings; none where these were others. */
-export function earlier(text: string, now: Surroundings): Figures {
-  const figures = new Figures();
-  const { surroundings, parts, measured } = JSON.parse(text) as Results;
-  if (!isDeepStrictEqual(surroundings, now)) return figures;
-  for (const [part, circumstances] of Object.entries(parts)) {
-    figures.begin(part);
-    for (const [name, { part: owner, values }] of Object.entries(measured))
-      if (owner === part) for (const value of values) figures.add(name, value);
-    figures.end(circumstances);
-  }
-  return figures;
-}
-
-export function results(figures: Figures, surroundings: Surroundings): string {
-  const measured = [...figures.values].map(([name, values]) => [
-    name,
-    {
-      part: figures.partOf.get(name),
-      median: round(median(values)),
-      values: values.map(round),
-    },
-  ]);
-  const reached = goals.map(({ what, atMost, measured }) => {
-    const value = measured(figures);
-    return {
-      what,
-      atMost,
-      ...(value === undefined
-        ? {}
-        : { measured: round(value), holds: value <= atMost }),
-    };
-  });
-  const compared = comparisons.flatMap(({ what, measured }) => {
-    const value = measured(figures);
-    return value === undefined ? [] : [{ what, measured: round(value) }];
-  });
-  return `${JSON.stringify(
-    {
-      surroundings,
-      parts: Object.fromEntries(figures.parts),
-      measured: Object.fromEntries(measured) as unknown,
-      goals: reached,
-      comparisons: compared,
-    },
-    undefined,
-    2,
-  )}\n`;
-}
-
-const round = (value: number): number => Math.round(value * 1000) / 1000;

@@ -123,11 +123,14 @@ export async function smtpWays(
           const started = Date.now();
           const { outcome, notes } = await ours.run("up");
           const served = (await answered).t * 1000;
+          await prober.stop();
+          const destroyed = await ours.run("destroy");
           return {
             "ours, first handler to 220": (served - notes.began) / 1000,
             "ours, to 220": (served - started) / 1000,
             "ours, the handlers": notes.span,
             "ours, whole up": outcome.seconds,
+            "ours, whole destroy": destroyed.outcome.seconds,
           };
         } finally {
           await prober.stop();

@@ -1,0 +1,37 @@
+/** The machine and the versions with which a part was measured. */
+import { cpus } from "node:os";
+
+export interface Machine {
+  suite: string;
+  /** The versions of Pacemaker and pcs. */
+  versions: Record<string, string>;
+  cpus: number;
+  /** The processor's model, where it was recorded. */
+  processor?: string;
+  node: string;
+}
+
+export function thisMachine(
+  suite: string,
+  versions: Record<string, string>,
+): Machine {
+  const all = cpus();
+  const processor = all[0]?.model.trim();
+  return {
+    suite,
+    versions,
+    cpus: all.length,
+    processor,
+    node: process.version,
+  };
+}
+
+export function describeMachine(machine: Machine): string {
+  const { suite, versions, cpus, processor, node } = machine;
+  return [
+    `${cpus} cores${processor ? ` (${processor})` : ""}`,
+    `Debian ${suite}`,
+    ...Object.entries(versions).map((pair) => pair.join(" ")),
+    `Node.js ${node}`,
+  ].join(", ");
+}

@@ -1,0 +1,299 @@
+/** The tables of docs/measurements.md. Each stands between `<!-- NAME: begin -->` and `<!-- NAME: end -->`. */
+import { join } from "node:path";
+import { format, resolveConfig } from "prettier";
+import type { Suite } from "../lab";
+import { parts, type Part } from "./arguments";
+import { goals, ratios, type Derived } from "./goals";
+import { describeMachine } from "./machine";
+import { shown, type Figures } from "./measure";
+
+export const pageFile = join(__dirname, "../docs/measurements.md");
+
+export type FiguresBySuite = Readonly<Record<Suite, Figures>>;
+
+/** A row's label, and the names of the figures in its columns. */
+type Row = readonly [label: string, ...figures: (string | undefined)[]];
+
+const missing = "-";
+
+/** The page with all its tables written from the figures. */
+export async function fillPage(
+  page: string,
+  figures: FiguresBySuite,
+): Promise<string> {
+  let text = page;
+  for (const [name, content] of Object.entries(tablesOf(figures))) {
+    const [begin, end] = [`<!-- ${name}: begin -->`, `<!-- ${name}: end -->`];
+    const [from, to] = [text.indexOf(begin), text.indexOf(end)];
+    if (from < 0 || to < from)
+      throw new Error(`${pageFile} needs ${begin} and, after it, ${end}.`);
+    text = `${text.slice(0, from)}${begin}\n\n${content}\n\n${text.slice(to)}`;
+  }
+  const options = await resolveConfig(pageFile);
+  return format(text, { ...options, filepath: pageFile });
+}
+
+function tablesOf(all: FiguresBySuite): Record<string, string> {
+  const figures = all.bookworm;
+  return {
+    failover: failoverTable(all),
+    token: mediansTable(
+      figures,
+      ["corosync's defaults", "seconds"],
+      [["token and consensus timeouts together", "drill: token and consensus"]],
+    ),
+    smtp: smtpTables(figures),
+    scale: scaleTables(figures),
+    clusters: clustersTables(figures),
+    safety: safetyTable(figures),
+    preview: previewTables(figures),
+    goals: goalsTable(figures),
+    runs: runsTables(all),
+  };
+}
+
+function failoverTable({ bookworm, trixie }: FiguresBySuite): string {
+  const row = (label: string, cold: string, hot?: string): string[] => [
+    label,
+    ...[bookworm, trixie].flatMap((figures) =>
+      [cold, hot].map((name) => medianCell(figures, name)),
+    ),
+  ];
+  const both = (label: string, kind: string): string[] =>
+    row(label, `drill: cold, ${kind}`, `drill: hot, ${kind}`);
+  return table(
+    [
+      "seconds without a greeting",
+      "Debian 12: cold",
+      "hot",
+      "Debian 13: cold",
+      "hot",
+    ],
+    [
+      both("`standby`: a planned failover", "standby"),
+      row(
+        "`standby`, with `timeouts` of 5 s",
+        "drill: cold with timeouts of 5 s, standby",
+      ),
+      both("`stop-node`: Pacemaker and corosync are stopped", "stop-node"),
+      both("`kill`: the main process of Postfix is killed", "kill"),
+      both(
+        "`kill`, counted from when Pacemaker knows",
+        "kill, from its detection",
+      ),
+      both("`cut`: the active node loses contact to the others", "cut"),
+    ],
+  );
+}
+
+function smtpTables(figures: Figures): string {
+  const { rawPatch, byHand, byHandToEnd, script, ansible, ansibleToEnd } =
+    ratios;
+  return [
+    mediansTable(
+      figures,
+      ["seconds", "to the first greeting", "to its end"],
+      [
+        ["`pulumi up --skip-preview`", "ours, to 220", "ours, whole up"],
+        [
+          "the provider's part of it",
+          "ours, first handler to 220",
+          "ours, the handlers",
+        ],
+        ["`pulumi destroy --skip-preview`", undefined, "ours, whole destroy"],
+        ["`pulumi up` of an empty program", undefined, "an empty up"],
+        ["by hand, one command at a time", "by hand", "by hand, to its end"],
+        ["Ansible, community.general", "Ansible", "Ansible, to its end"],
+        ["a script with `pcs -f` and one push", "script", undefined],
+        ["one raw CIB patch", "raw patch", undefined],
+      ],
+    ),
+    ratiosTable(figures, [
+      rawPatch,
+      byHand,
+      byHandToEnd,
+      script,
+      ansible,
+      ansibleToEnd,
+    ]),
+  ].join("\n\n");
+}
+
+function scaleTables(figures: Figures): string {
+  const sizes = figures.sizes();
+  const row = (label: string, name: string): Row => [
+    label,
+    ...sizes.map((size) => `${size}: ${name}`),
+  ];
+  return [
+    mediansTable(
+      figures,
+      ["addresses", ...sizes.map(String)],
+      [
+        row("`pulumi up` that creates them, seconds", "ours, whole up"),
+        row("the provider's part of it, seconds", "ours"),
+        row("`pcs -f`, one by one, seconds", "pcs -f"),
+        row("one raw CIB patch, seconds", "raw patch"),
+        row("`pulumi up` without changes, seconds", "a whole no-op up"),
+        row("the provider's part of it, seconds", "our part of a no-op up"),
+        row("its remote commands", "remote commands of a no-op up"),
+        row(
+          "the provider's part of a refresh, seconds",
+          "our part of a refresh",
+        ),
+        row("its remote commands", "remote commands of a refresh"),
+      ],
+    ),
+    ratiosTable(figures, [
+      ratios.manyRawPatch,
+      ratios.manyPcs,
+      ratios.noChange,
+    ]),
+  ].join("\n\n");
+}
+
+function clustersTables(figures: Figures): string {
+  return [
+    mediansTable(
+      figures,
+      [
+        "one program",
+        "the provider's part, seconds",
+        "share of the processors in use",
+      ],
+      ["1 cluster", "10 clusters at once"].map((name) => [
+        name,
+        name,
+        `${name}: share of the processors`,
+      ]),
+    ),
+    ratiosTable(figures, [ratios.clusters]),
+  ].join("\n\n");
+}
+
+function safetyTable(figures: Figures): string {
+  const rows = [
+    [
+      "seconds of Postfix without its address, `pulumi up` and `destroy`",
+      "ours, seconds out of place",
+    ],
+    ["the same when it is set up by hand", "by hand, seconds out of place"],
+    ["changes that concurrent writers have lost", "lost changes"],
+  ] as const;
+  return table(
+    ["what", "in the worst round"],
+    rows.map(([label, name]) => {
+      const values = figures.values.get(name);
+      return [label, values ? shown(Math.max(...values)) : missing];
+    }),
+  );
+}
+
+function previewTables(figures: Figures): string {
+  const row = (label: string, name: string): Row => [
+    label,
+    name,
+    `${name}, no cluster contacted`,
+    `${name}: remote commands`,
+  ];
+  return [
+    mediansTable(
+      figures,
+      [
+        "`pulumi preview` of",
+        "seconds",
+        "with no cluster contacted",
+        "remote commands",
+      ],
+      [
+        ["an empty program", "an empty preview", undefined, undefined],
+        row("300 new addresses", "preview of 300"),
+        row("300 changed addresses", "preview of 300 changes"),
+      ],
+    ),
+    ratiosTable(figures, [ratios.preview, ratios.previewChanges]),
+  ].join("\n\n");
+}
+
+function goalsTable(figures: Figures): string {
+  return table(
+    ["goal", "at most", "state"],
+    goals.map(({ what, atMost, measured }) => {
+      const value = measured(figures);
+      if (value === undefined) return [what, String(atMost), "not measured"];
+      return [what, String(atMost), value <= atMost ? "met" : "not met"];
+    }),
+  );
+}
+
+/** How each part was measured, in one table for each machine. */
+function runsTables(all: FiguresBySuite): string {
+  const byMachine = new Map<string, string[][]>();
+  for (const [suite, figures] of Object.entries(all))
+    for (const part of parts) {
+      const run = figures.parts.get(part);
+      if (!run) continue;
+      const machine = describeMachine(run.machine);
+      const day = run.date.slice(0, 10);
+      const row = [
+        `\`${commandOf(part, suite, run.rounds)}\``,
+        run.failures.length > 0 ? `${day}, incomplete` : day,
+        run.load.join(", "),
+      ];
+      byMachine.set(machine, [...(byMachine.get(machine) ?? []), row]);
+    }
+  return [...byMachine]
+    .map(
+      ([machine, rows]) =>
+        `On ${machine}:\n\n${table(["command", "date", "load before, after"], rows)}`,
+    )
+    .join("\n\n");
+}
+
+function commandOf(part: Part, suite: string, rounds: number): string {
+  return [
+    `npm run bench -- --only ${part}`,
+    `${part === "writers" ? "--writers" : "--rounds"} ${rounds}`,
+    ...(suite === "bookworm" ? [] : [`--suite ${suite}`]),
+  ].join(" ");
+}
+
+function medianCell(figures: Figures, name: string | undefined): string {
+  const value = name === undefined ? undefined : figures.median(name);
+  return value === undefined ? missing : shown(value);
+}
+
+function mediansTable(
+  figures: Figures,
+  head: readonly string[],
+  rows: readonly Row[],
+): string {
+  return table(
+    head,
+    rows.map(([label, ...names]) => [
+      label,
+      ...names.map((name) => medianCell(figures, name)),
+    ]),
+  );
+}
+
+function ratiosTable(figures: Figures, wanted: readonly Derived[]): string {
+  return table(
+    ["ratio", "median of the rounds"],
+    wanted.map(({ what, measured }) => [
+      what,
+      measured(figures)?.toFixed(2) ?? missing,
+    ]),
+  );
+}
+
+/** A row of which nothing was measured is left out. */
+function table(head: readonly string[], rows: readonly string[][]): string {
+  const measured = rows.filter(([, ...cells]) =>
+    cells.some((cell) => cell !== missing),
+  );
+  if (measured.length === 0) return "Not measured.";
+  return [head, head.map(() => "---"), ...measured]
+    .map((row) => `| ${row.join(" | ")} |`)
+    .join("\n");
+}
