@@ -1,6 +1,5 @@
 /**
- * Writes docs/transport.md: the error for each fault of the first host, on a lab of three nodes. It prints what each
- * fault costs, for docs/measurements.md.
+ * Writes a table of docs/measurements.md: what each fault of the first host costs, measured on a lab of three nodes.
  *
  *     node scripts/start.mjs tests/cluster/transport/table.ts [LAB] [--quick]
  *
@@ -10,35 +9,21 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { format } from "prettier";
+import { describeMachine, thisMachine } from "../../../bench/machine";
 import { inNamespace, requireLab } from "../../../lab";
 import { measure, type Row } from "./faults";
 
-const file = join(__dirname, "../../../docs/transport.md");
-const [begin, end] = ["<!-- table: begin -->", "<!-- table: end -->"];
+const file = join(__dirname, "../../../docs/measurements.md");
+const [begin, end] = ["<!-- faults: begin -->", "<!-- faults: end -->"];
 
-function cell(text: string): string {
-  return text.replace(/\s+/g, " ").replaceAll("|", "\\|");
-}
-
-function messages(rows: readonly Row[]): string {
-  return [
-    "| stage | the first host ... | the error |",
-    "| --- | --- | --- |",
-    ...rows.flatMap(({ stage, fault, alone }) =>
-      alone
-        ? `| ${stage} | ${fault} | ${alone.kind}: ${cell(alone.message)} |`
-        : [],
-    ),
-  ].join("\n");
-}
-
-function times(rows: readonly Row[]): string {
+function table(rows: readonly Row[]): string {
   return [
     "| stage | the first host ... | the next host worked after | without another host, the error came after |",
     "| --- | --- | --- | --- |",
     ...rows.map(({ stage, fault, next, alone }) => {
-      const failed = alone ? `${alone.seconds.toFixed(1)} s` : "";
-      return `| ${stage} | ${fault} | ${next.seconds.toFixed(1)} s | ${failed} |`;
+      const told = alone ? `${alone.seconds.toFixed(1)} s` : "";
+      return `| ${stage} | ${fault} | ${next.seconds.toFixed(1)} s | ${told} |`;
     }),
   ].join("\n");
 }
@@ -69,14 +54,10 @@ async function main(): Promise<void> {
   const text = readFileSync(file, "utf8");
   const [before = "", rest = ""] = text.split(begin);
   const [, after = ""] = rest.split(end);
-  const heading =
-    `On ${lab.nodes.length} nodes of Debian (${lab.suite}), Pacemaker ${lab.versions.pacemaker}. With a healthy first host the ` +
-    `same work took ${healthy.toFixed(1)} s.`;
-  console.log(`${heading}\n\n${times(rows)}`);
-  writeFileSync(
-    file,
-    `${before}${begin}\n\n${messages(rows)}\n\n${end}${after}`,
-  );
+  const machine = describeMachine(thisMachine(lab.suite, lab.versions));
+  const heading = `On ${machine}.\nWith a healthy first host the same work took ${healthy.toFixed(1)} s.`;
+  const page = `${before}${begin}\n\n${heading}\n\n${table(rows)}\n\n${end}${after}`;
+  writeFileSync(file, await format(page, { filepath: file }));
 }
 
 main().then(
