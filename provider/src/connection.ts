@@ -35,9 +35,12 @@ export function userOf(connection: Connection): string {
   return connection.user ?? "root";
 }
 
-/** The agent's socket in use, if there is one; read when connecting, so that state stays what the user wrote. */
+/**
+ * The agent's socket in use, if there is one; read when connecting, so that state stays what the user wrote. An empty
+ * path, which no input may have, turns the agent off.
+ */
 export function agentSocketOf(connection: Connection): string | undefined {
-  return connection.agentSocketPath ?? (process.env.SSH_AUTH_SOCK || undefined);
+  return (connection.agentSocketPath ?? process.env.SSH_AUTH_SOCK) || undefined;
 }
 
 /** Whether two connections lead to the same node. Behind other jump hosts, the same private address is another one. */

@@ -8,12 +8,25 @@ import type { Secret } from "./program";
 /** By host: the key by which it is known. */
 export type KnownKeys = Readonly<Record<string, string | readonly string[]>>;
 
+/** Where a connection's key comes from: a file, or the ssh agent, in which a public key selects it. */
+export type KeySource =
+  { readonly file: string } | { readonly publicKey: string };
+
+/** How `--ssh-config` has made the connection. */
+export interface SshConfigUse {
+  /** For the connection, then for its proxy, and so on. */
+  readonly keySources: readonly (KeySource | undefined)[];
+  /** The arguments with which ssh reaches the first node. */
+  readonly firstNode: readonly string[];
+}
+
 /** What the command was given, and what it has found. */
 export interface Told {
   /** Where the private key is. */
   readonly identity?: string | undefined;
   /** Where the hosts' keys are. */
   readonly knownHosts?: string | undefined;
+  readonly sshConfig?: SshConfigUse | undefined;
   /** Whether "pulumi up" would change something, or not take over all. */
   readonly hasChanges?: boolean;
 }
@@ -32,7 +45,10 @@ export function headOf(
     ...loginsOf(connection),
     ...secrets.map((secret) => commandOf(connection, secret, told)),
   ];
-  const keyFile = wordOf(told.identity ?? "~/.ssh/id_ed25519");
+  const keyAt = (depth: number): KeySource =>
+    told.sshConfig?.keySources[depth] ?? {
+      file: told.identity ?? "~/.ssh/id_ed25519",
+    };
   return [
     `The cluster of ${connection.hosts.join(", ")}, as it stands.`,
     told.hasChanges
@@ -40,7 +56,8 @@ export function headOf(
       : `Made by "pulumi-pacemaker adopt": "pulumi up" takes all of it over, and changes nothing.`,
     "",
     "These commands store the connection in the stack. Run them once:",
-    ...commandsFor(connection, keysOf, keyFile).map((line) => `    ${line}`),
+    ...commandsFor(connection, keysOf, keyAt).map((line) => `    ${line}`),
+    ...agentNotes(connection),
     ...(commands.length > 0
       ? [
           "",
@@ -66,9 +83,10 @@ function together(commands: readonly string[]): readonly string[] {
 function commandsFor(
   connection: Connection,
   keysOf: (connection: Connection) => KnownKeys,
-  keyFile: string,
-  path = "pacemaker:connection",
+  keyAt: (depth: number) => KeySource,
+  depth = 0,
 ): string[] {
+  const path = `pacemaker:connection${".proxy".repeat(depth)}`;
   const { hosts, port, user, sudo, insecureIgnoreHostKey, proxy } = connection;
   const set = (name: string, value: unknown) =>
     quoteArgv([
@@ -89,8 +107,30 @@ function commandsFor(
     }),
     ...(connection.privateKey === undefined
       ? []
-      : [`pulumi config set --path --secret ${path}.privateKey <${keyFile}`]),
-    ...(proxy ? commandsFor(proxy, keysOf, keyFile, `${path}.proxy`) : []),
+      : [setKeyCommand(`${path}.privateKey`, keyAt(depth))]),
+    ...(proxy ? commandsFor(proxy, keysOf, keyAt, depth + 1) : []),
+  ];
+}
+
+function setKeyCommand(path: string, source: KeySource): string {
+  const set = `pulumi config set --path --secret ${path}`;
+  return "file" in source
+    ? `${set} <${wordOf(source.file)}`
+    : `${set} ${quoteArgv([source.publicKey])}`;
+}
+
+/** The path of an agent's socket is valid on one machine only, so it is not stored in the stack. */
+function agentNotes(connection: Connection | undefined): string[] {
+  if (!connection) return [];
+  const { agentSocketPath, hosts, proxy } = connection;
+  return [
+    ...(agentSocketPath === undefined
+      ? []
+      : [
+          "",
+          `If the key for ${hosts[0]} is in the ssh agent at ${JSON.stringify(agentSocketPath)}, set SSH_AUTH_SOCK to that path.`,
+        ]),
+    ...agentNotes(proxy),
   ];
 }
 
@@ -124,7 +164,7 @@ const typed = (what: string, command: string): string =>
 function commandOf(
   connection: Connection,
   { key, id, name, isOption }: Secret,
-  { identity, knownHosts }: Told,
+  { identity, knownHosts, sshConfig }: Told,
 ): string {
   const set = `pulumi config set --secret ${key}`;
   if (!isOption) return typed(`${name} of ${id}`, set);
@@ -136,10 +176,14 @@ function commandOf(
       ? []
       : [quoteArgv(["-o", `UserKnownHostsFile=${listedFile(knownHosts)}`])]),
   ];
-  const rest = quoteArgv([
+  // Only the alias makes ssh use the configured keys and known_hosts files of the node and of its jump hosts.
+  const destination = sshConfig?.firstNode ?? [
     ...(jumps.length === 0 ? [] : ["-J", jumps.join(",")]),
     ...(portOf(connection) === 22 ? [] : ["-p", String(portOf(connection))]),
     `${userOf(connection)}@${host}`,
+  ];
+  const rest = quoteArgv([
+    ...destination,
     ...asRoot(connection, [
       ...["/usr/sbin/crm_resource", "--resource", id],
       ...["--get-parameter", name],

@@ -27,43 +27,65 @@ import {
 import { knownKeys } from "../ssh/knownKeys";
 import { quoteArgv } from "../ssh/quote";
 import { command, type Output } from "./command";
-import { connectionOptions, withConnection } from "./connection";
+import { connectionOptions, findConnectionWithOrigin } from "./connection";
+import { checkOutFile, writeOutFile } from "./outFile";
 import { WrongUsage } from "./usage";
 
 export const adoptCommand = command({
-  usage: "[CONNECTION] [ID...]",
-  help: `adopt reads a cluster and prints the program that declares it as it stands, or what of
-it is named: "npx pulumi-pacemaker adopt > index.ts". Secrets stand in it as Pulumi
-config, with the commands that set them. Before it prints, the handlers of this
+  usage: "[--out FILE [--force]] [CONNECTION] [ID...]",
+  help: `adopt reads a cluster and writes the program that declares it as it stands, or what of
+it is named: "npx pulumi-pacemaker adopt --out index.ts". Secrets stand in it as Pulumi
+config, with the commands that set them. Before it writes, the handlers of this
 package take all of it over on a copy of the cluster's configuration: what "pulumi up"
-would change is said. The cluster is not touched.
+would change is said. The cluster is not touched. If adopt fails while its standard
+output is redirected, it prints a program that throws.
 
   ID                   a resource, group, clone, constraint, tag, ...; with a resource
                        come its group or clone, and what is about these alone
+  --out FILE           where the program goes (the standard output). If adopt fails,
+                       FILE is not touched
+  --force              replace FILE if it exists
 `,
-  options: connectionOptions,
+  options: {
+    ...connectionOptions,
+    out: { type: "string" },
+    force: { type: "boolean" },
+  },
   takesWords: true,
-  run: (values, output, ids) =>
-    withConnection(values, (connection) =>
-      adopt(
-        connection,
-        ids,
-        {
-          identity: values.identity,
-          knownHosts: values["known-hosts"],
-        },
-        output,
-      ),
-    ),
+  run: async (values, output, ids) => {
+    const { force = false, identity, "known-hosts": knownHosts } = values;
+    const file = values.out === "-" ? undefined : values.out;
+    if (file !== undefined) checkOutFile(file, force);
+    else if (force) throw new WrongUsage("--force needs --out FILE");
+    const { connection, sshConfig } = await findConnectionWithOrigin(values);
+    const { program, changes } = await adopt(
+      connection,
+      ids,
+      { identity, knownHosts, sshConfig },
+      output,
+    );
+    if (file === undefined) output.out(program);
+    else {
+      writeOutFile(file, program, force);
+      output.onFileWritten?.();
+    }
+    if (changes.length === 0) return 0;
+    for (const change of changes) output.err(`${change}\n`);
+    if (file !== undefined)
+      output.err(
+        `${file} was written. Read the messages above before you run "pulumi up".\n`,
+      );
+    return 1;
+  },
 });
 
-/** Prints the program; the exit code is 1 where the cluster would not stay as it is, or something cannot be taken over. */
+/** Returns the program, and what "pulumi up" of it would change or cannot take over. */
 async function adopt(
   connection: Connection,
   ids: readonly string[],
-  files: Pick<Told, "identity" | "knownHosts">,
-  { out, err }: Output,
-): Promise<number> {
+  files: Omit<Told, "hasChanges">,
+  { err }: Output,
+): Promise<{ program: string; changes: readonly string[] }> {
   const told = new Set<string>();
   // What a handler foretells of a change says nothing here: there is to be none.
   reportBy(({ isWarning, text }) => {
@@ -94,16 +116,13 @@ async function adopt(
     connection,
     await asItListens(cluster, seen, wanted),
   );
-  out(
-    programText(result.sections, result.undeclared, (secrets) =>
-      headOf(connection, secrets, knownKeys, {
-        ...files,
-        hasChanges: changes.length > 0,
-      }),
-    ),
+  const program = programText(result.sections, result.undeclared, (secrets) =>
+    headOf(connection, secrets, knownKeys, {
+      ...files,
+      hasChanges: changes.length > 0,
+    }),
   );
-  for (const change of changes) err(`${change}\n`);
-  return changes.length > 0 ? 1 : 0;
+  return { program, changes };
 }
 
 /** An update looks at the ports that a group declares: of one where nothing listens there today, none are declared. */

@@ -1,10 +1,13 @@
 /** What each command of ours is: its words, and what it does with them. */
 import { parseArgs, type ParseArgsConfig } from "node:util";
+import { bindSshConfig, looksLikeFile } from "./sshConfig/option";
 import { WrongUsage } from "./usage";
 
 export interface Output {
   out(text: string): void;
   err(text: string): void;
+  /** Called when `adopt` has written its program to a file instead of to `out`. */
+  readonly onFileWritten?: () => void;
 }
 
 type Options = NonNullable<ParseArgsConfig["options"]>;
@@ -49,7 +52,10 @@ export function command<const Own extends Options>({
   return {
     ...own,
     run: (name, args, output) => {
-      const { values, positionals } = parse(args, own.options);
+      const { values, positionals } = parse(
+        bindSshConfig(args, (word) => !takesWords || looksLikeFile(word)),
+        own.options,
+      );
       if (!takesWords && positionals.length > 0)
         throw new WrongUsage(`${name} takes no "${positionals[0]}"`);
       return run(values, output, positionals);

@@ -1,10 +1,14 @@
 /** How a command of ours reaches the cluster: by its own options, or as the Pulumi stack in this folder does. */
+import type { SshConfigUse } from "../adopt/head";
 import { shareNode, type Connection } from "../connection";
 import { connectionSchema } from "../connectionSchema";
 import { failuresOf } from "../resources/inputs";
-import { readText } from "./files";
+import { readTextAsync } from "./files";
 import { kindOf } from "./previewSteps";
 import { configuredIn, pulumi } from "./pulumi";
+import { connectionTo } from "./sshConfig/connection";
+import { sshConfigFile, sshConfigOption } from "./sshConfig/option";
+import { resolveHost, sshArguments } from "./sshConfig/resolve";
 import { WrongUsage } from "./usage";
 
 /** The options, as `parseArgs` takes them. */
@@ -14,6 +18,7 @@ export const connectionOptions = {
   user: { type: "string" },
   identity: { type: "string" },
   "known-hosts": { type: "string" },
+  ...sshConfigOption,
   connection: { type: "string" },
   stack: { type: "string" },
   cwd: { type: "string" },
@@ -27,6 +32,9 @@ export const connectionHelp = `  --host HOST          the ssh address of a node;
   --user USER          the login user (root)
   --identity FILE      a private key without a passphrase (those of the agent)
   --known-hosts FILE   the hosts' keys (the user's and the system's files)
+  --ssh-config [FILE]  resolve each --host as ssh does: host name, user, port, keys and
+                       jump hosts (ssh's own configuration files). The four options
+                       above take precedence
   --connection FILE    all of a connection, as JSON; "-" reads it from the standard input
   --stack STACK        another stack than the selected one
   --cwd FOLDER         where Pulumi.yaml is (this folder)
@@ -38,6 +46,7 @@ export interface ConnectionValues {
   readonly user?: string;
   readonly identity?: string;
   readonly "known-hosts"?: string;
+  readonly "ssh-config"?: string;
   readonly connection?: string;
   readonly stack?: string;
   readonly cwd?: string;
@@ -52,17 +61,59 @@ export interface ConnectionValues {
 export async function findConnection(
   values: ConnectionValues,
 ): Promise<Connection> {
-  const { host: hosts, connection } = values;
+  return (await findConnectionWithOrigin(values)).connection;
+}
+
+export interface FoundConnection {
+  readonly connection: Connection;
+  /** Set if the hosts were resolved with `--ssh-config`. */
+  readonly sshConfig?: SshConfigUse;
+}
+
+/** Like `findConnection`, for a command that also needs to know where the values come from. */
+export async function findConnectionWithOrigin(
+  values: ConnectionValues,
+): Promise<FoundConnection> {
+  const { host: hosts, connection, "ssh-config": sshConfig } = values;
   if (hosts && connection !== undefined)
     throw new WrongUsage(
       "--host and --connection are two ways to name the nodes: give one of them",
     );
+  if (sshConfig !== undefined) return fromSshConfig(sshConfig, values);
   const given = hosts
-    ? { hosts, ...byOptions(values) }
+    ? { hosts, ...(await byOptions(values)) }
     : withOptions(
-        connection !== undefined ? readJson(connection) : await ofStack(values),
-        byOptions(values),
+        await (connection !== undefined
+          ? readJson(connection)
+          : ofStack(values)),
+        await byOptions(values),
       );
+  return { connection: parseConnection(given) };
+}
+
+async function fromSshConfig(
+  option: string,
+  values: ConnectionValues,
+): Promise<FoundConnection> {
+  const file = sshConfigFile(option);
+  const { host: aliases, user, port } = values;
+  if (!aliases)
+    throw new WrongUsage(
+      "--ssh-config resolves the names of --host: give --host for each node. A stored connection is used as it is",
+    );
+  const overrides = await byOptions(values);
+  // The aliases need not be addresses, so only the options are checked here.
+  parseConnection({ hosts: ["localhost"], ...overrides });
+  const options = { file, user, port };
+  const hosts = await Promise.all(
+    aliases.map((alias) => resolveHost(alias, options)),
+  );
+  const { connection, keySources } = await connectionTo(hosts, overrides);
+  const firstNode = ["-T", ...sshArguments(options), aliases[0]!];
+  return { connection, sshConfig: { keySources, firstNode } };
+}
+
+function parseConnection(given: unknown): Connection {
   const parsed = connectionSchema.safeParse(given);
   if (parsed.success) return parsed.data;
   // The issues' inputs are not shown: they may be secret.
@@ -85,15 +136,19 @@ export async function withConnection(
 }
 
 /** What the options say of a connection, but for its hosts. */
-function byOptions(values: ConnectionValues): Partial<Connection> {
+async function byOptions(
+  values: ConnectionValues,
+): Promise<Partial<Connection>> {
   const { port, user, identity } = values;
   return {
     ...(port === undefined ? {} : { port: port === "" ? NaN : Number(port) }),
     ...(user === undefined ? {} : { user }),
-    ...(identity === undefined ? {} : { privateKey: readText(identity) }),
+    ...(identity === undefined
+      ? {}
+      : { privateKey: await readTextAsync(identity) }),
     ...(values["known-hosts"] === undefined
       ? {}
-      : { knownHosts: readText(values["known-hosts"]) }),
+      : { knownHosts: await readTextAsync(values["known-hosts"]) }),
   };
 }
 
@@ -106,8 +161,8 @@ function withOptions(found: unknown, options: Partial<Connection>): unknown {
   return { ...rest, ...options };
 }
 
-function readJson(file: string): unknown {
-  return parseJson(readText(file), file);
+async function readJson(file: string): Promise<unknown> {
+  return parseJson(await readTextAsync(file), file);
 }
 
 function parseJson(text: string, from: string): unknown {

@@ -1,5 +1,7 @@
 /** Files that the command line names. */
 import { readFileSync, writeFileSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import * as consumers from "node:stream/consumers";
 import { WrongUsage } from "./usage";
 
 /**
@@ -9,6 +11,17 @@ import { WrongUsage } from "./usage";
  */
 export function readText(file: string): string {
   return said(() => readFileSync(file === "-" ? 0 : file, "utf8"));
+}
+
+/** Like `readText`, but signal handlers run while it waits for a pipe or a terminal. */
+export async function readTextAsync(file: string): Promise<string> {
+  try {
+    return await (file === "-"
+      ? consumers.text(process.stdin)
+      : readFile(file, "utf8"));
+  } catch (error) {
+    throw new WrongUsage((error as Error).message);
+  }
 }
 
 /** @throws WrongUsage where it cannot be written. */

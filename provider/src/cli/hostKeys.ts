@@ -1,15 +1,20 @@
 import type { Connection } from "../connection";
 import { connectionSchema } from "../connectionSchema";
 import { PacemakerError } from "../errors";
+import { wireTo } from "../ssh";
+import { BOUNDS } from "../ssh/bounds";
 import { endpointOf } from "../ssh/endpoint";
 import { presentedKey, type PresentedKey } from "../ssh/presented";
 import { quoteArgv } from "../ssh/quote";
 import { showOnNode } from "../ssh/trust";
-import { command, type Output } from "./command";
+import { command, wholeNumber, type Output } from "./command";
+import { routeTo } from "./sshConfig/connection";
+import { sshConfigFile, sshConfigOption } from "./sshConfig/option";
+import { resolveHost } from "./sshConfig/resolve";
 import { WrongUsage } from "./usage";
 
 export const hostKeysCommand = command({
-  usage: "[--port PORT] HOST...",
+  usage: "[--port PORT] [--ssh-config [FILE]] HOST...",
   help: `host-keys asks the hosts of a cluster for their ssh host keys and prints them as
 the \`hostKeys\` of a connection: for a program, and as \`pulumi config set\`
 commands. It ends each connection within the key exchange, before any login: no
@@ -18,17 +23,23 @@ user name and no identity is sent.
 What a host says of itself over the network proves nothing. Compare each
 fingerprint with what the node's own console shows before you use its key.
 
-  HOST          an address, as in the connection's \`hosts\`
-  --port PORT   the ssh port of every host (22)
-  --help        this text
-
-Behind a jump host, ask from there: ssh JUMP ssh-keyscan -t ed25519 HOST
+  HOST                 an address, as in the connection's \`hosts\`
+  --port PORT          the ssh port of every host (22)
+  --ssh-config [FILE]  resolve each HOST as ssh does. This also reaches hosts behind a
+                       jump host: it logs in there, so that host's key must be known
+  --help               this text
 `,
-  options: { port: { type: "string" } },
+  options: { port: { type: "string" }, ...sshConfigOption },
   takesWords: true,
-  run: ({ port }, output, hosts) => {
+  run: async ({ port, "ssh-config": sshConfig }, output, hosts) => {
     if (hosts.length === 0)
       throw new WrongUsage("host-keys needs at least one HOST");
+    if (sshConfig !== undefined) {
+      if (port !== undefined) wholeNumber("port", port, 1, 65535);
+      const options = { file: sshConfigFile(sshConfig), port };
+      const resolved = hosts.map((host) => resolveHost(host, options));
+      return hostKeys(await routeTo(await Promise.all(resolved)), output);
+    }
     const connection = connectionSchema.safeParse({
       hosts,
       ...(port !== undefined && { port: port === "" ? NaN : Number(port) }),
@@ -59,7 +70,11 @@ async function hostKeys(
   const answers = await Promise.all(
     connection.hosts.map(async (host): Promise<Answer> => {
       try {
-        return { host, key: await presentedKey(endpointOf(connection, host)) };
+        const endpoint = endpointOf(connection, host);
+        const key = await presentedKey(endpoint, BOUNDS, () =>
+          wireTo(connection, endpoint),
+        );
+        return { host, key };
       } catch (error) {
         if (error instanceof PacemakerError) return { host, error };
         throw error;

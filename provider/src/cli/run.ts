@@ -10,6 +10,7 @@ import { hostKeysCommand } from "./hostKeys";
 import { lintCommand } from "./lint";
 import { previewCommand } from "./preview";
 import { queuesCommand } from "./queues";
+import { bindSshConfig } from "./sshConfig/option";
 import { statusCommand } from "./status";
 import { WrongUsage } from "./usage";
 
@@ -34,7 +35,7 @@ Exit code: 0 when every host has answered and, after --drain, nothing is left; 1
 when some have not (what the others said is printed all the same), or mail
 remains, or something that explain was asked about does not run, or a change of
 the preview would be refused, or lint has found something, or "pulumi up" of what
-adopt prints would not leave all as it is; 2 when the command is wrong;
+adopt writes would not leave all as it is; 2 when the command is wrong;
 3 when the preview is beyond --max-disruption or --survives.
 `;
 
@@ -66,7 +67,10 @@ export async function run(
       return 0;
     }
     if (name === undefined) {
-      parse(argv, allOptions);
+      parse(
+        bindSshConfig(argv, () => true),
+        allOptions,
+      );
       throw new WrongUsage(`a command is missing: ${inWords(all)}`);
     }
     const found = named(name);
@@ -95,10 +99,17 @@ const allOptions = Object.assign(
 const inWords = (names: readonly string[]): string =>
   `${names.slice(0, -1).join(", ")} or ${names.at(-1)}`;
 
+/** The command that a command line names, if there is such a command. */
+export function commandName(argv: readonly string[]): string | undefined {
+  const [name] = commandFirst(argv);
+  return name !== undefined && named(name) ? name : undefined;
+}
+
 /** The command and the other words: options may stand before it. */
 function commandFirst(argv: readonly string[]): readonly string[] {
+  const args = bindSshConfig(argv, (word) => !named(word));
   const { tokens } = parseArgs({
-    args: [...argv],
+    args,
     allowPositionals: true,
     strict: false,
     tokens: true,
@@ -106,5 +117,9 @@ function commandFirst(argv: readonly string[]): readonly string[] {
   });
   const first = tokens.find((token) => token.kind === "positional");
   if (!first) return [];
-  return [first.value, ...argv.filter((_, index) => index !== first.index)];
+  return [
+    first.value,
+    ...args.slice(0, first.index),
+    ...argv.slice(first.index + 1),
+  ];
 }

@@ -73,7 +73,7 @@ const NOT_OPENED =
   "connection.privateKeyPassword does not open privateKey. Check the passphrase: `ssh-keygen -y -f <file>` asks for it.";
 
 /** The parsed key, or the reason in words; never any of the key's text. */
-function readKey(
+export function readKey(
   text: string,
   passphrase: string | undefined,
 ): ParsedKey | string {

@@ -6,4 +6,4 @@ export { quoteArgv } from "./quote";
 export { readInSessions } from "./run";
 
 /** One pool for the process: every resource's handler shares its connections. */
-export const { openHost, closeAll } = createPool();
+export const { openHost, wireTo, closeAll } = createPool();

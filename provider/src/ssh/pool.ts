@@ -23,6 +23,8 @@ import { jumpWire, SilentJumpError, tcpWire, type Wire } from "./wire";
 export interface Pool {
   /** A node that answers over ssh; the connection to it is shared. */
   openHost(connection: Connection, address: string): Promise<Host>;
+  /** A byte stream to an ssh server, through the connection's jump host if it has one. */
+  wireTo(connection: Connection, endpoint: Endpoint): Promise<Wire>;
   /** Closes every connection, and forgets the failures. */
   closeAll(): Promise<void>;
 }
@@ -240,7 +242,7 @@ export function createPool(bounds: Bounds = BOUNDS): Pool {
     for (const link of links.reverse()) await link?.client.end();
   }
 
-  return { openHost, closeAll };
+  return { openHost, wireTo, closeAll };
 }
 
 /** What is remembered of a host that no longer answers. */

@@ -3,7 +3,7 @@ import { BOUNDS, type Bounds } from "./bounds";
 import { login } from "./client";
 import type { Endpoint } from "./endpoint";
 import { algorithmsFor, fingerprint, keyLine, keyType } from "./hostKey";
-import { tcpWire } from "./wire";
+import { tcpWire, type Wire } from "./wire";
 
 /** The key that a host presents: nothing but what it says of itself. */
 export interface PresentedKey {
@@ -22,6 +22,7 @@ export interface PresentedKey {
 export async function presentedKey(
   endpoint: Endpoint,
   bounds: Bounds = BOUNDS,
+  openWire: () => Promise<Wire> = () => tcpWire(endpoint, bounds),
 ): Promise<PresentedKey> {
   let presented: Buffer | undefined;
   // Every key is refused, so that the login goes no further.
@@ -30,7 +31,7 @@ export async function presentedKey(
     presented = key;
     return seen;
   };
-  const wire = await tcpWire(endpoint, bounds);
+  const wire = await openWire();
   try {
     const algorithms = algorithmsFor([]);
     await login(wire, endpoint, {}, { algorithms, verify }, bounds);

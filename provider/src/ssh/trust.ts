@@ -48,7 +48,7 @@ export type Verdict =
 const SYSTEM_FILES = ["/etc/ssh/ssh_known_hosts", "/etc/ssh/ssh_known_hosts2"];
 
 /** The known_hosts files that `ssh` reads, the user's first. */
-function usualFiles(): string[] {
+export function usualFiles(): string[] {
   return [
     join(homedir(), ".ssh", "known_hosts"),
     join(homedir(), ".ssh", "known_hosts2"),
@@ -111,7 +111,9 @@ function pinsOf(connection: Connection, host: string): Pin[] {
 }
 
 /** A file's text, "" when there is no such file; or why it cannot be read, which must not pass as "nothing known". */
-function readKnownHosts(file: string): { text: string } | { code: string } {
+export function readKnownHosts(
+  file: string,
+): { text: string } | { code: string } {
   try {
     return { text: readFileSync(file, "utf8") };
   } catch (error) {

@@ -1,0 +1,154 @@
+/** ssh tries several identity files, and a connection has one key. This chooses that key. */
+import { existsSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import { resolve } from "node:path";
+import type { KeySource } from "../../adopt/head";
+import type { Connection } from "../../connection";
+import { PacemakerError } from "../../errors";
+import { AllFailedError, firstOf, openHost } from "../../ssh";
+import { BOUNDS } from "../../ssh/bounds";
+import { fingerprint } from "../../ssh/hostKey";
+import { readKey } from "../../ssh/identity";
+import { WrongUsage } from "../usage";
+import { runOpenSsh } from "./openSsh";
+import type { ResolvedHost } from "./resolve";
+
+/** One way to log in. Without `privateKey`, all keys of the agent are offered. */
+export interface Login {
+  /** The text of a private key, or the public key of one that the agent holds. */
+  readonly privateKey?: string;
+  readonly source?: KeySource;
+}
+
+interface Key extends Required<Login> {
+  readonly isInAgent: boolean;
+}
+
+/** The public key lines of an agent, by fingerprint. */
+type AgentKeys = ReadonlyMap<string, string>;
+
+/**
+ * The logins that may work on all of the hosts, in the order of their identity files. No host is contacted.
+ *
+ * @throws WrongUsage if there is none
+ */
+export async function possibleLogins(
+  hosts: readonly ResolvedHost[],
+  agentSocket: string | undefined,
+): Promise<Login[]> {
+  const certified = hosts.find(({ hasCertificate }) => hasCertificate);
+  if (certified)
+    throw new WrongUsage(
+      `--ssh-config: ${certified.alias} has CertificateFile, which a connection does not support. Log in with a plain key`,
+    );
+  const agent = await listAgent(agentSocket);
+  const keysByHost = await Promise.all(
+    hosts.map(async ({ identityFiles }) =>
+      (
+        await Promise.all(identityFiles.map((file) => loadKey(file, agent)))
+      ).filter((key) => key !== undefined),
+    ),
+  );
+  const mayUseAnyAgentKey =
+    agent.size > 0 && !hosts.some(({ identitiesOnly }) => identitiesOnly);
+  const shared = keysByHost[0]!.filter(({ privateKey }) =>
+    keysByHost.every((keys) =>
+      keys.some((key) => key.privateKey === privateKey),
+    ),
+  );
+  if (shared.length > 0) return mayUseAnyAgentKey ? [...shared, {}] : shared;
+
+  const keyless = hosts.find((_, index) => keysByHost[index]!.length === 0);
+  if (keyless && !mayUseAnyAgentKey) throw noKey(keyless);
+  const needsFile = (keys: readonly Key[]): boolean =>
+    keys.length > 0 && !keys.some(({ isInAgent }) => isInAgent);
+  if (keysByHost.some(needsFile))
+    throw new WrongUsage(
+      `--ssh-config: ${hosts.map(({ alias }) => alias).join(", ")} have no IdentityFile in common, but a connection ` +
+        `has one key for all nodes. Load the keys into the ssh agent with ssh-add, or give --identity`,
+    );
+  return [{}];
+}
+
+/** The first login that a host does not refuse. The last one is not tried: the command itself reports its failure. */
+export async function chooseLogin(
+  connection: Connection,
+  logins: readonly Login[],
+): Promise<Login> {
+  for (const login of logins.slice(0, -1))
+    if (!(await isRefused(connection, login))) return login;
+  return logins.at(-1)!;
+}
+
+async function isRefused(
+  connection: Connection,
+  { privateKey, source }: Login,
+): Promise<boolean> {
+  // With the agent as a fallback, a wrong key file would seem to work, and adopt would store it in the stack.
+  const agent = source && "file" in source ? { agentSocketPath: "" } : {};
+  const isAuthError = (error: unknown): boolean =>
+    error instanceof PacemakerError && error.kind === "auth";
+  try {
+    await firstOf(
+      connection.hosts,
+      BOUNDS.headStart,
+      (host) => openHost({ ...connection, privateKey, ...agent }, host),
+      isAuthError,
+    );
+    return false;
+  } catch (error) {
+    if (error instanceof PacemakerError || error instanceof AllFailedError)
+      return isAuthError(error);
+    throw error;
+  }
+}
+
+/** Undefined if the file is missing, or if its key can be used neither from the file nor through the agent. */
+async function loadKey(
+  file: string,
+  agent: AgentKeys,
+): Promise<Key | undefined> {
+  const text = await readFile(file, "utf8").catch(() => undefined);
+  const key = text === undefined ? undefined : readKey(text, undefined);
+  if (text !== undefined && typeof key === "object" && key.isPrivateKey())
+    return {
+      privateKey: text,
+      source: { file: resolve(file) },
+      isInAgent: agent.has(fingerprint(key.getPublicSSH())),
+    };
+  const path = [file, `${file}.pub`].find((one) => existsSync(one));
+  if (path === undefined || agent.size === 0) return undefined;
+  // ssh-keygen needs no passphrase to print a fingerprint.
+  const { stdout } = await runOpenSsh("ssh-keygen", ["-l", "-f", path]);
+  const publicKey = agent.get(stdout.split(" ")[1] ?? "");
+  return publicKey === undefined
+    ? undefined
+    : { privateKey: publicKey, source: { publicKey }, isInAgent: true };
+}
+
+/** As for ssh, an agent that does not answer has no keys. */
+async function listAgent(socket: string | undefined): Promise<AgentKeys> {
+  if (socket === undefined) return new Map();
+  const { stdout } = await runOpenSsh("ssh-add", ["-L"], {
+    SSH_AUTH_SOCK: socket,
+  });
+  return new Map(
+    stdout.split("\n").flatMap((line) => {
+      const publicKey = line.split(" ", 2).join(" ");
+      const key = readKey(publicKey, undefined);
+      return typeof key === "object"
+        ? [[fingerprint(key.getPublicSSH()), publicKey] as const]
+        : [];
+    }),
+  );
+}
+
+function noKey({ alias, identityFiles }: ResolvedHost): WrongUsage {
+  const present = identityFiles.filter((file) => existsSync(file));
+  return new WrongUsage(
+    `--ssh-config: there is no key for ${alias}. ` +
+      (present.length > 0
+        ? `The key in ${present.join(", ")} has a passphrase or cannot be read, and the ssh agent does not hold it. Load it with ssh-add`
+        : `None of its identity files exists (${identityFiles.join(", ") || "none"}). Set IdentityFile, or load a key with ssh-add`),
+  );
+}
