@@ -21,6 +21,7 @@ import { closeAll, openHost } from "../../provider/src/ssh";
 import { knownKeys } from "../../provider/src/ssh/knownKeys";
 import { makeKey, scratch } from "../ssh/keys";
 import { startSshd, type Sshd } from "../ssh/sshd";
+import { start } from "./process";
 
 delete process.env.SSH_AUTH_SOCK;
 
@@ -391,16 +392,15 @@ describe("connecting", () => {
   });
 
   test("host-keys asks through the jump host, and needs no key for the node", async () => {
-    await closeAll();
     const logins = () => bastion.log().split("Accepted publickey").length;
     const before = logins();
     const path = valuesFor("ProxyJump bastion")["ssh-config"];
-    const { code, stdout } = await cli(
+    const { code, stdout } = await start([
       "host-keys",
       "--ssh-config",
       path,
       "mail",
-    );
+    ]).ended;
     assert.equal(code, 0);
     assert.ok(stdout.includes(`"127.0.0.1": "${node.hostKey.public}"`));
     assert.equal(logins(), before + 1);

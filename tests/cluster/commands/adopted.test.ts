@@ -1,4 +1,4 @@
-/** From a running cluster to code: what `pulumi-pacemaker adopt` prints takes all of it over, and changes nothing. */
+/** From a running cluster to code: what `pulumi-pacemaker adopt` writes takes all of it over, and changes nothing. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
@@ -13,7 +13,12 @@ import {
 } from "../harness";
 import { makeByHand, objects } from "../kinds/byHand";
 import { ours } from "../postfix/command";
-import { projectOf, takenOverWhole } from "./adoptedProject";
+import {
+  adoptInto,
+  configure,
+  newProject,
+  takenOverWhole,
+} from "./adoptedProject";
 
 for (const suite of suitesOr("trixie"))
   onLab(suite, "the program that adopt prints", (lab) => {
@@ -43,7 +48,8 @@ for (const suite of suitesOr("trixie"))
         crm_resource --wait`,
       );
       const version = await epoch(lab());
-      const { code, stdout, stderr } = await ours(lab(), ["adopt"]);
+      const project = await newProject(t, lab());
+      const { code, stderr, program } = await adoptInto(project);
       assert.equal(code, 1);
       assert.match(stderr, /^odd would be refused: .*cannot be used/m);
       assert.match(
@@ -51,18 +57,24 @@ for (const suite of suitesOr("trixie"))
         /^"pulumi up" would run on node-01: .*systemctl disable .*cron/m,
       );
       assert.match(stderr, /^late does not run.*needs the ticket elsewhere/m);
-      assert.match(stdout, /Not declared[^]*- odd would be refused/);
-      assert.doesNotMatch(stdout, /new pacemaker\.Primitive\("odd"/);
+      assert.match(stderr, /^index\.ts was written\. Read the messages/m);
+      assert.match(program, /Not declared[^]*- odd would be refused/);
+      assert.doesNotMatch(program, /new pacemaker\.Primitive\("odd"/);
 
       const named = await ours(lab(), ["adopt", "fine"]);
       assert.equal(named.stderr, "");
       assert.equal(named.code, 0);
-      const project = await projectOf(t, lab(), named.stdout);
+      project.writeProgram(named.stdout);
+      await configure(project, named.stdout);
       assert.deepEqual(succeeded(await project.up()).changes, { create: 2 });
       assert.equal(await epoch(lab()), version);
 
       const wrong = await ours(lab(), ["adopt", "fine", "nothing"]);
       assert.equal(wrong.code, 2);
       assert.match(wrong.stderr, /the cluster has no nothing/);
+      assert.match(
+        wrong.stdout,
+        /^throw new Error\("pulumi-pacemaker adopt failed/m,
+      );
     });
   });

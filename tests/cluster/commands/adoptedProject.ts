@@ -1,7 +1,7 @@
 /** What `pulumi-pacemaker adopt` writes, as a person uses it. */
 import assert from "node:assert/strict";
-import { chmodSync, mkdirSync, writeFileSync } from "node:fs";
-import { delimiter, join } from "node:path";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import type { TestContext } from "node:test";
 import type { Lab } from "../../../lab";
 import type { Report } from "../../../provider/src/rehearsal/report";
@@ -13,36 +13,58 @@ import {
   type Project,
 } from "../harness";
 import { runInLab } from "../harness/pulumi";
-import { ours, oursIn } from "../postfix/command";
+import { oursIn } from "../postfix/command";
 
-/** Runs the commands at the head of the program, as a person does, in a new project of it. */
-export async function projectOf(
-  test: TestContext,
-  lab: Lab,
-  program: string,
-): Promise<Project> {
-  const project = await makeProject(test, lab, {
-    program,
+/** A project that already has an index.ts, as after `pulumi new`. */
+export function newProject(test: TestContext, lab: Lab): Promise<Project> {
+  return makeProject(test, lab, {
+    program: "export {};\n",
     language: "typescript",
     env: { LAB: "" }, // it knows nothing but its configuration
   });
+}
+
+/** Runs `adopt --out index.ts --force` in the project, and names the nodes by aliases of an ssh configuration. */
+export async function adoptInto(project: Project, ids: readonly string[] = []) {
+  const { hosts, privateKeyPath, knownHostsPath } = project.lab;
+  const aliases = hosts.map((_, index) => `alias-${index}`);
+  writeFileSync(
+    join(project.dir, "ssh_config"),
+    [
+      ...hosts.map(
+        (host, index) => `Host ${aliases[index]}\n  HostName ${host}`,
+      ),
+      "Host alias-*",
+      "  User root",
+      `  IdentityFile "${privateKeyPath}"`,
+      `  UserKnownHostsFile "${knownHostsPath}"\n`,
+    ].join("\n"),
+  );
+  const { code, stdout, stderr } = await oursIn(project, [
+    ...["adopt", "--out", "index.ts", "--force", "--ssh-config", "ssh_config"],
+    ...aliases.flatMap((alias) => ["--host", alias]),
+    ...ids,
+  ]);
+  assert.equal(stdout, "", stderr);
+  const program = readFileSync(join(project.dir, "index.ts"), "utf8");
+  return { code, stderr, program };
+}
+
+/** Runs the commands at the head of the program, as a person does. */
+export async function configure(
+  project: Project,
+  program: string,
+): Promise<void> {
   const commands = [...program.matchAll(/^\/\/ {5}(.+)$/gm)].map(
     ([, command]) => command,
   );
-  // The ssh of a person who reaches the nodes.
-  const bin = join(project.dir, "bin");
-  mkdirSync(bin);
-  const ssh = `exec /usr/bin/ssh -F /dev/null -i '${lab.privateKeyPath}' -o UserKnownHostsFile='${lab.knownHostsPath}' "$@"`;
-  writeFileSync(join(bin, "ssh"), `#!/bin/sh\n${ssh}\n`);
-  chmodSync(join(bin, "ssh"), 0o755);
   succeeded(
-    await runInLab(lab, ["/bin/sh", "-ec", commands.join("\n")], {
+    await runInLab(project.lab, ["/bin/sh", "-ec", commands.join("\n")], {
       cwd: project.dir,
-      env: { ...project.env, PATH: bin + delimiter + project.env.PATH },
+      env: project.env,
       timeoutSeconds: 240,
     }),
   );
-  return project;
 }
 
 /**
@@ -56,11 +78,17 @@ export async function takenOverWhole(
 ): Promise<{ program: string; project: Project; created: number }> {
   const version = await epoch(lab);
   const before = await configuration(lab);
-  const { code, stdout, stderr } = await ours(lab, ["adopt"]);
+  const project = await newProject(test, lab);
+  const { code, stderr, program } = await adoptInto(project);
   assert.equal(stderr, "");
   assert.equal(code, 0);
-  assert.doesNotMatch(stdout, /PRIVATE KEY|Not declared|Left as it is/);
-  const project = await projectOf(test, lab, stdout);
+  assert.doesNotMatch(program, /PRIVATE KEY|Not declared|Left as it is/);
+  for (const [index, host] of lab.hosts.entries())
+    assert.ok(
+      program.includes(`connection.hosts[${index}]' ${host}\n`),
+      program,
+    );
+  await configure(project, program);
   const previewed = await oursIn(project, ["preview", "--json"]);
   assert.equal(previewed.code, 0, previewed.stdout + previewed.stderr);
   const { results, effects } = JSON.parse(previewed.stdout) as Report;
@@ -77,5 +105,5 @@ export async function takenOverWhole(
   test.diagnostic(
     `taken over: ${up.changes.create} resources in ${up.seconds.toFixed(1)} s`,
   );
-  return { program: stdout, project, created: up.changes.create! };
+  return { program, project, created: up.changes.create! };
 }
