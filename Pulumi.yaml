@@ -1,6 +1,8 @@
 name: smtp-stack
 description: Postfix behind a floating address on a Pacemaker cluster
 runtime: nodejs
+# Without this line Pulumi would run the "main" of package.json, which is the library.
+main: index.ts
 # The cluster is reached by pacemaker:connection, an object: see the README.
 config:
   ip:

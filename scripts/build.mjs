@@ -1,14 +1,48 @@
-// Builds the provider, and notes from which sources, so that nothing builds them a second time: npm run build
-import { dirname, resolve } from "node:path";
+// Builds dist/ from provider/src, and records from which sources: npm run build
+// With --if-changed it keeps a dist/ that is up to date. npm runs "prepare" twice when it installs from a git URL.
+import { cpSync, existsSync, readdirSync, rmSync } from "node:fs";
+import { createRequire } from "node:module";
+import { basename, dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { markBuilt } from "./start/fresh.mjs";
+import { isBuilt, markBuilt } from "./start/fresh.mjs";
+import { linkPackage } from "./start/link.mjs";
 import { step } from "./start/run.mjs";
 
 const repo = resolve(dirname(fileURLToPath(import.meta.url)), "..");
-const mark = markBuilt(repo);
-try {
-  await step(repo, "npm", ["run", "--silent", "build", "--workspace=provider"]);
+const sources = join(repo, "provider/src");
+const dist = join(repo, "dist");
+
+/** The compiler leaves the output of a deleted source file behind, and it would be packed. */
+function removeStaleOutput() {
+  if (!existsSync(dist)) return;
+  for (const path of readdirSync(dist, { recursive: true })) {
+    const origins = [path, path.replace(/\.(d\.ts|js)$/, ".ts")];
+    const hasSource = origins.some((name) => existsSync(join(sources, name)));
+    if (!hasSource && path !== ".tsbuildinfo")
+      rmSync(join(dist, path), { recursive: true, force: true });
+  }
+}
+
+/** Copies the scripts that run on the nodes. */
+function copyAssets() {
+  cpSync(sources, dist, {
+    recursive: true,
+    filter: (path) => !path.endsWith(".ts") && basename(path) !== "__pycache__",
+  });
+}
+
+async function build() {
+  const mark = markBuilt(repo);
+  removeStaleOutput();
+  copyAssets();
+  const tsc = createRequire(import.meta.url).resolve("typescript/bin/tsc");
+  await step(repo, process.execPath, [tsc, "--project", "provider"]);
   mark();
+}
+
+try {
+  linkPackage(repo);
+  if (!process.argv.includes("--if-changed") || !isBuilt(repo)) await build();
 } catch (error) {
   console.error(`build: ${error.message}`);
   process.exit(1);

@@ -1,17 +1,16 @@
 import { join } from "node:path";
 import { format } from "prettier";
+import { REPO } from "../cli/places";
 import { readClasses } from "./classes";
 import { componentSpec, resourceSpec, type ResourceSpec } from "./resources";
 import { Types } from "./types";
 
-const provider = join(__dirname, "../../provider");
-
-export const schemaPath = join(provider, "schema.json");
+export const schemaPath = join(REPO, "schema.json");
 
 /** The schema as it must stand in the file. */
 export async function schemaText(): Promise<string> {
   const { checker, enumerations, resources, components } = readClasses(
-    join(provider, "tsconfig.json"),
+    join(REPO, "provider/tsconfig.json"),
   );
   const types = new Types(checker, enumerations);
   const specs: Record<string, ResourceSpec> = {};

@@ -51,6 +51,7 @@ function sourcesHash(repo) {
     "package-lock.json",
     "provider/tsconfig.json",
     "provider/src",
+    "scripts/build.mjs",
   ];
   for (const file of roots.flatMap((root) => sourceFiles(join(repo, root)))) {
     hash.update(`${file.slice(repo.length)}\0`).update(readFileSync(file));
@@ -63,7 +64,7 @@ function stampFile(repo) {
 }
 
 export function hasOutput(repo) {
-  return existsSync(join(repo, "provider/dist/index.js"));
+  return existsSync(join(repo, "dist/index.js"));
 }
 
 export function isBuilt(repo) {

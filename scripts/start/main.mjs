@@ -4,6 +4,7 @@ import { tmpdir, userInfo } from "node:os";
 import { delimiter, dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { hasOutput, isBuilt, isInstalled, markBuilt } from "./fresh.mjs";
+import { isLinked, linkPackage } from "./link.mjs";
 import { withLock } from "./lock.mjs";
 import { runTypeScript, step } from "./run.mjs";
 
@@ -41,14 +42,15 @@ function completeEnvironment() {
 async function prepare() {
   if (!isInstalled(repo)) {
     say("node_modules is missing or does not match package-lock.json: npm ci");
-    rmSync(join(repo, "provider/dist"), { recursive: true, force: true });
+    rmSync(join(repo, "dist"), { recursive: true, force: true });
     const mark = markBuilt(repo);
     await step(repo, "npm", ["ci", "--no-audit", "--no-fund"]);
     // Its prepare script has built the provider, unless the user's npm runs no scripts.
     mark();
   }
+  linkPackage(repo);
   if (!isBuilt(repo)) {
-    say("the provider's dist is older than its sources: npm run build");
+    say("dist is older than its sources: npm run build");
     const mark = markBuilt(repo);
     const failure = await step(repo, "npm", ["run", "--silent", "build"]).catch(
       (error) => error,
@@ -63,7 +65,7 @@ async function prepare() {
 export async function main([file, ...args]) {
   completeEnvironment();
   try {
-    if (!isInstalled(repo) || !isBuilt(repo)) {
+    if (!isInstalled(repo) || !isLinked(repo) || !isBuilt(repo)) {
       await withLock(
         lockDir(),
         (pid) => say(`waiting for process ${pid}, which builds`),

@@ -90,7 +90,7 @@ function installPackages(root: string): string {
   for (const [file, text] of Object.entries(mailPackage))
     writeFileSync(join(mail, file), text);
   const pack = ["pack", "--ignore-scripts", "--pack-destination", tarballs];
-  npm(join(REPO, "provider"), ...pack);
+  npm(REPO, ...pack);
   npm(mail, ...pack);
 
   const dependencies = Object.fromEntries(

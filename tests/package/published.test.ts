@@ -13,7 +13,7 @@ after(() => rmSync(folder, { recursive: true, force: true }));
 execFileSync(
   "npm",
   ["pack", "--ignore-scripts", "--pack-destination", folder],
-  { cwd: join(repo, "provider"), stdio: "pipe" },
+  { cwd: repo, stdio: "pipe" },
 );
 const [name = ""] = readdirSync(folder);
 const tarball = new Uint8Array(readFileSync(join(folder, name)));

@@ -48,14 +48,14 @@ const urnOf = (type: string, name: string): string =>
 
 const nowhere = { hosts: ["127.0.0.1"], port: 1, privateKey: "SECRET" };
 
-const provider = join(__dirname, "../../provider");
+const root = join(__dirname, "../..");
 
 /** By how it is named to Pulumi: what that runs. */
 const ways = {
-  "as a program": [join(provider, "pulumi-resource-pacemaker")],
+  "as a program": [join(root, "pulumi-resource-pacemaker")],
   "by its PulumiPlugin.yaml": [
     ...[process.execPath, fromPulumi.resolve("./cmd/run-plugin")],
-    join(provider, "plugin"),
+    join(root, "plugin"),
   ],
 };
 

@@ -35,7 +35,7 @@ const schema = JSON.parse(text) as Schema;
 test("the schema is what the definitions say", async () => {
   assert.ok(
     text === (await schemaText()),
-    "provider/schema.json is not what the definitions say: npm run schema, and look at what has changed",
+    "schema.json is not what the definitions say: npm run schema, and look at what has changed",
   );
 });
 

@@ -63,17 +63,17 @@ suite("the provider's build", () => {
     const { isBuilt, markBuilt } =
       await import("../../scripts/start/fresh.mjs");
     mkdirSync(join(dir, "provider/src"), { recursive: true });
-    mkdirSync(join(dir, "provider/dist"), { recursive: true });
+    mkdirSync(join(dir, "dist"), { recursive: true });
     mkdirSync(join(dir, "node_modules"));
     writeFileSync(join(dir, "provider/src/a.ts"), "1");
-    writeFileSync(join(dir, "provider/dist/index.js"), "");
+    writeFileSync(join(dir, "dist/index.js"), "");
     assert.equal(isBuilt(dir), false);
     markBuilt(dir)();
     assert.equal(isBuilt(dir), true);
     writeFileSync(join(dir, "provider/src/b.ts"), "2");
     assert.equal(isBuilt(dir), false);
     markBuilt(dir)();
-    rmSync(join(dir, "provider/dist/index.js"));
+    rmSync(join(dir, "dist/index.js"));
     assert.equal(isBuilt(dir), false);
   });
 });

@@ -16,7 +16,7 @@ const provider = "pulumi-pacemaker";
 /** What Pulumi runs for programs in other languages. */
 const plugin = "pulumi-resource-pacemaker";
 
-/** The repository's own node_modules, where the provider is a link to its workspace. */
+/** The repository's own node_modules, where the package is a link to the checkout. */
 export const workspaceModules = join(REPO, "node_modules");
 
 /**
@@ -32,7 +32,7 @@ export function copyModules(folder: string): string {
   const copy = join(modules, provider);
   const parts = ["package.json", "dist", "schema.json", "plugin", plugin];
   for (const part of parts)
-    cpSync(join(REPO, "provider", part), join(copy, part), { recursive: true });
+    cpSync(join(REPO, part), join(copy, part), { recursive: true });
   return copy;
 }
 
