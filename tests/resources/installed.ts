@@ -17,13 +17,13 @@ export function userFolder(way: (typeof ways)[number]): string {
     if (!name.startsWith(".") && name !== "pulumi-pacemaker")
       symlinkSync(join(repo, "node_modules", name), join(modules, name));
   const target = join(modules, "pulumi-pacemaker");
-  if (way === "symlink") symlinkSync(join(repo, "provider"), target);
+  if (way === "symlink") symlinkSync(repo, target);
   else {
     // Without scripts: a build here would change what other tests run.
     const packed = execFileSync(
       "npm",
       ["pack", "--ignore-scripts", "--pack-destination", folder],
-      { cwd: join(repo, "provider"), encoding: "utf8", stdio: "pipe" },
+      { cwd: repo, encoding: "utf8", stdio: "pipe" },
     );
     mkdirSync(target);
     execFileSync("tar", [

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 
 interface Schema {
   readonly resources: Readonly<
@@ -7,8 +7,11 @@ interface Schema {
   >;
 }
 
+/** Found by name, because this module runs from dist/ and, in tests, from provider/src. */
+const root = dirname(require.resolve("pulumi-pacemaker/package.json"));
+
 const read = (name: string): unknown =>
-  JSON.parse(readFileSync(join(__dirname, "../..", name), "utf8"));
+  JSON.parse(readFileSync(join(root, name), "utf8"));
 
 export const { version } = read("package.json") as { version: string };
 

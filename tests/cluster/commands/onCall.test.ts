@@ -157,7 +157,7 @@ for (const suite of suitesOr("bookworm"))
       const command = [
         ...[
           process.execPath,
-          join(__dirname, "../../../provider/bin/pulumi-pacemaker.js"),
+          join(__dirname, "../../../bin/pulumi-pacemaker.js"),
         ],
         ...["status", "--watch", ...hosts.flatMap((host) => ["--host", host])],
         ...["--identity", privateKeyPath, "--known-hosts", knownHostsPath],

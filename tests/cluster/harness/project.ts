@@ -14,6 +14,7 @@ import { delimiter, dirname, join } from "node:path";
 import type { TestContext } from "node:test";
 import type { Lab } from "../../../lab";
 import { ensurePulumi, offlineEnv, pathWith } from "../../../scripts/cli";
+import { REPO } from "../../../scripts/cli/places";
 import { snapshotModules } from "./modules";
 import { runInLab, succeeded, type Outcome } from "./pulumi";
 import { timed } from "./timing";
@@ -144,6 +145,8 @@ export async function makeProject(
     const { folder } = options.program;
     for (const file of readdirSync(folder).filter(isProjectFile))
       copyFileSync(join(folder, file), join(dir, file));
+    // The checkout's own package.json would make Node look for the package in this folder.
+    if (folder === REPO) writeFileSync(join(dir, "package.json"), "{}");
   }
   project.useModules(options.nodeModules ?? snapshotModules());
   succeeded(await project.pulumi(["stack", "init", stack]));

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { inNamespace, type Lab } from "../../../lab";
 import type { Project } from "../harness";
 
-const command = join(__dirname, "../../../provider/bin/pulumi-pacemaker.js");
+const command = join(__dirname, "../../../bin/pulumi-pacemaker.js");
 
 type During = (child: ReturnType<typeof spawn>) => Promise<void>;
 
