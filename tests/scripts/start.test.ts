@@ -4,7 +4,9 @@ import {
   existsSync,
   mkdirSync,
   mkdtempSync,
+  realpathSync,
   rmSync,
+  symlinkSync,
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
@@ -75,6 +77,30 @@ suite("the provider's build", () => {
     markBuilt(dir)();
     rmSync(join(dir, "dist/index.js"));
     assert.equal(isBuilt(dir), false);
+  });
+});
+
+suite("the links to the package in its own node_modules", () => {
+  test("are created, and replace a link that points elsewhere", async () => {
+    const { isLinked, linkPackage } =
+      await import("../../scripts/start/link.mjs");
+    const repo = realpathSync(mkdtempSync(join(dir, "linked-")));
+    const command = join(repo, "bin/pulumi-pacemaker.js");
+    mkdirSync(join(repo, "bin"));
+    writeFileSync(command, "");
+    mkdirSync(join(repo, "node_modules"));
+    symlinkSync("../bin", join(repo, "node_modules/pulumi-pacemaker"));
+    assert.equal(isLinked(repo), false);
+    linkPackage(repo);
+    assert.equal(isLinked(repo), true);
+    assert.equal(
+      realpathSync(join(repo, "node_modules/pulumi-pacemaker")),
+      repo,
+    );
+    assert.equal(
+      realpathSync(join(repo, "node_modules/.bin/pulumi-pacemaker")),
+      command,
+    );
   });
 });
 
