@@ -1,7 +1,6 @@
 // Builds dist/ from provider/src, and records from which sources: npm run build
 // With --if-changed it keeps a dist/ that is up to date. npm runs "prepare" twice when it installs from a git URL.
 import { cpSync, existsSync, readdirSync, rmSync } from "node:fs";
-import { createRequire } from "node:module";
 import { basename, dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { isBuilt, markBuilt } from "./start/fresh.mjs";
@@ -32,10 +31,15 @@ function copyAssets() {
 }
 
 async function build() {
+  const tsc = join(repo, "node_modules/typescript/bin/tsc");
+  if (!existsSync(tsc))
+    throw new Error(
+      'TypeScript is not installed. In a checkout, run "npm ci". npm leaves out the build tools when it installs ' +
+        'a git URL with --global: install the tarball of "npm run pack" instead.',
+    );
   const mark = markBuilt(repo);
   removeStaleOutput();
   copyAssets();
-  const tsc = createRequire(import.meta.url).resolve("typescript/bin/tsc");
   await step(repo, process.execPath, [tsc, "--project", "provider"]);
   mark();
 }

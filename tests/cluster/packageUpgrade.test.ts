@@ -1,3 +1,4 @@
+/** The package below a user's own component package, and a state that outlives an upgrade of the package. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import {
@@ -34,7 +35,7 @@ const mailPackage = {
     name: "@example/mail",
     version: "1.0.0",
     main: "index.js",
-    dependencies: { "pulumi-pacemaker": "*" },
+    peerDependencies: { "pulumi-pacemaker": "*" },
   }),
   "index.js": `"use strict";
 const pulumi = require("@pulumi/pulumi");
@@ -54,7 +55,7 @@ const { Mail } = require("@example/mail");
 new Mail("smtp", { connection, ip, cidrNetmask });
 `;
 
-/** The same resources, made by the workspace's provider: what the package does is written out. */
+/** The same resources, made by the checkout's provider: what the package does is written out. */
 const inlineProgram = mailPackage["index.js"]
   .replace('"use strict";\n', "")
   .replace(/^const (pulumi|pacemaker) .*\n/gm, "")
@@ -89,7 +90,7 @@ function installPackages(root: string): string {
   for (const folder of [tarballs, mail, user]) mkdirSync(folder);
   for (const [file, text] of Object.entries(mailPackage))
     writeFileSync(join(mail, file), text);
-  const pack = ["pack", "--ignore-scripts", "--pack-destination", tarballs];
+  const pack = ["pack", "--pack-destination", tarballs];
   npm(REPO, ...pack);
   npm(mail, ...pack);
 

@@ -66,9 +66,11 @@ export async function install(project: string, source: string): Promise<void> {
   mkdirSync(project);
   writeFileSync(join(project, "package.json"), '{ "private": true }');
   const sdk = `@pulumi/pulumi@${manifest.devDependencies["@pulumi/pulumi"]}`;
+  // Without a compiler, ssh2 skips its optional native code, which would be compiled three times.
   await run(
     project,
-    "npm",
+    "env",
+    ...["CC=false", "CXX=false", "npm"],
     ...["install", "--prefer-offline", "--no-audit", "--no-fund", source, sdk],
   );
 }
