@@ -75,7 +75,10 @@ export async function install(project: string, source: string): Promise<void> {
   );
 }
 
-/** The mode and the SHA-256 of each file below a folder, by its relative path. */
+/**
+ * The mode and the SHA-256 of each file below a folder, by its relative path. A declaration file has its size instead of
+ * a hash: the order of the members of an inferred type depends on which files an incremental build has checked.
+ */
 export function fingerprints(folder: string): Record<string, string> {
   const found: Record<string, string> = {};
   for (const path of readdirSync(folder, { recursive: true }) as string[]) {
@@ -83,7 +86,8 @@ export function fingerprints(folder: string): Record<string, string> {
     const stat = lstatSync(file);
     if (stat.isDirectory()) continue;
     const hash = createHash("sha256").update(readFileSync(file)).digest("hex");
-    found[path] = `${stat.mode.toString(8)} ${hash}`;
+    found[path] =
+      `${stat.mode.toString(8)} ${path.endsWith(".d.ts") ? stat.size : hash}`;
   }
   return found;
 }
