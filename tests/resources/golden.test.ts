@@ -1,4 +1,5 @@
 import { newCluster } from "./fakeSsh";
+import { kinds } from "./kinds";
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import * as provider from "../../provider/src/provider";
@@ -9,24 +10,26 @@ import {
   type Golden,
   type GoldenResource,
 } from "../cluster/life/golden";
+import { readRecording, recordings } from "../cluster/life/golden/recording";
 
 type Properties = Record<string, unknown>;
 
+/** The export of `pulumi-pacemaker/provider` that the text in the state names. */
+const providerNameOf = ({ inputs }: GoldenResource) =>
+  /"pulumi-pacemaker\/provider"\)\.(\w+);/.exec(String(inputs.__provider))?.[1];
+
 /** The handlers, as the text in the state finds them. */
-function handlersOf({ inputs }: GoldenResource): Handlers {
-  const name = /"pulumi-pacemaker\/provider"\)\.(\w+);/.exec(
-    String(inputs.__provider),
-  )?.[1];
-  const found = provider[name as keyof typeof provider];
-  assert.ok(found, `${String(inputs.__provider)} finds nothing`);
+function handlersOf(resource: GoldenResource): Handlers {
+  const found = provider[providerNameOf(resource) as keyof typeof provider];
+  assert.ok(found, `${String(resource.inputs.__provider)} finds nothing`);
   return found;
 }
 
 /** What stands for the host keys in the kept state is none. */
 const somePin = `SHA256:${"A".repeat(43)}`;
 
-/** The resources of the state, reached by a connection of this test, and a cluster that holds them. */
-async function restored(golden: Golden) {
+/** The resources of the state, reached by a connection of this test, and a cluster that does not hold them yet. */
+function connected(golden: Pick<Golden, "name">) {
   const { cluster, connection } = newCluster();
   for (const { units } of cluster.nodes) {
     units.set("nginx", {});
@@ -52,6 +55,12 @@ async function restored(golden: Golden) {
     inputs: here(one.inputs),
     outputs: here(one.outputs),
   }));
+  return { cluster, resources };
+}
+
+/** The same with a cluster in which today's handlers have created the resources. */
+async function restored(golden: Golden) {
+  const { cluster, resources } = connected(golden);
   for (const { handlers, inputs } of resources) await handlers.create(inputs);
   // The next run is another process, which has seen nothing: its handle on the cluster is another one.
   for (const { inputs, outputs } of resources)
@@ -151,5 +160,53 @@ for (const golden of goldens)
       for (const { id, handlers, outputs } of resources.reverse())
         await handlers.delete(id, outputs);
       assert.deepEqual(cluster.resources, []);
+    });
+  });
+
+test("the state format-2 holds all twenty resource types of its release", () => {
+  const resources = resourcesOf({ name: "format-2" });
+  assert.equal(new Set(resources.map(providerNameOf)).size, 20);
+});
+
+// The cluster in memory cannot create most types, so it answers with the recorded CIB. Writes and the files on the nodes are
+// tested on a real cluster, in tests/cluster/life/golden.test.ts.
+for (const recording of recordings.map(readRecording))
+  describe(`the state ${recording.name}`, () => {
+    function recorded() {
+      const { cluster, resources } = connected(recording);
+      cluster.cib = () =>
+        `<cib validate-with="pacemaker-4.0" epoch="5" num_updates="0" admin_epoch="0" have-quorum="1">` +
+        `${recording.configuration}<status/></cib>`;
+      return resources;
+    }
+
+    test("has inputs that today's schemas accept", () => {
+      for (const resource of recorded()) {
+        const kind = kinds.find(
+          ({ name }) => name === providerNameOf(resource),
+        );
+        const parsed = kind!.schema.safeParse(own(resource.inputs));
+        assert.equal(parsed.error, undefined, resource.id);
+      }
+    });
+
+    test("passes check unchanged and has no diff", async () => {
+      for (const { id, handlers, inputs, outputs } of recorded()) {
+        const checked = await handlers.check(inputs, inputs);
+        assert.deepEqual(checked, { inputs: own(inputs), failures: [] }, id);
+        // `waits` is compared with the constraints that a running program announces, and no program runs here.
+        const state = { ...outputs, waits: undefined };
+        const diff = await handlers.diff(id, state, checked.inputs);
+        assert.deepEqual([id, diff.changes, diff.replaces], [id, false, []]);
+      }
+    });
+
+    test("is read from the recorded CIB with the same inputs", async () => {
+      for (const { id, type, handlers, inputs, outputs } of recorded()) {
+        if (/:(SynchronizedFiles|PostfixConfiguration)$/.test(type)) continue;
+        const found = await handlers.read(id, outputs);
+        assert.deepEqual([id, found.inputs], [id, own(inputs)]);
+        assert.deepEqual(found.props?.before, outputs.before, id);
+      }
     });
   });

@@ -36,6 +36,7 @@ const service = new pacemaker.SystemdResource("web_service", { connection, group
 new pacemaker.ResourceGroup("web", { connection, members: [address.resourceId, service.resourceId] });
 `;
 
+/** The states of format 1. Later formats are stored together with their cluster: see recording.ts. */
 export const goldens: readonly Golden[] = [
   { name: "0.1.0", program: everything, resources: 9, unfinished: [] },
   {
@@ -46,19 +47,22 @@ export const goldens: readonly Golden[] = [
   },
 ];
 
-export function fileOf({ name }: Golden): string {
+type Named = Pick<Golden, "name">;
+
+export function fileOf({ name }: Named): string {
   return join(__dirname, `${name}.json`);
 }
 
 /** A resource of a state, with its secrets as they are. */
 export interface GoldenResource {
   id: string;
+  type: string;
   inputs: Record<string, unknown>;
   outputs: Record<string, unknown>;
 }
 
 /** The resources of a state that a handler works on, in their order. */
-export function resourcesOf(golden: Golden): GoldenResource[] {
+export function resourcesOf(golden: Named): GoldenResource[] {
   const state = JSON.parse(readFileSync(fileOf(golden), "utf8"), revealed) as {
     deployment: { resources: GoldenResource[] };
   };
@@ -91,7 +95,7 @@ function standIns(lab: Lab): [string, string][] {
 }
 
 /** The state as it would be on this lab. */
-export function stateFor(lab: Lab, golden: Golden): string {
+export function stateFor(lab: Lab, golden: Named): string {
   return standIns(lab).reduce(
     (text, [own, standIn]) => text.replaceAll(standIn, own),
     readFileSync(fileOf(golden), "utf8"),
