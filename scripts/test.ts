@@ -1,5 +1,5 @@
-// npm test [-- fast | cluster | PART_OF_A_PATH...]
-// npm run test:all [-- --restart] [fast | cluster | PART_OF_A_PATH...]
+// npm test -- [--lanes N] [fast | cluster | PART_OF_A_PATH...]
+// npm run test:all -- [--lanes N] [--restart] [fast | cluster | PART_OF_A_PATH...]
 import { parseArgs } from "node:util";
 import { cacheRoot, REPO } from "./cli/places";
 import { prepareCluster, withLanes } from "./testing/cluster";
@@ -10,8 +10,8 @@ import { ensureSshd } from "./testing/sshd";
 import { summarize } from "./testing/summary";
 import { isCI } from "./testing/tally";
 
-const FAST = { concurrency: 2, timeout: 15 * 60_000 };
-const CLUSTER = { concurrency: 2, timeout: 40 * 60_000 };
+const FAST_TIMEOUT = 15 * 60_000;
+const CLUSTER_TIMEOUT = 40 * 60_000;
 
 function openProgress(restart: boolean): Progress | undefined {
   const commit = cleanCommit(REPO);
@@ -41,10 +41,16 @@ function abortOnSignals(): AbortSignal {
 
 async function main(): Promise<number> {
   const { values, positionals } = parseArgs({
-    options: { all: { type: "boolean" }, restart: { type: "boolean" } },
+    options: {
+      all: { type: "boolean" },
+      restart: { type: "boolean" },
+      lanes: { type: "string", default: "2" },
+    },
     allowPositionals: true,
   });
   const { all = false, restart = false } = values;
+  if (!/^[1-9]\d*$/.test(values.lanes))
+    throw new Error("--lanes needs the number of files that run at a time.");
   process.chdir(REPO);
   process.env.PACEMAKER_EVERY_SUITE = all ? "1" : "0";
   const selection = select(findTests(REPO), positionals, all);
@@ -72,7 +78,8 @@ async function main(): Promise<number> {
   const prepared =
     cluster.length > 0 ? prepareCluster(cluster, console.log) : [];
   const signal = abortOnSignals();
-  await runFiles(fast, { ...FAST, signal, onResult });
+  const options = { concurrency: Number(values.lanes), signal, onResult };
+  await runFiles(fast, { ...options, timeout: FAST_TIMEOUT });
 
   let labsLeft: string[] = [];
   const obstacles = await prepared;
@@ -80,7 +87,7 @@ async function main(): Promise<number> {
     console.log(`The cluster tests cannot run: ${obstacles.join("; ")}`);
   else if (cluster.length > 0)
     labsLeft = await withLanes(console.log, () =>
-      runFiles(cluster, { ...CLUSTER, signal, onResult }),
+      runFiles(cluster, { ...options, timeout: CLUSTER_TIMEOUT }),
     );
 
   const ci = isCI(process.env);

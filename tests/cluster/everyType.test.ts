@@ -2,7 +2,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { expectations, type Expectation } from "./everyType/expectations";
-import { freshLab } from "./everyType/freshLab";
 import {
   everyTypeProgram,
   prepareLab,
@@ -15,6 +14,7 @@ import {
 } from "./everyType/snapshot";
 import {
   epoch,
+  freshLab,
   makeProject,
   nameOf,
   nothingChanged,

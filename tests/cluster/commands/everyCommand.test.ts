@@ -5,92 +5,88 @@ import { join } from "node:path";
 import { test } from "node:test";
 import {
   configuration,
+  freshLab,
   makeProject,
-  onLab,
   onNode,
   smtpStack,
   succeeded,
 } from "../harness";
 import { oursIn, remarksOn } from "../postfix/command";
 
-onLab("bookworm", "the command line", (lab) => {
-  test("each command works in the folder of a project", async (t) => {
-    const project = await makeProject(t, lab(), { program: smtpStack.program });
-    const run = async (...args: string[]) => {
-      const { code, stdout, stderr } = await oursIn(project, args);
-      assert.equal(code, 0, stdout + stderr);
-      return stdout;
-    };
-    const tested: string[] = [];
-    const command = (name: string, check: () => Promise<void>) => {
-      tested.push(name);
-      return t.test(name, check);
-    };
-    const empty = await configuration(lab());
+test("each command works in the folder of a project", async (t) => {
+  const lab = await freshLab(t, "bookworm");
+  const project = await makeProject(t, lab, { program: smtpStack.program });
+  const run = async (...args: string[]) => {
+    const { code, stdout, stderr } = await oursIn(project, args);
+    assert.equal(code, 0, stdout + stderr);
+    return stdout;
+  };
+  const tested: string[] = [];
+  const command = (name: string, check: () => Promise<void>) => {
+    tested.push(name);
+    return t.test(name, check);
+  };
+  const empty = await configuration(lab);
 
-    await command("host-keys", async () => {
-      const printed = await run("host-keys", ...lab().hosts);
-      for (const key of Object.values(lab().hostKeys))
-        assert.ok(printed.includes(key), printed);
-    });
-    await command("preview", async () => {
-      const printed = await run("preview");
-      assert.match(printed, /smtp_ip +created; starts on node-0\d/);
-      assert.match(printed, /smtp_service +created; starts on node-0\d/);
-      assert.equal(await configuration(lab()), empty);
-    });
-
-    succeeded(await project.up());
-    const node = await smtpStack.serves(lab());
-    const configured = await configuration(lab());
-
-    await command("status", async () => {
-      const printed = await run("status");
-      assert.match(printed, new RegExp(`smtp-stack.*${node}`));
-      assert.ok(printed.includes(lab().floatingAddress), printed);
-    });
-    await command("explain", async () => {
-      assert.equal(
-        await run("explain"),
-        `All is well: smtp-stack on ${node}.\n`,
-      );
-    });
-    await command("graph", async () => {
-      await run("graph", "--svg", "cluster.svg");
-      const svg = readFileSync(join(project.dir, "cluster.svg"), "utf8");
-      assert.ok(svg.includes(`>smtp_ip  ${lab().floatingAddress}<`), svg);
-    });
-    await command("lint", async () => {
-      assert.ok((await remarksOn(project)).includes("no-fencing cluster"));
-    });
-    await command("adopt", async () => {
-      const program = await run("adopt");
-      assert.match(program, /new pacemaker\.SmtpStack\(/);
-      assert.ok(program.includes(`"${lab().floatingAddress}"`), program);
-    });
-    await command("queues", async () => {
-      const passive = lab().nodes.find(({ name }) => name !== node)!.name;
-      const send = "echo 'Subject: queued' | sendmail root@localhost";
-      await onNode(lab(), passive, "/bin/sh", "-ec", send);
-      assert.match(
-        await run("queues"),
-        new RegExp(`^${passive} +stopped +0 +0 +0 +1 `, "m"),
-      );
-      assert.equal(
-        await run("queues", "--drain", passive),
-        `${passive}: 1 delivered, 0 left.\n`,
-      );
-    });
-    await command("drill", async () => {
-      const { from, to } = JSON.parse(await run("drill", "--json"));
-      assert.equal(from, node);
-      assert.notEqual(to, node);
-      await smtpStack.serves(lab());
-      assert.equal(await configuration(lab()), configured);
-    });
-
-    const usage = (await run("--help")).split("\n\n")[0]!;
-    const offered = [...usage.matchAll(/pulumi-pacemaker ([a-z-]+)/g)];
-    assert.deepEqual(offered.map(([, name]) => name).sort(), tested.sort());
+  await command("host-keys", async () => {
+    const printed = await run("host-keys", ...lab.hosts);
+    for (const key of Object.values(lab.hostKeys))
+      assert.ok(printed.includes(key), printed);
   });
+  await command("preview", async () => {
+    const printed = await run("preview");
+    assert.match(printed, /smtp_ip +created; starts on node-0\d/);
+    assert.match(printed, /smtp_service +created; starts on node-0\d/);
+    assert.equal(await configuration(lab), empty);
+  });
+
+  succeeded(await project.up());
+  const node = await smtpStack.serves(lab);
+  const configured = await configuration(lab);
+
+  await command("status", async () => {
+    const printed = await run("status");
+    assert.match(printed, new RegExp(`smtp-stack.*${node}`));
+    assert.ok(printed.includes(lab.floatingAddress), printed);
+  });
+  await command("explain", async () => {
+    assert.equal(await run("explain"), `All is well: smtp-stack on ${node}.\n`);
+  });
+  await command("graph", async () => {
+    await run("graph", "--svg", "cluster.svg");
+    const svg = readFileSync(join(project.dir, "cluster.svg"), "utf8");
+    assert.ok(svg.includes(`>smtp_ip  ${lab.floatingAddress}<`), svg);
+  });
+  await command("lint", async () => {
+    assert.ok((await remarksOn(project)).includes("no-fencing cluster"));
+  });
+  await command("adopt", async () => {
+    const program = await run("adopt");
+    assert.match(program, /new pacemaker\.SmtpStack\(/);
+    assert.ok(program.includes(`"${lab.floatingAddress}"`), program);
+  });
+  await command("queues", async () => {
+    const passive = lab.nodes.find(({ name }) => name !== node)!.name;
+    const send = "echo 'Subject: queued' | sendmail root@localhost";
+    await onNode(lab, passive, "/bin/sh", "-ec", send);
+    assert.match(
+      await run("queues"),
+      new RegExp(`^${passive} +stopped +0 +0 +0 +1 `, "m"),
+    );
+    assert.equal(
+      await run("queues", "--drain", passive),
+      `${passive}: 1 delivered, 0 left.\n`,
+    );
+  });
+  await command("drill", async () => {
+    const { from, to } = JSON.parse(await run("drill", "--json"));
+    assert.equal(from, node);
+    assert.notEqual(to, node);
+    await smtpStack.serves(lab);
+    assert.equal(await configuration(lab), configured);
+  });
+
+  const usage = (await run("--help")).split("\n\n")[0]!;
+  const offered = [...usage.matchAll(/pulumi-pacemaker ([a-z-]+)/g)];
+  assert.deepEqual(offered.map(([, name]) => name).sort(), tested.sort());
 });

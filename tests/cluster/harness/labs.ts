@@ -1,12 +1,17 @@
 /** The labs of the tests. They have names of their own, so that a lab that a person works with is left alone. */
-import { after, before, beforeEach, describe } from "node:test";
+import {
+  after,
+  before,
+  beforeEach,
+  describe,
+  type TestContext,
+} from "node:test";
 import { labReset, labUp, suites, type Lab, type Suite } from "../../../lab";
 import {
   elapsedTimes,
   processorTimes,
   processorTimesSince,
   timed,
-  type ProcessorTimes,
 } from "./timing";
 
 const upMinutes = 12; // with an empty cache, a lab's base is made first
@@ -36,6 +41,26 @@ export function bringUp(suite: Suite, nodes?: number): Promise<Lab> {
   );
 }
 
+interface LabInUse {
+  lab: Lab;
+  reset: () => Promise<void>;
+  /** Resets the lab, so that no resource keeps running beside the next test's, and prints where the time went. */
+  finish: () => Promise<void>;
+}
+
+async function useLab(suite: Suite): Promise<LabInUse> {
+  const started = performance.now();
+  const lab = await bringUp(suite);
+  const processorBefore = processorTimes(lab);
+  const reset = (): Promise<void> => timed("lab reset", () => labReset(lab));
+  const finish = async (): Promise<void> => {
+    await reset();
+    console.log(elapsedTimes(started));
+    console.log(processorTimesSince(lab, processorBefore));
+  };
+  return { lab, reset, finish };
+}
+
 /**
  * A suite of tests on one lab. The lab is brought up first, and is as fresh as after an installation before each test.
  *
@@ -47,34 +72,30 @@ export function onLab(
   tests: (lab: () => Lab) => void,
 ): void {
   describe(`${what} (${suite})`, { concurrency: false }, () => {
-    let found: Lab | undefined;
-    let started = 0;
-    let processorBefore: ProcessorTimes = {};
-    const lab = (): Lab => {
+    let found: LabInUse | undefined;
+    const inUse = (): LabInUse => {
       if (!found) throw new Error(`The lab for ${suite} is not up.`);
       return found;
     };
-    const reset = (): Promise<void> =>
-      timed("lab reset", () => labReset(lab()));
     before(
       async () => {
-        started = performance.now();
-        found = await bringUp(suite);
-        processorBefore = processorTimes(found);
+        found = await useLab(suite);
       },
       { timeout: upMinutes * 60_000 },
     );
-    beforeEach(reset, { timeout: 120_000 });
-    tests(lab);
-    after(
-      async () => {
-        if (!found) return;
-        // What the last test left must not keep resources running beside the next lab's.
-        await reset();
-        console.log(elapsedTimes(started));
-        console.log(processorTimesSince(found, processorBefore));
-      },
-      { timeout: 120_000 },
-    );
+    beforeEach(() => inUse().reset(), { timeout: 120_000 });
+    tests(() => inUse().lab);
+    after(() => found?.finish(), { timeout: 120_000 });
   });
+}
+
+/**
+ * A lab that is reset now and when the test ends. This is for a test whose subtests build on each other: `onLab` resets
+ * in a `beforeEach` hook, which Node also runs before each subtest.
+ */
+export async function freshLab(t: TestContext, suite: Suite): Promise<Lab> {
+  const { lab, reset, finish } = await useLab(suite);
+  t.after(finish);
+  await reset();
+  return lab;
 }

@@ -3,12 +3,12 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import type { Lab } from "../../../lab";
-import { freshLab } from "../everyType/freshLab";
 import { effectiveConfiguration } from "../everyType/snapshot";
 import {
   suitesOr,
   cib,
   epoch,
+  freshLab,
   makeProject,
   nothingChanged,
   onLab,
