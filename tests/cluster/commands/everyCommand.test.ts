@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import {
   configuration,
+  configuredConnection,
   freshLab,
   makeProject,
   onNode,
@@ -15,7 +16,11 @@ import { oursIn, remarksOn } from "../postfix/command";
 
 test("each command works in the folder of a project", async (t) => {
   const lab = await freshLab(t, "bookworm");
-  const project = await makeProject(t, lab, { program: smtpStack.program });
+  const project = await makeProject(t, lab, {
+    program: `new pacemaker.SmtpStack("smtp", { ip, cidrNetmask });`,
+  });
+  const { plain, secret } = configuredConnection(lab);
+  await project.configure(plain, secret);
   const run = async (...args: string[]) => {
     const { code, stdout, stderr } = await oursIn(project, args);
     assert.equal(code, 0, stdout + stderr);
