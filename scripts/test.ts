@@ -99,10 +99,11 @@ async function main(): Promise<number> {
   return all && files.some(isPending) ? 1 : code;
 }
 
+// A process that a timed-out test has left behind can hold our pipes open, so the run exits explicitly.
 main().then(
-  (code) => (process.exitCode = code),
+  (code) => process.exit(code),
   (error: Error) => {
     console.error(error.message);
-    process.exitCode = 1;
+    process.exit(1);
   },
 );

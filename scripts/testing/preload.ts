@@ -6,6 +6,14 @@ function prepareTestProcess(): void {
   console.log(`\n# ${process.argv[1]?.replace(`${process.cwd()}/`, "")}`);
   claimLane(process.env);
 
+  // Node 20 applies the timeout to the whole file. Node 24 applies it to each test, and would wait for ever for a
+  // process that something holds open.
+  const timeout = Number(process.env.PACEMAKER_TEST_TIMEOUT);
+  setTimeout(() => {
+    console.error(`The file timed out after ${timeout}ms.`);
+    process.kill(process.pid, "SIGTERM");
+  }, timeout).unref();
+
   // Node's runner takes exit code 0 for success, even if process.exit() has cut the remaining tests off.
   let ranToTheEnd = false;
   process.once("beforeExit", () => (ranToTheEnd = true));

@@ -30,6 +30,7 @@ export async function runFiles(
   const preload = `--import=${pathToFileURL(join(__dirname, "preload.ts")).href}`;
   if (!process.execArgv.includes(preload)) process.execArgv.push(preload);
   process.env.PACEMAKER_TEST_RUNNER = String(process.pid);
+  process.env.PACEMAKER_TEST_TIMEOUT = String(timeout);
   const options = { files, concurrency, timeout, signal, execArgv: [preload] };
   await pipeline(
     Readable.from(counting(run(options), files, signal, onResult)),

@@ -183,6 +183,30 @@ suite("npm test", () => {
       assert.ok(output.includes(text), output);
   });
 
+  test("ends a file that hangs, and counts it as failed", (t) => {
+    const { repo } = checkout(t, { hangs: "setInterval(() => {}, 1000);" });
+    writeFileSync(
+      join(repo, "short.ts"),
+      `import { runFiles } from "./scripts/testing/run";
+       void runFiles(["tests/hangs.test.ts"], {
+         concurrency: 1, timeout: 500, signal: new AbortController().signal,
+         onResult: ({ passed, failed }) => console.log({ passed, failed }),
+       });`,
+    );
+    const output = execFileSync(
+      process.execPath,
+      ["--import", "tsx", "short.ts"],
+      {
+        cwd: repo,
+        env: { PATH: process.env.PATH },
+        encoding: "utf8",
+        timeout: 60_000,
+      },
+    );
+    assert.match(output, /timed out after 500ms/);
+    assert.ok(output.includes("{ passed: 0, failed: 1 }"), output);
+  });
+
   test("gives files that run at the same time different lanes, and uses a lane again", async (t) => {
     // The first two files wait for each other, so they overlap.
     const body = `test("a", async () => {
