@@ -321,23 +321,20 @@ describe("jump hosts", () => {
   });
 
   test("a jump host that hangs costs a head start, when it is connected to and later", async () => {
+    let silent = true;
+    // Both jump hosts need the same port. It is chosen on 127.0.0.1, where client sockets hold ports too.
+    const first = await listen((socket) => {
+      if (silent) return;
+      const onward = connect(socket.localPort!, "127.0.0.2");
+      onward.on("error", () => socket.destroy());
+      socket.pipe(onward).pipe(socket);
+    });
+    closers.push(first.stop);
     const [jump, node, other] = await Promise.all([
-      start({ host: "127.0.0.2" }),
+      start({ host: "127.0.0.2", port: first.port }),
       start(),
       start(),
     ]);
-    let silent = true;
-    const first = await listen(
-      (socket) => {
-        if (silent) return;
-        const onward = connect(jump.port, "127.0.0.2");
-        onward.on("error", () => socket.destroy());
-        socket.pipe(onward).pipe(socket);
-      },
-      address,
-      jump.port,
-    );
-    closers.push(first.stop);
     const proxy = connectionTo(jump.port, {
       password,
       hosts: [address, "127.0.0.2"],
