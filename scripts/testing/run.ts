@@ -1,4 +1,5 @@
 /** Runs test files with Node's test runner and its `spec` reporter, and counts the results of each file. */
+import { setMaxListeners } from "node:events";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
@@ -31,6 +32,8 @@ export async function runFiles(
   if (!process.execArgv.includes(preload)) process.execArgv.push(preload);
   process.env.PACEMAKER_TEST_RUNNER = String(process.pid);
   process.env.PACEMAKER_TEST_TIMEOUT = String(timeout);
+  // Node adds a listener for each file, and would report more than ten as a leak.
+  setMaxListeners(0, signal);
   const options = { files, concurrency, timeout, signal, execArgv: [preload] };
   await pipeline(
     Readable.from(counting(run(options), files, signal, onResult)),
