@@ -80,6 +80,10 @@ const simulation =
   `<pacemaker-result><cluster_status><nodes>${names.map((name) => `<node name="${name}" online="true"/>`).join("")}</nodes>` +
   `<resources/></cluster_status><allocations>${weights.join("")}</allocations><actions/></pacemaker-result>`;
 
+const cibWith = (resources: string) => ({
+  text: `<cib><configuration><resources>${resources}</resources></configuration><status></status></cib>`,
+});
+
 test("other nodes are named where several changes decide together, and nobody is asked where they do not", async () => {
   const { cluster, connection } = newCluster();
   let asked = 0;
@@ -93,7 +97,8 @@ test("other nodes are named where several changes decide together, and nobody is
   const paper = (turns: number) =>
     ({
       cluster: clusterOf(connection),
-      now: () => ({ text: "<cib><configuration/><status></status></cib>" }),
+      first: cibWith(""),
+      now: () => cibWith(""),
       turns: Array.from({ length: turns }, () => [action]),
     }) as unknown as Paper;
   const effect = (resource: string, what: Effect["what"]): Effect => ({
@@ -109,4 +114,37 @@ test("other nodes are named where several changes decide together, and nobody is
   assert.equal(await found(1, "restarts"), undefined);
   assert.equal(await found(2, "reloads"), undefined);
   assert.equal(asked, 1);
+});
+
+test("a deleted resource counts as a part of the group that it was in", async () => {
+  const { cluster, connection } = newCluster();
+  const stdout = simulation.replaceAll('id="new"', 'id="ip"');
+  for (const node of cluster.nodes)
+    node.answer = ([program]) =>
+      program === "/usr/sbin/crm_simulate"
+        ? { code: 0, stdout, stderr: "" }
+        : undefined;
+  const primitive = (id: string) => `<primitive id="${id}"/>`;
+  const group = (...ids: string[]) =>
+    `<group id="web">${ids.map(primitive).join("")}</group>`;
+  const otherNodes = async (before: string) => {
+    const paper = {
+      cluster: clusterOf(connection),
+      first: cibWith(before),
+      now: () => cibWith(group("ip", "new")),
+      turns: [
+        [{ resource: "old", action: "stop" }],
+        [{ resource: "new", action: "start" }],
+      ],
+    } as unknown as Paper;
+    const [start] = await withChoices(paper, [
+      { resource: "new", what: "starts", from: [], to: ["node-01"] },
+      { resource: "old", what: "stops", from: ["node-01"], to: [] },
+    ]);
+    return start?.orTo;
+  };
+  assert.equal(await otherNodes(group("ip", "old")), undefined);
+  assert.deepEqual(await otherNodes(group("ip") + primitive("old")), [
+    "node-02",
+  ]);
 });

@@ -22,7 +22,7 @@ import type { Paper } from "./paper";
 
 /** The same effects, each with the nodes to which the resource may go instead. */
 export async function withChoices(
-  { cluster, now, turns }: Paper,
+  { cluster, first, now, turns }: Paper,
   effects: readonly Effect[],
 ): Promise<readonly Effect[]> {
   const coming = effects.filter(isPlaced).map(({ resource }) => resource);
@@ -30,10 +30,17 @@ export async function withChoices(
   if (coming.length === 0 || isOneByOne) return effects;
   const text = withoutMemoriesOf(now().text, coming);
   const placement = parsePlacement(text);
+  // A deleted resource is missing from the new CIB, so its group and its constraints are read from the old one.
+  const before = parsePlacement(first.text);
   const leaders = new Set(
     effects
       .filter(({ what }) => placing.includes(what))
-      .map(({ resource }) => leaderOf(placement, resource)),
+      .map(({ resource }) =>
+        leaderOf(
+          placement.objects.has(resource) ? placement : before,
+          resource,
+        ),
+      ),
   );
   // Of one that goes alone, nothing else decides where.
   if (leaders.size < 2) return effects;
