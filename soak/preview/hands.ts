@@ -1,6 +1,6 @@
 /** What an operator does by hand, and undoes, with pcs. */
 import type { Lab } from "../../lab";
-import { onNode } from "../../tests/cluster/harness/cluster";
+import { isControllerIdle, onNode } from "../../tests/cluster/harness/cluster";
 import type { Hand, HandKind } from "./plan";
 
 interface Work {
@@ -77,10 +77,12 @@ async function doAll(lab: Lab, scripts: readonly string[]): Promise<void> {
  * says whether it is idle.
  */
 export async function settled(lab: Lab): Promise<void> {
-  const script = `crm_resource --wait --timeout 30 >/dev/null 2>&1 && exit
-    controller=$(crmadmin --dc_lookup | sed 's/.*: *//')
-    crmadmin --status "$controller" | grep S_IDLE`;
-  await onNode(lab, lab.nodes[0]!.name, "/bin/sh", "-c", script);
+  const wait = ["crm_resource", "--wait", "--timeout", "30"];
+  try {
+    await onNode(lab, lab.nodes[0]!.name, ...wait);
+  } catch (error) {
+    if (!(await isControllerIdle(lab))) throw error;
+  }
 }
 
 const worksOf = (lab: Lab, hands: readonly Hand[]): Work[] =>

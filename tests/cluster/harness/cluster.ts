@@ -34,6 +34,25 @@ export async function onEveryNode(
 
 const firstNode = (lab: Lab): string => lab.nodes[0]!.name;
 
+/**
+ * The name of the designated controller (DC), if there is one. `crmadmin --dc_lookup` is not used, because a request
+ * that it sends during an election is lost, and it then waits 30 seconds for the reply.
+ */
+export async function designatedController(
+  lab: Lab,
+): Promise<string | undefined> {
+  const xml = await onNode(lab, firstNode(lab), "crm_mon", "--output-as=xml");
+  return one(parseXml(xml), "current_dc").attributes.name;
+}
+
+/** Whether there is a DC, and it is neither computing nor executing a transition. */
+export async function isControllerIdle(lab: Lab): Promise<boolean> {
+  const dc = await designatedController(lab);
+  if (dc === undefined) return false;
+  const state = await onNode(lab, dc, "crmadmin", "--status", dc);
+  return state.includes("S_IDLE");
+}
+
 /** The whole CIB, as text. */
 export function cibText(lab: Lab, node = firstNode(lab)): Promise<string> {
   return onNode(lab, node, "cibadmin", "--query");

@@ -4,7 +4,14 @@ import { transact } from "../../../provider/src/cluster/transaction/transact";
 import type { PacemakerError } from "../../../provider/src/errors";
 import { setMeta } from "../../../provider/src/pcs/commands";
 import { observe } from "../../../provider/src/cluster/transaction/observe";
-import { eventually, onLab, onNode, statuses, suitesOr } from "../harness";
+import {
+  eventually,
+  isControllerIdle,
+  onLab,
+  onNode,
+  statuses,
+  suitesOr,
+} from "../harness";
 import { causes, clusterAs, commandsIn, dummy, meta, modify } from "./causes";
 
 const nodes = "node-01, node-02 and node-03";
@@ -147,14 +154,14 @@ for (const suite of suitesOr("bookworm"))
     /** Blocked actions stay planned for ever. */
     const idle = () =>
       eventually("the cluster to be idle", async () => {
+        if (!(await isControllerIdle(lab()))) return undefined;
         const printed = await sh(
-          `dc=$(crmadmin --dc_lookup | sed 's/.* //'); crmadmin --status $dc
-           crm_simulate --live-check --simulate --output-as=xml`,
+          "crm_simulate --live-check --simulate --output-as=xml",
         );
         const plansMore = printed
           .split("\n")
           .some((line) => /<rsc_action (?!.*blocked="true")/.test(line));
-        return printed.includes("S_IDLE") && !plansMore ? true : undefined;
+        return plansMore ? undefined : true;
       });
     const stopped = (id: string) =>
       eventually(`${id} to stop`, async () =>

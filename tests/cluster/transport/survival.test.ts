@@ -6,6 +6,7 @@ import { promisify } from "node:util";
 import { cutNode, healNode, waitOnline } from "../../../lab";
 import {
   configuration,
+  designatedController,
   eventually,
   labConnection,
   makeProject,
@@ -76,12 +77,9 @@ onTransportLab("a first host that fails", (lab) => {
   });
 
   test("by holding another copy of the configuration: the designated controller's counts", async (t) => {
-    const controller = (
-      await onNode(lab(), lab().nodes[0]!.name, "crmadmin", "-q", "--dc_lookup")
-    )
-      .trim()
-      .split(" ")
-      .at(-1)!;
+    const controller = await eventually("a designated controller", () =>
+      designatedController(lab()),
+    );
     const { name: stale, address } = lab().nodes.find(
       ({ name }) => name !== controller,
     )!;
