@@ -164,6 +164,7 @@ fresh=yes
 if ! diff -rq "$3/postfix" /etc/postfix >/dev/null; then
   rm -rf /etc/postfix
   cp -a "$3/postfix" /etc/postfix
+  systemctl daemon-reload # On Debian 12, a generator derives units from main.cf.
   fresh=no
 fi
 find /var/spool/postfix/incoming /var/spool/postfix/maildrop /var/spool/postfix/active /var/spool/postfix/deferred \\
