@@ -50,8 +50,8 @@ export interface Change {
 const endSeconds = 5;
 
 /**
- * A node that nobody looked at for so many seconds was out of sight. A look is due every 50 ms, but waits for a processor
- * where all are busy: up to 1.2 s were seen, with 60 processes waiting for two.
+ * A node that nobody looked at for so many seconds was out of sight. A look is due every 50 ms. Where real-time priority
+ * is not permitted, it waits for a processor: up to 1.2 s were seen, with 60 processes waiting for two.
  */
 const stallSeconds = 3;
 
@@ -97,8 +97,11 @@ def program(name):
     return there
 kinds = {"address": address, "mount": mount, "program": program}
 active, holds = [kinds[kind](name) for one in json.loads(sys.argv[1]) for kind, name in one.items()]
-try: os.nice(-15)
-except OSError: pass
+# A nice value counts only within the session (autogroup), and never against Corosync, which runs at real-time priority.
+try: os.sched_setscheduler(0, os.SCHED_RR, os.sched_param(os.sched_get_priority_max(os.SCHED_RR)))
+except OSError:
+    try: os.nice(-15)
+    except OSError: pass
 due = time.monotonic()
 while True:
     t = time.time()
