@@ -50,8 +50,8 @@ export interface Change {
 const endSeconds = 5;
 
 /**
- * A node that nobody looked at for so many seconds was out of sight. A look is due every 50 ms. Where real-time priority
- * is not permitted, it waits for a processor: up to 1.2 s were seen, with 60 processes waiting for two.
+ * A longer gap between two samples, in seconds, fails the test. A sample is due every 50 ms. Without real-time priority,
+ * gaps of up to 1.2 s were measured with 60 runnable processes on two cores.
  */
 const stallSeconds = 3;
 
@@ -97,7 +97,8 @@ def program(name):
     return there
 kinds = {"address": address, "mount": mount, "program": program}
 active, holds = [kinds[kind](name) for one in json.loads(sys.argv[1]) for kind, name in one.items()]
-# A nice value counts only within the session (autogroup), and never against Corosync, which runs at real-time priority.
+# Request real-time priority, so that samples are taken on time on a busy machine. A nice value is only the fallback:
+# it has no effect against processes in other scheduler autogroups, or against Corosync, which has real-time priority.
 try: os.sched_setscheduler(0, os.SCHED_RR, os.sched_param(os.sched_get_priority_max(os.SCHED_RR)))
 except OSError:
     try: os.nice(-15)

@@ -30,7 +30,8 @@ export async function withChoices(
   if (coming.length === 0 || isOneByOne) return effects;
   const text = withoutMemoriesOf(now().text, coming);
   const placement = parsePlacement(text);
-  // A deleted resource is missing from the new CIB, so its group and its constraints are read from the old one.
+  // The CIB after the previewed changes no longer contains a deleted resource. Look up its group and its colocation
+  // constraints in the CIB before the changes; otherwise it would count as a resource that is placed independently.
   const before = parsePlacement(first.text);
   const leaders = new Set(
     effects
