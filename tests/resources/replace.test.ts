@@ -377,9 +377,9 @@ test("nor is one that is made anew under the same id", async () => {
   await locationConstraint.check({}, news);
   await locationConstraint.delete("ban", olds);
   assert.match(cluster.constraints, /id="ban" .*score="-500"/);
-  await locationConstraint.create(news);
+  const { outs } = await locationConstraint.create(news);
   assert.equal(cluster.commits.length, length + 1);
-  await locationConstraint.delete("ban", news);
+  await locationConstraint.delete("ban", outs);
   assert.doesNotMatch(cluster.constraints, /id="ban"/);
 });
 
@@ -477,7 +477,7 @@ test("two fencing levels of a node may swap their numbers", async () => {
   assert.deepEqual(await swapped("pdu", 2, 1), []);
 });
 
-/** A constraint on a resource, as its state has it. */
+/** A constraint on a resource, as a state of release 0.1 has it. */
 async function bannedFrom(
   connection: Connection,
   { parent = "", name = "a-avoids-node-01", resource = "a" } = {},
@@ -489,7 +489,7 @@ async function bannedFrom(
     ...{ connection, resourceId, resource },
     ...{ node: "node-01", score: "-INFINITY" },
   });
-  const state = { ...outs, resourceId };
+  const state = { ...outs, resourceId, ownResources: undefined };
   noteUrn(state, `urn:pulumi:test::infra::${types}::${name}`);
   return state;
 }
@@ -529,13 +529,6 @@ describe("a constraint that was made with its resource", () => {
     clusterOf(next, clusterOf(connection).open);
     await primitive.check(own(connection), own(next));
     assert.equal(await left(state), false);
-  });
-
-  test("is none that a program has made by itself", async () => {
-    const { connection, left } = withA();
-    assert.equal(await left(await bannedFrom(connection)), false);
-    const other = { parent: "Primitive", name: "x" };
-    assert.equal(await left(await bannedFrom(connection, other)), false);
   });
 
   test("does not stay on a group that is left to others", async () => {

@@ -42,7 +42,7 @@ export function constraintsIn(configuration: XmlElement): Constraint[] {
 
 /** A location constraint that somebody has made for a time: it says nothing of what is wanted in the long run. */
 export interface Temporary {
-  readonly by: "operator" | "DRBD";
+  readonly by: "operator" | "DRBD" | "provider";
   /** The command that ends it; DRBD ends its own. */
   readonly end?: string;
 }
@@ -62,8 +62,14 @@ export function temporary({
   // "pcs resource relocate run" takes its own away, unless it is interrupted.
   if (id.startsWith("pcs-relocate-"))
     return { by: "operator", end: "pcs resource relocate clear" };
+  if (isHold(id)) return { by: "provider", end: `pcs constraint delete ${id}` };
   return isOfDrbd(id) ? { by: "DRBD" } : undefined;
 }
+
+/** The id of a hold (see holds.ts): its purpose, a digest, and the id of the constraint that it stands in for. */
+export const holdIdPattern = /^pulumi-(deleting|waiting)-[0-9a-f]{8}-(.+)$/;
+
+export const isHold = (id: string): boolean => holdIdPattern.test(id);
 
 /** Made by crm-fence-peer.sh where the data are outdated, and taken away by crm-unfence-peer.sh once they are not. */
 export const isOfDrbd = (id: string): boolean =>

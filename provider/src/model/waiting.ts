@@ -4,6 +4,7 @@
  */
 import type { PcsCommand } from "../pcs/commands";
 import type { Cib } from "./cib";
+import { holdsWaitingFor, removeHolds } from "./holds";
 import { stagedMark, unstage } from "./staging";
 
 /** What the mark of a resource says that waits for these. No id holds a comma. */
@@ -18,12 +19,30 @@ export function waitingOn(cib: Cib, id: string): string[] {
     .map((one) => one.id);
 }
 
-/** This object is there: what waits for nothing else starts. */
+/** The object is being written: the holds for it end, and staged resources that wait for nothing else start. */
 export function released(cib: Cib, id: string): PcsCommand[] {
-  return unstage(
-    waitingOn(cib, id).filter((one) => {
-      const marks = cib.primitives.get(one)?.meta[stagedMark] ?? "";
-      return marks.split(",").every((mark) => mark === id || cib.ids.has(mark));
-    }),
-  );
+  const ready = waitingOn(cib, id).filter((one) => {
+    const { meta, group, parent } = cib.primitives.get(one)!;
+    const names = [one, group, parent?.id];
+    const isNamed = (named: string): boolean =>
+      names.includes(named) || cib.ids.get(named) === "tag";
+    return (meta[stagedMark] ?? "")
+      .split(",")
+      .every((mark) => mark === id || isInPlace(cib, mark, isNamed));
+  });
+  return [...unstage(ready), ...removeHolds(holdsWaitingFor(cib, id))];
+}
+
+/**
+ * Whether an object that a resource waits for is in the CIB. A constraint must also name the resource: it can exist
+ * without it, for example while a member of its set is replaced.
+ */
+export function isInPlace(
+  cib: Cib,
+  id: string,
+  namesResource: (named: string) => boolean,
+): boolean {
+  if (!cib.ids.get(id)?.startsWith("rsc_")) return cib.ids.has(id);
+  const constraint = cib.references.find((one) => one.id === id);
+  return constraint?.resources.some(namesResource) === true;
 }

@@ -8,6 +8,7 @@ import {
 import { warn } from "../cluster/report";
 import { leaveDisabled } from "../cluster/change/move";
 import { keepRole, noteBereft, noteDisabled } from "../cluster/change/waiting";
+import { holdDependents } from "../cluster/change/holdDependents";
 import { warnOfReferences } from "../cluster/change/references";
 import { sayingWhatStays, stopResources } from "../cluster/change/stop";
 import { untilItsTurn } from "../cluster/change/stopOrder";
@@ -218,9 +219,11 @@ export const clone = define<Known>()({
       const { cib } = await transact(
         cluster,
         `delete ${resourceId}`,
-        ({ cib: now }) => {
+        (observation, coming) => {
+          const { cib: now } = observation;
           noteBereft(cluster, now, resourceId);
           return [
+            ...holdDependents(cluster, observation, resourceId, coming),
             ...planNoClone(now, resourceId, isOwn),
             // In this transaction already: a run that ends here leaves nobody who would start it.
             ...planStaying(now, state.resource, staying(now), wasDisabled),

@@ -14,7 +14,8 @@ import { waitFor } from "../cluster/outcome/wait";
 import { foretell } from "../cluster/preview/preview";
 import { observeRecent, observeShared } from "../cluster/transaction/observe";
 import { transact } from "../cluster/transaction/transact";
-import { isPartOnly, previewWasSeen, urnOf } from "../engine";
+import { warn } from "../cluster/report";
+import { previewWasSeen } from "../engine";
 import { PacemakerError } from "../errors";
 import type { Cib, Constraint } from "../model/cib";
 import {
@@ -23,6 +24,11 @@ import {
   resolve,
   type Placement,
 } from "../model/placement";
+import {
+  deferredConstraints,
+  holdsWaitingFor,
+  removeHolds,
+} from "../model/holds";
 import { isDisabled, isStaged } from "../model/staging";
 import { parseBoolean } from "../model/values";
 import { released, waitingOn } from "../model/waiting";
@@ -44,9 +50,20 @@ import {
   declaredConstraint,
   setInputs,
 } from "./constraintInputs";
+import {
+  fateOf,
+  isOwnershipOutdated,
+  ownershipOf,
+  type Ownership,
+} from "./constraintOwnership";
+import {
+  planHoldsOnWrite,
+  planRemoval,
+  type Removal,
+} from "./constraintRemoval";
 import { adopt, connection, flag, id, wrong } from "./inputs";
 import type { CommonInputs, Kind, Properties } from "./lifecycle";
-import { declaredAs, isAwaited, isDeclared, noteArrived } from "./program";
+import { declaredAs, isAwaited, noteArrived } from "./program";
 import {
   askedAsNew,
   replacementOf,
@@ -159,11 +176,13 @@ type Life =
   | "isWaitedFor"
   | "read"
   | "remove"
+  | "record"
+  | "isRecordOutdated"
   | "normalise";
 
 export function constraintLife<Inputs extends ConstraintInputs>(
   kind: Constraint["kind"],
-): Pick<Kind<Inputs, object>, Life> {
+): Pick<Kind<Inputs, Ownership>, Life> {
   const { attributes } = constraintInputs[kind];
   const declared = (inputs: Inputs): DeclaredConstraint =>
     declaredConstraint(kind, inputs as unknown as Properties);
@@ -171,27 +190,30 @@ export function constraintLife<Inputs extends ConstraintInputs>(
   const last = (
     inputs: Inputs,
     previous: Inputs | undefined,
+    cib?: Cib,
   ): PreviousConstraint | undefined =>
     previous
       ? declared(previous)
-      : inputs.adopt === "update"
+      : // A constraint whose removal an earlier run deferred is still the program's own.
+        inputs.adopt === "update" ||
+          (cib && deferredConstraints(cib).has(inputs.resourceId))
         ? constraintTakenOver
         : undefined;
 
   /** Whether a constraint in the cluster is the program's own, and is to say something else: Pulumi changes it at any time. */
-  const movesOn =
-    (cluster: Cluster, wanted: DeclaredConstraint) =>
-    (id: string): boolean => {
+  const movesOn = (cluster: Cluster, wanted: DeclaredConstraint, cib: Cib) => {
+    const deferred = deferredConstraints(cib);
+    return (id: string): boolean => {
       const next = declaredAs(cluster, `${kind}Constraint`, id);
       // One that Pulumi has not asked about yet may say the same twice.
-      return (
-        next !== undefined &&
-        !isDeepStrictEqual(
-          { ...declared(next as Inputs), id: "" },
-          { ...wanted, id: "" },
-        )
-      );
+      return next === undefined
+        ? deferred.has(id)
+        : !isDeepStrictEqual(
+            { ...declared(next as Inputs), id: "" },
+            { ...wanted, id: "" },
+          );
     };
+  };
 
   /** How things stood right before it was made or changed. */
   const seen = new WeakMap<Inputs, ClusterStatus>();
@@ -218,12 +240,12 @@ export function constraintLife<Inputs extends ConstraintInputs>(
       planConstraint(
         cib,
         wanted,
-        last(inputs, known),
-        movesOn(cluster, wanted),
+        last(inputs, known, seen),
+        movesOn(cluster, wanted, seen),
       );
       // Of a new one, Pulumi asks nothing else in preview.
       if (!known && missingFor(seen, wanted).length === 0 && !previewWasSeen())
-        await foretellChange(cluster, inputs, last(inputs, undefined));
+        await foretellChange(cluster, inputs, last(inputs, undefined, seen));
     },
 
     async apply(inputs, previous) {
@@ -235,16 +257,21 @@ export function constraintLife<Inputs extends ConstraintInputs>(
       const { cib: before, status } = await transactWhenThere(
         cluster,
         wanted.id,
-        ({ cib }, coming) =>
-          planConstraint(
-            withMissing(
-              cib,
-              missingFor(cib, wanted).filter((one) => coming.has(one)),
+        (observation, coming) => {
+          const { cib } = observation;
+          return [
+            ...planConstraint(
+              withMissing(
+                cib,
+                missingFor(cib, wanted).filter((one) => coming.has(one)),
+              ),
+              wanted,
+              last(inputs, known, cib),
+              movesOn(cluster, wanted, cib),
             ),
-            wanted,
-            last(inputs, known),
-            movesOn(cluster, wanted),
-          ),
+            ...planHoldsOnWrite(cluster, observation, wanted, previous),
+          ];
+        },
         {
           makes: wanted.id,
           needs: (cib) => missingFor(cib, wanted),
@@ -269,8 +296,24 @@ export function constraintLife<Inputs extends ConstraintInputs>(
         existed:
           !wasMadeAhead(cluster, wanted.id) &&
           before.constraints.some(({ id }) => id === wanted.id),
+        outputs: ownershipOf(cluster, namedBy(wanted), previous),
       };
     },
+
+    record: (inputs, previous) =>
+      ownershipOf(
+        clusterOf(inputs.connection),
+        namedBy(declared(inputs)),
+        previous,
+      ),
+
+    isRecordOutdated: (inputs, previous) =>
+      isOwnershipOutdated(
+        clusterOf(inputs.connection),
+        inputs.resourceId,
+        namedBy(declared(inputs)),
+        previous,
+      ),
 
     foretell(inputs, previous, isReplacement) {
       // Under the same id, it is changed where it stands.
@@ -362,18 +405,18 @@ export function constraintLife<Inputs extends ConstraintInputs>(
     async remove(state, undoes = false) {
       const { connection, resourceId } = state;
       const cluster = clusterOf(connection);
-      if (goesWithResource(cluster, state))
-        return leaveToResource(cluster, resourceId);
       const next = (
         undoes ? undefined : (replacementOf(state) ?? askedAsNew(state))
       ) as Inputs | undefined;
       // Under the same id, it is changed where it stands.
       const stays = next?.resourceId === resourceId;
       let isReplaced = false;
+      let removal: Removal | undefined;
       const { cib, status } = await transact(
         cluster,
         `delete ${resourceId}`,
-        ({ cib: current }) => {
+        (observation) => {
+          const { cib: current } = observation;
           const gone = planNoConstraint(current, kind, resourceId);
           const wanted = next && declared(next);
           isReplaced =
@@ -381,6 +424,13 @@ export function constraintLife<Inputs extends ConstraintInputs>(
             wanted !== undefined &&
             (stays || !current.ids.has(wanted.id)) &&
             missingFor(current, wanted).length === 0;
+          removal =
+            next || undoes
+              ? undefined
+              : planRemoval(observation, declared(state), (id) =>
+                  fateOf(cluster, state, id),
+                );
+          if (removal) return removal.commands;
           // Between the two, what the constraint is about would go where neither of them has it.
           return isReplaced
             ? [
@@ -389,10 +439,19 @@ export function constraintLife<Inputs extends ConstraintInputs>(
                   withoutReplaced(current, next!, state),
                   wanted!,
                   last(next!, stays ? state : undefined),
-                  movesOn(cluster, wanted!),
+                  movesOn(cluster, wanted!, current),
                 ),
+                ...planHoldsOnWrite(cluster, observation, wanted!, state),
+                ...(stays
+                  ? []
+                  : removeHolds(holdsWaitingFor(current, resourceId))),
               ]
-            : gone;
+            : [
+                ...gone,
+                ...(stays
+                  ? []
+                  : removeHolds(holdsWaitingFor(current, resourceId))),
+              ];
         },
       );
       // Its own creation comes next, and waits for what comes of it.
@@ -405,9 +464,17 @@ export function constraintLife<Inputs extends ConstraintInputs>(
         return noteAhead(cluster, id);
       }
       noteOrders(cluster, stopOrders(declared(state)));
-      const gone = cib.constraints.find(({ id }) => id === resourceId);
-      const named = cib.references.find(({ id }) => id === resourceId);
-      if (gone) await settled(cluster, cib, resourceId, named?.resources ?? []);
+      if (removal?.isDeferred) {
+        leaveToResource(cluster, resourceId);
+        return warnOfUncertain(resourceId, removal.uncertain);
+      }
+      const named = cib.references.find(
+        ({ id, kind }) => id === resourceId && kind === "constraint",
+      );
+      await settled(cluster, cib, resourceId, [
+        ...(named?.resources ?? []),
+        ...holdsWaitingFor(cib, resourceId).map(({ resource }) => resource),
+      ]);
     },
   };
 
@@ -428,7 +495,7 @@ export function constraintLife<Inputs extends ConstraintInputs>(
             replaced ? withoutReplaced(cib, inputs, replaced) : cib,
             wanted,
             before,
-            movesOn(cluster, wanted),
+            movesOn(cluster, wanted, cib),
           ),
         ],
       }),
@@ -436,22 +503,16 @@ export function constraintLife<Inputs extends ConstraintInputs>(
   }
 }
 
-/**
- * Whether a constraint was made with the resource that it is on (prefers, avoids, with, after), and that is deleted as well. Pulumi deletes
- * what belongs to a resource before the resource.
- */
-function goesWithResource(cluster: Cluster, state: CommonInputs): boolean {
-  const { then, resource = then } = state as unknown as Properties;
-  const [, , types, name = ""] = urnOf(state)?.split("::") ?? [];
-  const [, parent] = types?.split("$").reverse() ?? [];
-  return (
-    /-(prefers|avoids|with|after)-/.test(name) &&
-    /:(Clone|FloatingIp|Primitive|ResourceGroup|SystemdResource)$/.test(
-      parent ?? "",
-    ) &&
-    typeof resource === "string" &&
-    !isDeclared(cluster, resource) &&
-    !isPartOnly()
+function warnOfUncertain(
+  constraint: string,
+  resources: readonly string[],
+): void {
+  if (resources.length === 0) return;
+  const names = resources.join(", ");
+  warn(
+    constraint,
+    `stays in the cluster until ${names} is deleted, so that nothing starts where the constraint forbids it. ` +
+      `If this run does not delete ${names}, remove the constraint with "pcs constraint delete ${constraint}".`,
   );
 }
 

@@ -39,6 +39,7 @@ import {
   unfitForClone,
   type Member,
 } from "./program";
+import { holdDependentsOnReplace, releaseDroppedHolds } from "./dependents";
 import { refuseBeyond } from "./lastLook";
 import { tellFindings } from "./lint";
 import { connectionNow, isOfRefresh, noteOfProgram, said } from "./ofProgram";
@@ -144,6 +145,13 @@ export interface Kind<Inputs extends CommonInputs, Outputs> {
   readonly isUnfinished?: (state: Inputs & Outputs) => boolean;
   /** Whether this process has made something that waits for it, though its inputs are the same. */
   readonly isWaitedFor?: (inputs: Inputs) => boolean;
+  /** Outputs that record what the program says beside the inputs. An update that only stores the state refreshes them. */
+  readonly record?: (inputs: Inputs, previous?: Inputs & Outputs) => Outputs;
+  /** Whether those outputs need an update, though the inputs are the same. */
+  readonly isRecordOutdated?: (
+    inputs: Inputs,
+    previous: Inputs & Outputs,
+  ) => boolean;
   /** The resources whose node `activeNode` is; none where it says nothing. */
   readonly placed: (state: Inputs & Outputs) => readonly string[];
   /** What is there now, in the shape of the state. Undefined when it is recognised as absent. */
@@ -515,7 +523,13 @@ export function handlers<Inputs extends CommonInputs, Outputs>(
             news,
             uniqueId(kind, news.resourceId),
           );
-        const isOutdated = await noteStranded(olds, news);
+        const isOutdated =
+          (await noteStranded(olds, news)) ||
+          (!holdsUnknown(news) &&
+            kind.isRecordOutdated?.(
+              news as unknown as Inputs,
+              olds as unknown as Inputs & Outputs,
+            ) === true);
         const hasWork = isUnfinished(kind, olds) || touchesCluster(changes);
         if (isForCommand()) tellChanged(changes, olds, news);
         const isHeard = !previewWasSeen() && !isForCommand();
@@ -615,9 +629,13 @@ export function handlers<Inputs extends CommonInputs, Outputs>(
         const inputs = withoutProvider(news) as unknown as Inputs;
         changeBegins(...changeOf(inputs));
         const previous = withoutProvider(olds);
+        await releaseDroppedHolds(previous, news);
         const isDone = !isUnfinished(kind, previous) && !isWaitedFor(news);
         if (!touchesCluster(changed(previous, news)) && isDone) {
-          const outputs = outputsOf(previous);
+          const outputs: Properties = {
+            ...outputsOf(previous),
+            ...kind.record?.(inputs, previous as unknown as Inputs & Outputs),
+          };
           if (isStale({ ...previous, ...inputs })) {
             const state = { ...previous, ...inputs } as unknown as Inputs &
               Outputs;
@@ -689,6 +707,7 @@ export function handlers<Inputs extends CommonInputs, Outputs>(
             );
             if (next?.resourceId === state.resourceId)
               noteReturning(cluster, state.resourceId);
+            if (next) holdDependentsOnReplace(cluster, given, next);
             noteUnmade(cluster, state.resourceId);
             await toItsEnd(() => kind.remove(state));
           },

@@ -8,7 +8,14 @@ import type { Properties } from "./boundary";
 import { holdsUnknown } from "./inputs";
 import { noteLimits, type Limits } from "./limits";
 import { noteIgnored, notePromise } from "./lint";
-import { noteAwaited, noteOwn, notePartly, type Awaited } from "./program";
+import {
+  noteAwaited,
+  noteInventory,
+  noteOwn,
+  notePartly,
+  type Awaited,
+  type Inventory,
+} from "./program";
 
 /** Of the last texts, what they say: the same one comes with each of hundreds of resources. */
 const texts = new Map<string, unknown>();
@@ -52,6 +59,7 @@ export function noteOfProgram(cluster: Cluster, given: Properties): void {
     __awaited: (text) => noteAwaited(cluster, said<Awaited>(text)),
     __limits: (text) => noteLimits(cluster, said<Limits>(text)),
     __own: (text) => noteOwn(cluster, said<string[]>(text)),
+    __inventory: (text) => noteInventory(cluster, said<Inventory>(text)),
     __ignored: (text) => noteIgnored(cluster, said<string[]>(text)),
     __longestOutage: (text) => notePromise(cluster, text),
   };

@@ -6,6 +6,7 @@ import { PacemakerError } from "../errors";
 import { observeShared } from "../cluster/transaction/observe";
 import type { Cib, Group, Primitive } from "../model/cib";
 import { isStaged } from "../model/staging";
+import { isInPlace } from "../model/waiting";
 
 /** By resource: what the program puts on it from outside, such as constraints. */
 export type Awaited = Readonly<Record<string, readonly string[]>>;
@@ -22,7 +23,16 @@ function awaitedBy(
   cib: Cib,
   ids: readonly string[],
 ): string[] {
-  return declaredOn(cluster, ids).filter((id) => !cib.ids.has(id));
+  const declared = declaredOn(cluster, ids);
+  const isOurs = (id: string): boolean =>
+    ids.includes(id) || declared.includes(id);
+  const namesResource = (named: string): boolean =>
+    cib.ids.get(named) === "tag"
+      ? cib.references.some(
+          ({ id, resources }) => id === named && resources.some(isOurs),
+        )
+      : isOurs(named);
+  return declared.filter((id) => !isInPlace(cib, id, namesResource));
 }
 
 /** What the program puts on any of the objects, and on that in turn: a clone of a group, and the constraints on the clone. */
@@ -230,6 +240,53 @@ interface Program {
   readonly single: Map<string, Single>;
   /** By clone: what it is of. */
   readonly clones: Map<string, string>;
+  /** What the program says about the lifetime of its resources, if it has told the provider. */
+  inventory?: Inventory;
+}
+
+/** The ids of a program's resources that are known when the program declares them. */
+export interface Inventory {
+  /** All of them. Constraints that `prefers`, `avoids`, `with` and `after` make do not send this list. */
+  readonly all?: readonly string[] | undefined;
+  /** Those with the `protect` option. */
+  readonly protected: readonly string[];
+  /** Those that Pulumi never deletes: they have `retainOnDelete`, or are only looked up. */
+  readonly retained: readonly string[];
+}
+
+export function noteInventory(cluster: Cluster, inventory: Inventory): void {
+  const program = programFor(cluster);
+  const all = inventory.all ?? program.inventory?.all;
+  program.inventory = { ...inventory, all };
+}
+
+/** How Pulumi treats a resource on destroy. Undefined if the program does not declare it, as far as is known. */
+export function lifetimeOf(
+  cluster: Cluster,
+  id: string,
+): "deleted" | "protected" | "retained" | undefined {
+  const inventory = programs.get(cluster)?.inventory;
+  if (inventory?.retained.includes(id)) return "retained";
+  if (inventory?.protected.includes(id)) return "protected";
+  return isDeclared(cluster, id) || inventory?.all?.includes(id)
+    ? "deleted"
+    : undefined;
+}
+
+/** The same as `isDeclared`, but a copy of the cluster also knows what the program declares for the original. */
+export function staysInProgram(cluster: Cluster, id: string): boolean {
+  return [cluster, originals.get(cluster) ?? cluster].some((one) =>
+    isDeclared(one, id),
+  );
+}
+
+/** Whether it is certain that the program does not declare the resource, even before Pulumi has checked all resources. */
+export function hasLeftProgram(cluster: Cluster, id: string): boolean {
+  const { all } =
+    programs.get(cluster)?.inventory ??
+    programs.get(originals.get(cluster) ?? cluster)?.inventory ??
+    {};
+  return all !== undefined && !all.includes(id) && !staysInProgram(cluster, id);
 }
 
 /** What knows of one node alone: its kind, and the unit that it is of. */

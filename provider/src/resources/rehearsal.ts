@@ -1,6 +1,7 @@
 /** What a program's changes would do to a cluster: the handlers' own work on a copy of it, in the order in which Pulumi asks for it. */
 import { isDeepStrictEqual } from "node:util";
 import { noteProgram } from "../cluster/change/handover";
+import { noteReturning } from "../cluster/change/references";
 import { isBereft, noteWhole } from "../cluster/change/waiting";
 import { lookForCauses } from "../cluster/outcome/causes";
 import { dampeningFor } from "../cluster/outcome/dampening";
@@ -35,12 +36,13 @@ import { withoutProvider, type Properties } from "./boundary";
 import { neededOf } from "./brought";
 import { hidden } from "./changedSecrets";
 import { claim } from "./claims";
+import { holdDependentsOnReplace } from "./dependents";
 import { changedInputs, isUnfinished, touchesCluster } from "./difference";
 import { holdsUnknown, unknownValue } from "./inputs";
 import { kindNamed, uniqueId } from "./kinds";
 import type { CommonInputs } from "./lifecycle";
 import { wasMadeAhead } from "./ahead";
-import { noteAwaited, noteCopy, noteDeclared } from "./program";
+import { noteAwaited, noteCopy, noteDeclared, noteInventory } from "./program";
 import { noteReplaced } from "./replaced";
 import type { ProviderName } from "./shim";
 import { standbyFound } from "./standby";
@@ -468,13 +470,25 @@ function noteAll({ cluster, connection }: Paper, work: readonly Work[]): void {
     if (claims)
       claim(cluster, `${operation.kind} ${inputs.resourceId}`, claims);
   }
+  // Without the list of declared ids, a constraint that is updated could not tell that one of its resources is deleted.
+  const deletes = work.some(
+    ({ operation }) => operation.verb === "delete" && !operation.isReplacement,
+  );
+  if (deletes) {
+    const all = declared.map(({ inputs }) => String(inputs.resourceId));
+    noteInventory(cluster, { all, protected: [], retained: [] });
+  }
   for (const { operation, inputs } of declared) {
     if (!operation.isReplacement) continue;
     const gone = work.find(
       ({ operation: other }) =>
         other.verb === "delete" && other.urn === operation.urn,
     );
-    if (gone) noteReplaced(gone.inputs, inputs);
+    if (!gone) continue;
+    noteReplaced(gone.inputs, inputs);
+    if (gone.inputs.resourceId === inputs.resourceId)
+      noteReturning(cluster, String(inputs.resourceId));
+    holdDependentsOnReplace(cluster, gone.inputs, inputs);
   }
 }
 

@@ -30,8 +30,9 @@ import {
   checkPorts,
   isStillProved,
 } from "../cluster/outcome/proof";
+import { holdDependents } from "../cluster/change/holdDependents";
 import {
-  isLeftToResource,
+  leftToResources,
   warnOfReferences,
 } from "../cluster/change/references";
 import { warn } from "../cluster/report";
@@ -416,7 +417,8 @@ export const resourceGroup = define<Known>()({
       const { cib: stopped } = await transact(
         cluster,
         `delete ${state.resourceId}`,
-        ({ cib: current }) => {
+        (observation, coming) => {
+          const { cib: current } = observation;
           const group = current.groups.get(state.resourceId);
           if (!group) return [];
           refuseParent(group);
@@ -443,6 +445,7 @@ export const resourceGroup = define<Known>()({
           ];
           if (members.length === group.members.length)
             return [
+              ...holdDependents(cluster, observation, group.id, coming),
               ...leaveTags(current, group.id),
               ...dissolve(current, group),
               ...kept,
@@ -455,8 +458,8 @@ export const resourceGroup = define<Known>()({
               (one) => one.id === id && one.resources.includes(group.id),
             ),
           );
-          const isOwn = ({ id }: { id: string }): boolean =>
-            isLeftToResource(cluster, id);
+          const isLeft = leftToResources(cluster, current);
+          const isOwn = ({ id }: { id: string }): boolean => isLeft(id);
           const on = constraints.filter((one) => !isOwn(one));
           warn(
             group.id,

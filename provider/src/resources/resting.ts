@@ -49,7 +49,9 @@ export async function takenUp(
   const ready = waitsFor.flatMap((id) => {
     const found = known.get(id);
     const isReady =
-      found?.named.includes(resourceId) === true &&
+      found?.named.some(
+        (one) => one === resourceId || cib.ids.get(one) === "tag",
+      ) === true &&
       found.named.every((one) => cib.ids.has(one) && !going.has(one));
     return isReady ? [found] : [];
   });

@@ -12,7 +12,8 @@ import { holdsUnknown } from "./inputs";
 import { declaredOn, isDeclared, isPartly } from "./program";
 import type { ProviderName } from "./shim";
 
-const idsOf = ({ resourceId, members }: Properties): string[] =>
+/** The id of a resource, and those of its members. */
+export const idsOf = ({ resourceId, members }: Properties): string[] =>
   [resourceId, members].flat().filter((id) => typeof id === "string");
 
 /** Those whose check tells what the program puts on them: see `waits` of their classes. */
@@ -31,22 +32,32 @@ export function waitsOf(
   return waits.length > 0 ? { waits } : {};
 }
 
+/** The constraints and clones that the state lists for a resource, and that the program no longer puts on it. */
+export function droppedConstraints(
+  cluster: Cluster,
+  { waits }: Properties,
+  inputs: Properties,
+): string[] {
+  // A refresh asks as well, and runs no program: nobody has said what there is.
+  if (!Array.isArray(waits) || !isDeclared(cluster, String(inputs.resourceId)))
+    return [];
+  const declared = declaredOn(cluster, idsOf(inputs));
+  return (waits as string[]).filter((id) => !declared.includes(id));
+}
+
 /**
  * Notes that a resource has to be started which waits for what the program puts on it no longer.
  *
  * @returns whether the state has something that the program does not put on it any more: it is asked about once
  */
 export async function noteStranded(
-  { waits }: Properties,
+  state: Properties,
   inputs: Properties,
 ): Promise<boolean> {
-  if (!Array.isArray(waits) || holdsUnknown(inputs)) return false;
+  if (!Array.isArray(state.waits) || holdsUnknown(inputs)) return false;
   const cluster = clusterOf(inputs.connection as Connection);
-  // A refresh asks as well, and runs no program: nobody has said what there is.
-  if (!isDeclared(cluster, String(inputs.resourceId))) return false;
   const ids = idsOf(inputs);
-  const declared = declaredOn(cluster, ids);
-  const gone = (waits as string[]).filter((id) => !declared.includes(id));
+  const gone = droppedConstraints(cluster, state, inputs);
   if (gone.length === 0) return false;
   // Where nobody answers, that is said elsewhere.
   const seen = await observeShared(cluster).catch(() => undefined);

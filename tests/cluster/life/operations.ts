@@ -6,7 +6,7 @@ export interface Operation {
   /** Milliseconds, for ordering. */
   t: number;
   node: string;
-  /** "start" or "stop". */
+  /** One of the tasks that are watched. */
   task: string;
   resource: string;
   ok: boolean;
@@ -19,20 +19,24 @@ export class Operations {
   private constructor(
     private readonly lab: Lab,
     private readonly lines: Record<string, number>,
+    private readonly watched: readonly string[],
   ) {}
 
-  static async watch(lab: Lab): Promise<Operations> {
+  static async watch(
+    lab: Lab,
+    tasks: readonly string[] = ["start", "stop"],
+  ): Promise<Operations> {
     const printed = await onEveryNode(lab, `wc -l <${log}`);
     const entries = Object.entries(printed).map(([node, count]) => {
       return [node, Number(count)] as const;
     });
-    return new Operations(lab, Object.fromEntries(entries));
+    return new Operations(lab, Object.fromEntries(entries), tasks);
   }
 
   async all(): Promise<Operation[]> {
     const printed = await onEveryNode(
       this.lab,
-      `grep -nE 'Result of (start|stop) operation' ${log} || true`,
+      `grep -nE 'Result of (${this.watched.join("|")}) operation' ${log} || true`,
     );
     const found = Object.entries(printed).flatMap(([node, text]) =>
       text
@@ -63,7 +67,7 @@ export class Operations {
 /** A line such as `7:Nov 23 21:58:22.540 node-01 ... notice: Result of start operation for smtp_ip on node-01: ok`. */
 function parse(node: string, line: string, after: number): Operation[] {
   const match =
-    /^(\d+):(\w+ \d+ [\d:.]+) .*Result of (start|stop) operation for (\S+) on \S+: (\w+)/.exec(
+    /^(\d+):(\w+ \d+ [\d:.]+) .*Result of (\w+) operation for (\S+) on \S+: (\w+)/.exec(
       line,
     );
   if (!match || Number(match[1]) <= after) return [];

@@ -1,6 +1,8 @@
 /** What goes with a resource: what names it, and the group that it leaves empty. */
 import { PacemakerError } from "../../errors";
 import type { Cib, Constraint } from "../../model/cib";
+import { isHold } from "../../model/constraints";
+import { deferredConstraints } from "../../model/holds";
 import { resourcesOf } from "../../model/references";
 import type { PcsCommand } from "../../pcs/commands";
 import { leaveTags, tagsOnlyOf } from "../../model/taking";
@@ -8,7 +10,7 @@ import { isDisabled } from "../../model/staging";
 import type { Cluster } from "../nodes/members";
 import { warn } from "../report";
 
-/** By cluster: constraints that a program has made with the resource that they are on, and that go with it. */
+/** By cluster: constraints that Pulumi has deleted in this run, and that stay until their resources are deleted. */
 const theirOwn = new WeakMap<Cluster, Set<string>>();
 
 /** Leaves a constraint to the resource that it is on, which is deleted next: without it, that might start where it must not run. */
@@ -25,6 +27,11 @@ export function noteReturning(cluster: Cluster, id: string): void {
   returning.set(cluster, (returning.get(cluster) ?? new Set()).add(id));
 }
 
+/** Whether the resource is being replaced by one with the same id. */
+export function isReturning(cluster: Cluster, id: string): boolean {
+  return returning.get(cluster)?.has(id) === true;
+}
+
 /** It was made again, and is taken away for good. */
 export function noteGone(cluster: Cluster, id: string): void {
   returning.get(cluster)?.delete(id);
@@ -39,10 +46,15 @@ export const goingWith = (cib: Cib, ids: readonly string[]): Constraint[] =>
     return !hasSets && resourcesOf(element).some((one) => ids.includes(one));
   });
 
-export const isLeftToResource = (
+/** A test for the constraints that are meant to be removed with their resources: holds, and those that Pulumi has deleted. */
+export function leftToResources(
   cluster: Cluster,
-  constraint: string,
-): boolean => theirOwn.get(cluster)?.has(constraint) === true;
+  cib: Cib,
+): (constraint: string) => boolean {
+  const deferred = deferredConstraints(cib);
+  return (id) =>
+    isHold(id) || deferred.has(id) || theirOwn.get(cluster)?.has(id) === true;
+}
 
 /**
  * Says which constraints, tags and ACL roles name a resource that is about to go. The configuration would be invalid with them, so
@@ -50,11 +62,12 @@ export const isLeftToResource = (
  */
 export function warnOfReferences(cluster: Cluster, cib: Cib, id: string): void {
   const going = [id, ...tagsOnlyOf(cib, id)];
-  const back = returning.get(cluster)?.has(id) ? goingWith(cib, [id]) : [];
+  const isLeft = leftToResources(cluster, cib);
+  const back = isReturning(cluster, id) ? goingWith(cib, [id]) : [];
   const named = cib.references.filter(
     (one) =>
       one.resources.some((each) => going.includes(each)) &&
-      !isLeftToResource(cluster, one.id) &&
+      !isLeft(one.id) &&
       !back.some((constraint) => constraint.id === one.id),
   );
   if (named.length > 0)

@@ -14,6 +14,7 @@ import {
   warnOfEmptied,
   warnOfReferences,
 } from "./references";
+import { holdDependents } from "./holdDependents";
 import { warn } from "../report";
 import {
   hasStopped,
@@ -139,7 +140,8 @@ async function takeOutStopped(
   ownClone: string | undefined,
 ): Promise<"gone" | "runs"> {
   let runs = false;
-  await transact(cluster, `delete ${id}`, ({ cib, status }, coming) => {
+  await transact(cluster, `delete ${id}`, (observation, coming) => {
+    const { cib, status } = observation;
     runs = false;
     refuseForeign(cib, id, ownGroup, ownClone);
     const found = cib.primitives.get(id);
@@ -160,6 +162,7 @@ async function takeOutStopped(
     noteBereft(cluster, cib, id);
     const emptied = emptiedGroup(cib, [id]);
     return [
+      ...holdDependents(cluster, observation, id, coming),
       ...leaveTags(cib, ...(emptied ? [emptied.id] : []), id),
       ...(cib.hasTemplates ? takeAwayByXml(cib, id) : [takeAway(cib, id)]),
     ];

@@ -3,6 +3,7 @@
  * delete and create, tells neither of the other, and asks nothing of a group whose inputs stay the same.
  */
 import type { Cib } from "../../model/cib";
+import { holdsWaitingFor, removeHolds } from "../../model/holds";
 import { resourcesOf } from "../../model/references";
 import { renderXml, type XmlElement } from "../../model/xml";
 import {
@@ -23,7 +24,7 @@ import {
 } from "../../model/standby";
 import { leftGroup, returnTo, type LeftGroup } from "../../model/place";
 import type { Cluster } from "../nodes/members";
-import { emptiedGroup, goingWith } from "./references";
+import { emptiedGroup, goingWith, leftToResources } from "./references";
 
 interface Known {
   /** By group: what it was before members of it were deleted. */
@@ -46,6 +47,22 @@ interface Known {
   readonly going: Set<string>;
   /** By what this process makes or changes: the group that is declared for it. */
   readonly declared: Map<string, string | undefined>;
+  /** By the id of a resource that is being replaced. */
+  readonly replacements: Map<string, ReplacementPlan>;
+}
+
+/** How the dependents of a resource are held while it is replaced. */
+export interface ReplacementPlan {
+  /**
+   * The constraints that must be written before a dependent may start again.
+   *
+   * @param lost the constraint that ties the dependent to the replaced resource
+   */
+  readonly constraintsToAwait: (
+    cib: Cib,
+    dependent: string,
+    lost: string,
+  ) => readonly string[];
 }
 
 /** What stood by hot when the first of it was deleted. */
@@ -72,9 +89,25 @@ function knownOf(cluster: Cluster): Known {
     leaving: new Set(),
     going: new Set(),
     declared: new Map(),
+    replacements: new Map(),
   };
   clusters.set(cluster, known);
   return known;
+}
+
+export function noteReplacementPlan(
+  cluster: Cluster,
+  id: string,
+  plan: ReplacementPlan,
+): void {
+  knownOf(cluster).replacements.set(id, plan);
+}
+
+export function replacementPlanOf(
+  cluster: Cluster,
+  id: string,
+): ReplacementPlan | undefined {
+  return knownOf(cluster).replacements.get(id);
 }
 
 /** What is about to be made belongs there: what travels with it may be another group's. */
@@ -176,9 +209,10 @@ export function returnConstraints(
   made: readonly string[],
   coming: ReadonlySet<string>,
 ): PcsCommand[] {
-  return returningWith(cluster, cib, made, coming).map((id) =>
+  return returningWith(cluster, cib, made, coming).flatMap((id) => [
     addConstraint(renderXml(knownOf(cluster).lost.get(id)!)),
-  );
+    ...removeHolds(holdsWaitingFor(cib, id)),
+  ]);
 }
 
 /**
@@ -305,18 +339,21 @@ export function isWaitedFor(
   return members.some((member) => staged.get(member) === group);
 }
 
+/** The objects that leave the CIB with a resource: itself, a group that it leaves empty, and the clone of a hot standby. */
+export function removedWith(cluster: Cluster, cib: Cib, id: string): string[] {
+  const emptied = emptiedGroup(cib, [id, ...knownOf(cluster).leaving]);
+  return [
+    id,
+    ...(emptied ? [emptied.id] : []),
+    ...(standbyOf(cib, id)?.service === id ? [cloneOf(id)] : []),
+  ];
+}
+
 /** A resource is about to go. Where it comes again, as in a replacement, what names it has to name it anew. */
 export function noteBereft(cluster: Cluster, cib: Cib, id: string): void {
   const { bereft, lost, lostWithTag, leaving } = knownOf(cluster);
   leaving.add(id);
-  const emptied = emptiedGroup(cib, [id, ...leaving]);
-  const hot = standbyOf(cib, id);
-  const going = [
-    id,
-    ...(emptied ? [emptied.id] : []),
-    // The clone goes with its service.
-    ...(hot?.service === id ? [cloneOf(id)] : []),
-  ];
+  const going = removedWith(cluster, cib, id);
   // A tag goes with the last that it names, and takes along what is on it.
   const tags = tagsOnlyOf(cib, ...going, ...leaving);
   for (const one of goingWith(cib, tags)) lostWithTag.add(one.id);
@@ -329,8 +366,10 @@ export function noteBereft(cluster: Cluster, cib: Cib, id: string): void {
   const bindings = members
     ? bindingsOf(members.slice(0, -1), cloneOf(members.at(-1)!))
     : [];
+  const isLeft = leftToResources(cluster, cib);
   for (const { id: one, element } of goingWith(cib, gone))
-    if (!bindings.some((binding) => binding.id === one)) lost.set(one, element);
+    if (!isLeft(one) && !bindings.some((binding) => binding.id === one))
+      lost.set(one, element);
   for (const one of cib.references)
     if (one.resources.some((each) => gone.includes(each))) {
       bereft.add(one.id);

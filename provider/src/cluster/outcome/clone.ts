@@ -8,6 +8,7 @@ import type { Cluster } from "../nodes/members";
 import { warn } from "../report";
 import { lookForCauses } from "./causes";
 import { explainNotStarted, heldByOperator } from "./explain";
+import { reportIfKeptStopped } from "./keptStopped";
 import { newStartFailures } from "./lost";
 import { startBound } from "./start";
 import { waitFor } from "./wait";
@@ -79,7 +80,7 @@ export async function cloneSettles(
   }
   const explain = async (now: ClusterStatus) =>
     explainNotStarted(now, cib, content, await lookForCauses(cluster));
-  const { found, now } = await waitFor(cluster, {
+  const started = await waitFor(cluster, {
     what: `${id} to start`,
     resources: content,
     timeoutSeconds: startBound(cib, content),
@@ -90,7 +91,12 @@ export async function cloneSettles(
     },
     untilSettled: true,
     explain,
+  }).catch(async (error: unknown) => {
+    if (await reportIfKeptStopped(cluster, content, error)) return undefined;
+    throw error;
   });
+  if (!started) return { nodes: [], promotedNodes: [] };
+  const { found, now } = started;
   const failed = new Set(
     newStartFailures(before ?? status, now)
       .filter(

@@ -3,6 +3,7 @@ import { boundFor } from "./bound";
 import { dampeningFor } from "./dampening";
 import { lookForCauses } from "./causes";
 import { enabling, explainNotStarted, heldByOperator } from "./explain";
+import { reportIfKeptStopped } from "./keptStopped";
 import { isDisabled, isStaged } from "../../model/staging";
 import type { ClusterStatus } from "../../model/status";
 import {
@@ -95,7 +96,9 @@ export async function startedOn(
       const isOver =
         sameConfiguration(judged, cib) ||
         Date.now() - begun > timeoutSeconds * 1000;
-      if (expected.length === waited.length && isOver) throw error;
+      if (expected.length < waited.length || !isOver) continue;
+      if (await reportIfKeptStopped(cluster, waited, error)) break;
+      throw error;
     }
   }
   return undefined;

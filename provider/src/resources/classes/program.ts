@@ -16,6 +16,10 @@ interface Run {
   readonly limits: Limit[];
   /** The ids of all that the program declares, where they are known at once, and the type of each. */
   readonly ids: Map<string, string>;
+  /** The ids of the resources with the `protect` option. */
+  readonly protected: string[];
+  /** The ids of the resources that Pulumi never deletes. */
+  readonly retained: string[];
   /** By type and name: how many the program has declared. */
   readonly named: Map<string, number>;
   /** The groups that the program declares; undefined where the id of one is not known at once. */
@@ -54,6 +58,7 @@ function currentRun(): Run {
   const found = runs.get(root) ?? {
     ...{ declared: [], written: new Map(), awaited: [], ids: new Map() },
     ...{ named: new Map(), groups: [], count: 0, limits: [], tagged: [] },
+    ...{ protected: [], retained: [] },
   };
   runs.set(root, found);
   return found;
@@ -201,8 +206,34 @@ export function limitsInput(where: Whereabouts): pulumi.Output<string> {
   );
 }
 
-export function noteDeclared(id: pulumi.Input<string>, type: string): void {
-  if (typeof id === "string") currentRun().ids.set(id, type);
+export function noteDeclared(
+  id: pulumi.Input<string>,
+  type: string,
+  options: pulumi.CustomResourceOptions = {},
+): void {
+  if (typeof id !== "string") return;
+  const run = currentRun();
+  run.ids.set(id, type);
+  if (options.protect) run.protected.push(id);
+  if (options.retainOnDelete || options.id || options.urn)
+    run.retained.push(id);
+}
+
+/**
+ * Tells the provider which resources the program declares, and which of them outlive a destroy. A constraint needs both
+ * to decide whether it is deleted together with its resources. The provider does not store this input.
+ *
+ * @param withAllIds false for a constraint whose resources never change, which keeps the input short
+ */
+export function inventoryInput(withAllIds: boolean): pulumi.Output<string> {
+  const run = currentRun();
+  return atEnd(() =>
+    JSON.stringify({
+      ...(withAllIds ? { all: [...run.ids.keys()] } : {}),
+      protected: run.protected,
+      retained: run.retained,
+    }),
+  );
 }
 
 /**

@@ -12,6 +12,7 @@ import {
   countInput,
   groupsInput,
   ignoredInput,
+  inventoryInput,
   isOfFiles,
   promiseInput,
   noteAwaited,
@@ -164,7 +165,7 @@ export function resourceClass<Args extends CommonArgs, Own>({
       const where = whereaboutsOf(connection);
       const named = isOn?.(args).map(knownId);
       const members = isGroup ? membersIn(args) : [];
-      noteDeclared(resourceId, type);
+      noteDeclared(resourceId, type, options);
       if ("maxDisruption" in args && !isOfFiles(type))
         noteLimit(resourceId, args.maxDisruption, where);
       const { token, told, aliases } = registrationOf(type, (token) => ({
@@ -174,6 +175,13 @@ export function resourceClass<Args extends CommonArgs, Own>({
         ...(waits ? { __awaited: awaitedInput(where) } : {}),
         ...(named || isGroup
           ? { __own: ownInput([...(named ?? []), ...members]) }
+          : {}),
+        ...(named
+          ? {
+              __inventory: inventoryInput(
+                !pulumi.CustomResource.isInstance(options?.parent),
+              ),
+            }
           : {}),
         ...(trades ? { __own: ownOfType(type) } : {}),
         ...("group" in args && args.group !== undefined

@@ -1,0 +1,139 @@
+/**
+ * Holds are location constraints that the provider adds for the duration of a run. A hold keeps a resource from starting
+ * or moving while a constraint of the program is missing or is being deleted. Its id names that constraint, so a later
+ * run can finish the work of one that was interrupted. See docs/decisions/0013-holds-during-deletes.md.
+ */
+import { createHash } from "node:crypto";
+import { addConstraint, deleteByXPath, type PcsCommand } from "../pcs/commands";
+import type { Cib } from "./cib";
+import { holdIdPattern } from "./constraints";
+import { wordsFor } from "./writing";
+import { renderXml, type XmlElement } from "./xml";
+
+/**
+ * "deleting": the resource is about to be deleted, and the hold is removed with it.
+ * "waiting": a dependency of the resource is being replaced, and the hold is removed when the constraint is written.
+ */
+export type HoldPurpose = "deleting" | "waiting";
+
+export interface Hold {
+  /** The id of the location constraint. */
+  readonly id: string;
+  readonly purpose: HoldPurpose;
+  /** The id of the program's constraint that the hold stands in for. */
+  readonly constraint: string;
+  /** The primitive, group or clone that is held. */
+  readonly resource: string;
+}
+
+export interface NewHold extends Omit<Hold, "id"> {
+  /** Default: every role. */
+  readonly role?: "Promoted" | undefined;
+  /** The dependency whose removal causes the hold. It keeps the ids unique when one transaction removes several. */
+  readonly cause?: string;
+}
+
+export function holdsIn({ constraints }: Pick<Cib, "constraints">): Hold[] {
+  return constraints.flatMap(({ id, attributes }): Hold[] => {
+    const [, purpose, constraint] = holdIdPattern.exec(id) ?? [];
+    const resource = attributes.rsc;
+    return constraint === undefined || resource === undefined
+      ? []
+      : [{ id, purpose: purpose as HoldPurpose, constraint, resource }];
+  });
+}
+
+/** The constraints that Pulumi has deleted, and that stay in the CIB until their resources are deleted. */
+export function deferredConstraints(cib: Cib): Set<string> {
+  const holds = holdsIn(cib).filter(({ purpose }) => purpose === "deleting");
+  if (holds.length === 0) return new Set();
+  const named = new Map(cib.references.map((one) => [one.id, one.resources]));
+  return new Set(
+    holds
+      .filter(({ constraint, resource }) =>
+        named.get(constraint)?.includes(resource),
+      )
+      .map(({ constraint }) => constraint),
+  );
+}
+
+/** Makes a resource prefer a node. It still fails over if the node is lost. */
+export function preferNode(
+  cib: Cib,
+  hold: NewHold,
+  node: string,
+): PcsCommand[] {
+  const id = holdId(hold, `prefer ${node}`);
+  return addUnlessPresent(cib, id, {
+    name: "rsc_location",
+    attributes: {
+      id,
+      rsc: hold.resource,
+      ...roleAttribute(cib, hold),
+      node,
+      score: "INFINITY",
+    },
+    children: [],
+  });
+}
+
+/** Bans a resource from all nodes except the given ones. */
+export function banExcept(
+  cib: Cib,
+  hold: NewHold,
+  nodes: readonly string[] = [],
+): PcsCommand[] {
+  const id = holdId(hold, "ban");
+  const tests: Record<string, string>[] =
+    nodes.length === 0
+      ? [{ operation: "defined" }]
+      : nodes.map((value) => ({ operation: "ne", value }));
+  const ruleId = id.replace(/^pulumi-/, "pulumi-rule-");
+  const rule: XmlElement = {
+    name: "rule",
+    attributes: { id: ruleId, ...roleAttribute(cib, hold), score: "-INFINITY" },
+    children: tests.map((test, index) => ({
+      name: "expression",
+      attributes: { id: `${ruleId}.${index}`, attribute: "#uname", ...test },
+      children: [],
+    })),
+  };
+  return addUnlessPresent(cib, id, {
+    name: "rsc_location",
+    attributes: { id, rsc: hold.resource },
+    children: [rule],
+  });
+}
+
+export function removeHolds(holds: readonly Hold[]): PcsCommand[] {
+  return holds.map(({ id }) => deleteByXPath(`//constraints/*[@id="${id}"]`));
+}
+
+/** The holds that end when the constraint is written or deleted. */
+export function holdsWaitingFor(cib: Cib, constraint: string): Hold[] {
+  return holdsIn(cib).filter(
+    (hold) => hold.purpose === "waiting" && hold.constraint === constraint,
+  );
+}
+
+function holdId(
+  { purpose, constraint, resource, role, cause }: NewHold,
+  effect: string,
+): string {
+  const digest = createHash("sha256")
+    .update(JSON.stringify([resource, role, cause, effect]))
+    .digest("hex");
+  return `pulumi-${purpose}-${digest.slice(0, 8)}-${constraint}`;
+}
+
+function roleAttribute(cib: Cib, { role }: NewHold): Record<string, string> {
+  return role === undefined ? {} : { role: wordsFor(cib)("role", role) };
+}
+
+function addUnlessPresent(
+  cib: Cib,
+  id: string,
+  element: XmlElement,
+): PcsCommand[] {
+  return cib.ids.has(id) ? [] : [addConstraint(renderXml(element))];
+}

@@ -1,0 +1,91 @@
+/** A dependent stays stopped while its dependency is replaced. Pacemaker's log is the evidence. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import {
+  makeProject,
+  nothingChanged,
+  onLab,
+  succeeded,
+  suitesOr,
+} from "../harness";
+import { constraint, constraintIds, dummy } from "./constraintPrograms";
+import { Operations } from "./operations";
+
+const agents = ["ocf:pacemaker:Dummy", "ocf:heartbeat:Dummy"] as const;
+
+const dependency = (agent: string, id = "fs") =>
+  `const fs = new pacemaker.Primitive("fs", { connection, agent: "${agent}", resourceId: "${id}" });\n`;
+
+const explicit =
+  dummy("site") +
+  constraint("Colocation", "with", `resource: site, withResource: fs`) +
+  constraint("Order", "after", `first: fs, then: site`);
+
+const group = (id: string, agent: string) =>
+  `const member = new pacemaker.Primitive("member", { connection, agent: "${agent}", group: "${id}" });
+  const fs = new pacemaker.ResourceGroup("fs", { connection, resourceId: "${id}", members: [member.resourceId] });\n`;
+
+const inline = dummy("site", "with: fs, after: fs");
+
+const inSets = (agent: string) =>
+  dependency(agent) +
+  dummy("site") +
+  constraint("Order", "chain", `sets: [{ resources: [fs, site] }]`) +
+  dummy("idle") +
+  dummy("spare").replace(agents[0], agent) +
+  constraint(
+    "Ticket",
+    "needs",
+    `ticket: "siteA", sets: [{ resources: [idle, spare] }]`,
+  );
+
+/** Each case lists programs in turn, with the id of the primitive that the dependent needs in each. */
+const cases: Record<string, [program: string, needed: string][]> = {
+  "with and after, with another agent and then another id": [
+    [dependency(agents[0]) + inline, "fs"],
+    [dependency(agents[1]) + inline, "fs"],
+    [dependency(agents[1], "fs2") + inline, "fs2"],
+  ],
+  "explicit constraints, with another id": [
+    [dependency(agents[0]) + explicit, "fs"],
+    [dependency(agents[0], "fs2") + explicit, "fs2"],
+  ],
+  "the only member of a group, and then the group": [
+    [group("g", agents[0]) + inline, "member"],
+    [group("g", agents[1]) + inline, "member"],
+    [group("g2", agents[1]) + inline, "member"],
+  ],
+  "sets, where a replaced member also needs a ticket": [
+    [inSets(agents[0]), "fs"],
+    [inSets(agents[1]), "fs"],
+  ],
+};
+
+for (const suite of suitesOr("trixie"))
+  onLab(suite, "constraints during replacements", (lab) => {
+    for (const [title, [first, ...later]] of Object.entries(cases))
+      test(title, async (t) => {
+        const project = await makeProject(t, lab(), { program: first![0] });
+        succeeded(await project.up());
+        let [, before] = first!;
+        for (const [program, needed] of later) {
+          const operations = await Operations.watch(lab());
+          project.writeProgram(program);
+          succeeded(await project.up());
+          assert.deepEqual(await operations.tasks(), [
+            "stop site",
+            `stop ${before}`,
+            `start ${needed}`,
+            "start site",
+          ]);
+          const ids = await constraintIds(lab());
+          assert.deepEqual(
+            ids.filter((id) => id.startsWith("pulumi-")),
+            [],
+          );
+          before = needed;
+        }
+        nothingChanged(await project.up());
+        succeeded(await project.destroy());
+      });
+  });
