@@ -4,7 +4,6 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import {
-  configuration,
   labConnection,
   makeProject,
   nothingChanged,
@@ -72,7 +71,6 @@ for (const suite of suitesOr("bookworm"))
         .sort();
 
     test("a destroy starts, moves and promotes nothing, as its preview says", async (t) => {
-      const before = await configuration(lab());
       const project = await makeProject(t, lab(), { program: restricted });
       const { output } = succeeded(await project.up());
       assert.match(
@@ -114,7 +112,8 @@ for (const suite of suitesOr("bookworm"))
         "fs stops on node-02",
         "site stops on node-02",
       ]);
-      assert.equal(await configuration(lab()), before);
+      assert.deepEqual([...(await statuses(lab())).keys()], []);
+      assert.deepEqual(await constraintIds(lab()), []);
     });
 
     test("a resource that leaves the program stays stopped, and one that loses its constraint starts", async (t) => {
