@@ -48,6 +48,13 @@ export interface Client {
   end(): Promise<void>;
 }
 
+/**
+ * ssh2 prefers group exchange to the fixed Diffie-Hellman groups. Node then tests the server's prime, which blocks the
+ * whole process, for more than a minute if the prime is large. ssh2 applies these two steps to its defaults in order.
+ */
+const groupExchange = "diffie-hellman-group-exchange-sha256";
+const fixedGroupsFirst = { remove: [groupExchange], append: [groupExchange] };
+
 /** Verifies the host and logs in over a wire. The wire is destroyed when that fails. */
 export function login(
   wire: Wire,
@@ -135,7 +142,10 @@ export function login(
       sock: wire.stream as NonNullable<ConnectConfig["sock"]>,
       username: endpoint.user,
       hostVerifier: verify,
-      algorithms: { serverHostKey: verifier.algorithms as never },
+      algorithms: {
+        kex: fixedGroupsFirst as never,
+        serverHostKey: verifier.algorithms as never,
+      },
       // The types lack the answer `false` and the nulls of the first call.
       authHandler: ((
         methodsLeft: string[] | null,
