@@ -153,7 +153,12 @@ export function authFailure(
       : [
           `the ssh agent does not hold ${record.agentLacks}; \`ssh-add -l\` lists its keys`,
         ];
-  const besides = [...notes, ...lacking, ...withheld];
+  const skipped = record.agentSkipped?.length
+    ? [
+        `the ssh agent's FIDO security keys (${record.agentSkipped.join(", ")}) are not supported, and were not offered`,
+      ]
+    : [];
+  const besides = [...notes, ...skipped, ...lacking, ...withheld];
   const trouble = besides.length > 0 ? ` Besides: ${besides.join("; ")}.` : "";
   const next =
     cutOff && record.tried.some((name) => name.includes("agent"))

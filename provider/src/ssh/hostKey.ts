@@ -113,6 +113,12 @@ export function parsePin(text: string): Pin | { problem: string } {
         'this is no public key line such as "ssh-ed25519 AAAA..."; a private key does not belong here',
     };
   }
+  if (first.startsWith("sk-")) {
+    return {
+      problem:
+        "is a FIDO security key (sk-), which is not supported; give the host's Ed25519, EC or RSA key",
+    };
+  }
   if (!(first in ALGORITHMS)) {
     return second !== undefined && second in ALGORITHMS
       ? {

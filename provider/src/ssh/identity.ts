@@ -11,6 +11,7 @@ import { withLines } from "./armor";
 import type { Endpoint } from "./endpoint";
 import type { Password } from "./passwords";
 import { fromPkcs8, isPkcs8 } from "./pkcs8";
+import { unsupportedKey } from "./unsupportedKeys";
 
 /** The identities that a login may try. */
 export interface Identity {
@@ -77,6 +78,11 @@ export function readKey(
   text: string,
   passphrase: string | undefined,
 ): ParsedKey | string {
+  const unsupported = unsupportedKey(text);
+  // Before the passphrase is asked for: the right one would not help.
+  if (unsupported?.kind === "security key") {
+    return `connection.privateKey is a FIDO security key (${unsupported.type}), which is not supported, not even through an ssh agent. Use an Ed25519, EC or RSA key.`;
+  }
   const given = isPkcs8(text)
     ? fromPkcs8(text, passphrase)
     : { text, passphrase };
@@ -106,6 +112,10 @@ export function readKey(
   ) {
     return NOT_OPENED;
   }
+  // This comes last because ssh2 does read one kind of PuTTY file: an RSA key in format 2.
+  if (unsupported?.kind === "PuTTY") {
+    return "connection.privateKey is a PuTTY key (.ppk), which is not supported. Convert it to OpenSSH's format: `puttygen <file> -O private-openssh -o <new file>`.";
+  }
   if (!/\n/.test(text.trim()) && /^[~./]/.test(text.trim())) {
     return 'connection.privateKey holds a path. Give the file\'s text, such as `readFileSync(path, "utf8")`.';
   }
@@ -119,6 +129,8 @@ export interface LoginRecord {
   allowed: string[];
   /** What the ssh agent would have had to hold. */
   agentLacks?: string;
+  /** The types of the agent's security keys, which were not offered. */
+  agentSkipped?: string[];
   /** The host that has refused the password, so that it was not sent to this one. */
   withheldFor?: string;
 }
@@ -241,6 +253,7 @@ function stepsOf(
           agent.socket,
           agent.only,
           (what) => (record.agentLacks = what),
+          (types) => (record.agentSkipped = types),
         ) as AgentAuthMethod["agent"],
       }),
     });

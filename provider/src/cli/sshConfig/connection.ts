@@ -4,7 +4,12 @@ import type { Connection } from "../../connection";
 import { connectionSchema } from "../../connectionSchema";
 import { endpointOf } from "../../ssh/endpoint";
 import { WrongUsage } from "../usage";
-import { chooseLogin, possibleLogins, type Login } from "./identity";
+import {
+  chooseLogin,
+  possibleLogins,
+  unsupportedFiles,
+  type Login,
+} from "./identity";
 import { knownHostsOf } from "./knownHosts";
 import type { ResolvedHost } from "./resolve";
 
@@ -18,6 +23,8 @@ export interface ResolvedConnection {
 interface Hop {
   readonly connection: Connection;
   readonly logins: readonly Login[];
+  /** Why identity files were skipped, as sentences. */
+  readonly skipped: readonly string[];
   readonly jump: Hop | undefined;
 }
 
@@ -65,6 +72,7 @@ async function planHop(
       privateKey === undefined
         ? await possibleLogins(hosts, agentSocket)
         : [{ privateKey }],
+    skipped: privateKey === undefined ? await unsupportedFiles(hosts) : [],
     // As with ssh, the options of the command line do not apply to jump hosts.
     jump: jump && (await planHop([jump], {})),
   };
@@ -73,7 +81,11 @@ async function planHop(
 async function withChosenKeys(hop: Hop): Promise<ResolvedConnection> {
   const jump = hop.jump && (await withChosenKeys(hop.jump));
   const route = { ...hop.connection, ...(jump && { proxy: jump.connection }) };
-  const { privateKey, source } = await chooseLogin(route, hop.logins);
+  const { privateKey, source } = await chooseLogin(
+    route,
+    hop.logins,
+    hop.skipped,
+  );
   return {
     connection: { ...route, ...(privateKey !== undefined && { privateKey }) },
     keySources: [source, ...(jump?.keySources ?? [])],

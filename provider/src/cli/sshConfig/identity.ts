@@ -9,6 +9,7 @@ import { AllFailedError, firstOf, openHost } from "../../ssh";
 import { BOUNDS } from "../../ssh/bounds";
 import { fingerprint } from "../../ssh/hostKey";
 import { readKey } from "../../ssh/identity";
+import { unsupportedKey } from "../../ssh/unsupportedKeys";
 import { WrongUsage } from "../usage";
 import { runOpenSsh } from "./openSsh";
 import type { ResolvedHost } from "./resolve";
@@ -59,7 +60,7 @@ export async function possibleLogins(
   if (shared.length > 0) return mayUseAnyAgentKey ? [...shared, {}] : shared;
 
   const keyless = hosts.find((_, index) => keysByHost[index]!.length === 0);
-  if (keyless && !mayUseAnyAgentKey) throw noKey(keyless);
+  if (keyless && !mayUseAnyAgentKey) throw await noKey(keyless, agentSocket);
   const needsFile = (keys: readonly Key[]): boolean =>
     keys.length > 0 && !keys.some(({ isInAgent }) => isInAgent);
   if (keysByHost.some(needsFile))
@@ -70,14 +71,71 @@ export async function possibleLogins(
   return [{}];
 }
 
-/** The first login that a host does not refuse. The last one is not tried: the command itself reports its failure. */
+/**
+ * The first login that a host does not refuse. The command itself reports the failure of the last one, unless keys were
+ * skipped: it does not know of those.
+ *
+ * @param skipped what `unsupportedFiles` says
+ * @throws PacemakerError (auth) if keys were skipped, and all hosts refuse the others
+ */
 export async function chooseLogin(
   connection: Connection,
   logins: readonly Login[],
+  skipped: readonly string[],
 ): Promise<Login> {
   for (const login of logins.slice(0, -1))
     if (!(await isRefused(connection, login))) return login;
-  return logins.at(-1)!;
+  const last = logins.at(-1)!;
+  const refusal =
+    skipped.length > 0 ? await refusalByAll(connection, last) : undefined;
+  if (refusal)
+    throw new PacemakerError(
+      "auth",
+      [refusal.message, ...skipped].join(" "),
+      refusal.host,
+    );
+  return last;
+}
+
+const isAuthError = (error: unknown): error is PacemakerError =>
+  error instanceof PacemakerError && error.kind === "auth";
+
+async function refusalByAll(
+  connection: Connection,
+  { privateKey }: Login,
+): Promise<PacemakerError | undefined> {
+  try {
+    await firstOf(
+      connection.hosts,
+      BOUNDS.headStart,
+      (host) => openHost({ ...connection, privateKey }, host),
+      () => false,
+    );
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof AllFailedError)) throw error;
+    return error.errors.every(isAuthError) ? error.errors[0] : undefined;
+  }
+}
+
+/** One sentence for each identity file of the hosts that holds a kind of key that is not supported. */
+export async function unsupportedFiles(
+  hosts: readonly ResolvedHost[],
+): Promise<string[]> {
+  const files = new Set(hosts.flatMap(({ identityFiles }) => identityFiles));
+  const sentences = await Promise.all([...files].map(whyUnsupported));
+  return sentences.filter((sentence) => sentence !== undefined);
+}
+
+async function whyUnsupported(file: string): Promise<string | undefined> {
+  const text = await readFile(file, "utf8")
+    .catch(() => readFile(`${file}.pub`, "utf8"))
+    .catch(() => "");
+  const key = unsupportedKey(text);
+  if (!key || typeof readKey(text, undefined) === "object") return undefined;
+  return key.kind === "PuTTY"
+    ? `${file} is a PuTTY key (.ppk), which is not supported: convert it with "puttygen FILE -O private-openssh -o NEW_FILE".`
+    : `${file} is a FIDO security key (${key.type}), which is not supported.`;
 }
 
 async function isRefused(
@@ -86,8 +144,6 @@ async function isRefused(
 ): Promise<boolean> {
   // With the agent as a fallback, a wrong key file would seem to work, and adopt would store it in the stack.
   const agent = source && "file" in source ? { agentSocketPath: "" } : {};
-  const isAuthError = (error: unknown): boolean =>
-    error instanceof PacemakerError && error.kind === "auth";
   try {
     await firstOf(
       connection.hosts,
@@ -127,13 +183,17 @@ async function loadKey(
 }
 
 /** As for ssh, an agent that does not answer has no keys. */
-async function listAgent(socket: string | undefined): Promise<AgentKeys> {
-  if (socket === undefined) return new Map();
+async function agentLines(socket: string | undefined): Promise<string[]> {
+  if (socket === undefined) return [];
   const { stdout } = await runOpenSsh("ssh-add", ["-L"], {
     SSH_AUTH_SOCK: socket,
   });
+  return stdout.split("\n");
+}
+
+async function listAgent(socket: string | undefined): Promise<AgentKeys> {
   return new Map(
-    stdout.split("\n").flatMap((line) => {
+    (await agentLines(socket)).flatMap((line) => {
       const publicKey = line.split(" ", 2).join(" ");
       const key = readKey(publicKey, undefined);
       return typeof key === "object"
@@ -143,12 +203,30 @@ async function listAgent(socket: string | undefined): Promise<AgentKeys> {
   );
 }
 
-function noKey({ alias, identityFiles }: ResolvedHost): WrongUsage {
-  const present = identityFiles.filter((file) => existsSync(file));
+async function noKey(
+  { alias, identityFiles }: ResolvedHost,
+  agentSocket: string | undefined,
+): Promise<WrongUsage> {
+  const reasons = await Promise.all(identityFiles.map(whyUnsupported));
+  const unsupported = reasons.filter((reason) => reason !== undefined);
+  if ((await agentLines(agentSocket)).some(unsupportedKey))
+    unsupported.push(
+      "The ssh agent's FIDO security keys (sk-) are not supported.",
+    );
+  const unreadable = identityFiles.filter(
+    (file, index) => reasons[index] === undefined && existsSync(file),
+  );
+  const advice =
+    unreadable.length > 0
+      ? `The key in ${unreadable.join(", ")} has a passphrase or cannot be read, and the ssh agent does not hold it. Load it with ssh-add`
+      : unsupported.length > 0
+        ? "Set IdentityFile to an Ed25519, EC or RSA key in OpenSSH's format"
+        : `None of its identity files exists (${identityFiles.join(", ") || "none"}). Set IdentityFile, or load a key with ssh-add`;
   return new WrongUsage(
-    `--ssh-config: there is no key for ${alias}. ` +
-      (present.length > 0
-        ? `The key in ${present.join(", ")} has a passphrase or cannot be read, and the ssh agent does not hold it. Load it with ssh-add`
-        : `None of its identity files exists (${identityFiles.join(", ") || "none"}). Set IdentityFile, or load a key with ssh-add`),
+    [
+      `--ssh-config: there is no key for ${alias}.`,
+      ...unsupported,
+      advice,
+    ].join(" "),
   );
 }
