@@ -2,6 +2,7 @@
 import type { SshConfigUse } from "../adopt/head";
 import { shareNode, type Connection } from "../connection";
 import { connectionSchema } from "../connectionSchema";
+import { hasTooManyJumpHosts, tooManyJumpHosts } from "../jumpHostLimit";
 import { failuresOf } from "../resources/inputs";
 import { readTextAsync } from "./files";
 import { kindOf } from "./previewSteps";
@@ -114,6 +115,8 @@ async function fromSshConfig(
 }
 
 function parseConnection(given: unknown): Connection {
+  if (hasTooManyJumpHosts(given))
+    throw new WrongUsage(`connection proxy: ${tooManyJumpHosts}`);
   const parsed = connectionSchema.safeParse(given);
   if (parsed.success) return parsed.data;
   // The issues' inputs are not shown: they may be secret.

@@ -1,10 +1,11 @@
 /** The provider's own configuration, which stands in the state as a resource does. */
 import type { CheckResult } from "@pulumi/pulumi/provider";
-import { unknownValue } from "@pulumi/pulumi/runtime/rpc";
+import { unknownValue, unwrapRpcSecret } from "@pulumi/pulumi/runtime/rpc";
 import type { Connection } from "../connection";
 import type { Properties } from "../resources/boundary";
 import { connectionSecrets } from "../resources/classes/connection";
 import { markSecrets } from "../resources/classes/secrets";
+import { jumpHostRefusal } from "../resources/jumpHosts";
 import { isObject, withoutNull, wrapped } from "./secrets";
 import { configuredText } from "./service";
 
@@ -14,6 +15,10 @@ export const isProvider = (urn: string): boolean =>
 /** The same with its secrets marked. Of a connection that comes as JSON, that is all of it. */
 export function checkedConfiguration(news: Properties): CheckResult {
   const { connection } = news;
+  const refusal = jumpHostRefusal(connection, (value) =>
+    fromJson(unwrapRpcSecret(value)),
+  );
+  if (refusal) return refusal;
   const isWrong =
     typeof connection === "string" &&
     connection !== unknownValue &&
@@ -42,6 +47,15 @@ export function checkedConfiguration(news: Properties): CheckResult {
 export function configuredConnection(): Connection | undefined {
   const text = configuredText("connection");
   return text === undefined ? undefined : connectionIn(text);
+}
+
+/** The value that a JSON text stands for, and any other value as it is. */
+function fromJson(value: unknown): unknown {
+  try {
+    return typeof value === "string" ? JSON.parse(value) : value;
+  } catch {
+    return value;
+  }
 }
 
 function connectionIn(json: string): Connection | undefined {

@@ -1,11 +1,13 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Inputs } from "@pulumi/pulumi";
 import type { Provider } from "@pulumi/pulumi/provider";
+import { unwrapRpcSecret } from "@pulumi/pulumi/runtime/rpc";
 import type { Connection } from "../connection";
 import { noteUrn } from "../engine";
-import { atBoundary, type Properties } from "../resources/boundary";
+import { atBoundary, quiet, type Properties } from "../resources/boundary";
 import { noConnection } from "../resources/classes/connection";
 import { markSecrets } from "../resources/classes/secrets";
+import { jumpHostRefusal } from "../resources/jumpHosts";
 import { constructed } from "./components";
 import { stateOfFound, withSecrets } from "./imported";
 import { servedFor, typeIn } from "./kinds";
@@ -38,6 +40,8 @@ import {
 export const provider: Provider = {
   async check(urn, olds: Properties, news: Properties) {
     if (isProvider(urn)) return checkedConfiguration(news);
+    const refusal = jumpHostRefusal(news.connection, unwrapRpcSecret);
+    if (refusal) return refusal;
     const { handlers } = servedFor(urn);
     const name = nameIn(urn);
     const given = plain(urn, news);
@@ -98,6 +102,9 @@ export const provider: Provider = {
   },
 
   async read(id, urn, state: Properties) {
+    // Pulumi does not call check for a resource that a program looks up.
+    const refusal = jumpHostRefusal(state.connection, unwrapRpcSecret);
+    if (refusal) throw quiet(refusal.failures[0]!.reason);
     const known = plain(urn, state);
     // Of what is imported, Pulumi has the id alone, and of what is looked up, also what the program says.
     const isImported =

@@ -1,6 +1,7 @@
 /** Resolves a host name with `ssh -G`, which prints the settings that ssh would use and does not connect. */
 import { existsSync } from "node:fs";
 import { userInfo } from "node:os";
+import { maxJumpHosts } from "../../jumpHostLimit";
 import { WrongUsage } from "../usage";
 import { runOpenSsh } from "./openSsh";
 
@@ -41,8 +42,6 @@ const unsupported = {
   RevokedHostKeys: "Mark the keys with @revoked in known_hosts instead",
 };
 
-const maxJumps = 10;
-
 /**
  * @param behind the names of the hosts that are reached through this one
  * @throws WrongUsage if ssh fails, or if the host needs a setting that a connection does not have
@@ -54,11 +53,7 @@ export async function resolveHost(
 ): Promise<ResolvedHost> {
   if (alias === "" || alias.startsWith("-"))
     throw new WrongUsage(`--ssh-config: "${alias}" is not a host name`);
-  if (behind.length > maxJumps)
-    throw new WrongUsage(
-      `--ssh-config: the jump hosts of ${behind[0]} form a loop (${[...new Set(behind)].join(", ")}). ` +
-        `Set "ProxyJump none" for the one that is reached directly`,
-    );
+  if (behind.length > maxJumpHosts) throw tooLong(behind);
   const settings = await querySsh(alias, options);
   const get = (keyword: string): string | undefined =>
     settings.get(keyword)?.find((value) => value !== "none");
@@ -96,6 +91,17 @@ export async function resolveHost(
             alias,
           ]),
   };
+}
+
+function tooLong(chain: readonly string[]): WrongUsage {
+  const names = [...new Set(chain)];
+  return new WrongUsage(
+    names.length < chain.length
+      ? `--ssh-config: the jump hosts of ${chain[0]} form a loop (${names.join(", ")}). ` +
+          `Set "ProxyJump none" for the one that is reached directly`
+      : `--ssh-config: ProxyJump leads to ${chain[0]} through more than ${maxJumpHosts} jump hosts in a row, ` +
+          `which is the limit of a connection. Use a shorter route`,
+  );
 }
 
 /** As in ssh, the last hop is resolved with the hops before it as its own ProxyJump. */

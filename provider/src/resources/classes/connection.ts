@@ -1,4 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
+import { maxJumpHosts, tooManyJumpHosts } from "../../jumpHostLimit";
 import { markSecrets, type Secrets } from "./secrets";
 
 /** By host: its public key line ("ssh-ed25519 AAAA...") or fingerprint ("SHA256:..."), one or a list. */
@@ -67,7 +68,7 @@ export function noConnection(resource: string): Error {
  * The connection to give to a resource: the one that was given, else the stack's `pacemaker:connection`. What is secret
  * in it is marked, so that it stands encrypted in the state.
  *
- * @throws Error when there is neither.
+ * @throws Error when there is neither, or when it has too many jump hosts.
  */
 export function connectionInput(
   given: pulumi.Input<ConnectionArgs> | undefined,
@@ -77,5 +78,23 @@ export function connectionInput(
     given ??
     new pulumi.Config("pacemaker").getObject<ConnectionArgs>("connection");
   if (connection === undefined) throw noConnection(resource);
-  return markSecrets(connection, connectionSecrets);
+  return markSecrets(withinLimit(connection, resource), connectionSecrets);
+}
+
+/** Refuses a `proxy` chain that is too long, before Pulumi serializes it. */
+function withinLimit<Value>(hop: Value, resource: string, depth = 0): Value {
+  if (hop instanceof Promise)
+    return hop.then((value: unknown) =>
+      withinLimit(value, resource, depth),
+    ) as Value;
+  if (pulumi.Output.isInstance(hop))
+    return hop.apply((value) => withinLimit(value, resource, depth)) as Value;
+  if (typeof hop !== "object" || hop === null) return hop;
+  if (depth > maxJumpHosts)
+    throw new pulumi.RunError(
+      `${resource}: connection.proxy ${tooManyJumpHosts}.`,
+    );
+  return "proxy" in hop
+    ? { ...hop, proxy: withinLimit(hop.proxy, resource, depth + 1) }
+    : hop;
 }

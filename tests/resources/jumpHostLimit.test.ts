@@ -1,0 +1,170 @@
+/** The limit of a `proxy` chain, in each place where a connection comes in. */
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import test, { after, before, describe } from "node:test";
+import * as pulumi from "@pulumi/pulumi";
+import { FloatingIp, SmtpStack } from "../../provider/src";
+import { findConnection } from "../../provider/src/cli/connection";
+import { resolveHost } from "../../provider/src/cli/sshConfig/resolve";
+import { provider } from "../../provider/src/plugin/provider";
+import { wrapped } from "../../provider/src/plugin/secrets";
+import { connectionInput } from "../../provider/src/resources/classes/connection";
+import { createPool } from "../../provider/src/ssh/pool";
+import { chainJson, chainOf, tooDeep } from "../ssh/jumpChain";
+import { makeKey, scratch } from "../ssh/keys";
+import { startSshd } from "../ssh/sshd";
+import { connectionTo } from "../ssh/support";
+
+const tooMany = [17, 5000];
+const ip = "192.0.2.25";
+
+test("a command runs through 16 jump hosts", async (t) => {
+  const key = makeKey();
+  const sshd = await startSshd({ authorized: [key.public] });
+  const pool = createPool();
+  t.after(async () => {
+    await pool.closeAll();
+    await sshd.stop();
+  });
+  const hop = connectionTo(sshd.port, {
+    user: sshd.user,
+    privateKey: key.private,
+    hostKeys: { "127.0.0.1": sshd.hostKey.public },
+  });
+  const host = await pool.openHost(chainOf(16, hop), "127.0.0.1");
+  assert.equal((await host.exec(["/bin/echo", "in"])).stdout, "in\n");
+});
+
+describe("a program", () => {
+  const refusal = { message: `web: connection.proxy ${tooDeep}.` };
+  before(() =>
+    pulumi.runtime.setMocks({
+      newResource: ({ name, inputs }) => ({
+        id: name,
+        state: inputs as object,
+      }),
+      call: () => ({}),
+    }),
+  );
+
+  test("may have 16 jump hosts", () => {
+    assert.deepEqual(connectionInput(chainOf(16), "web"), chainOf(16));
+  });
+
+  for (const count of tooMany)
+    test(`is refused with ${count} jump hosts`, () => {
+      const args = { ip, cidrNetmask: 24, connection: chainOf(count) };
+      assert.throws(() => new FloatingIp("web", args), refusal);
+      assert.throws(() => new SmtpStack("web", args), refusal);
+    });
+
+  test("is refused with a connection that is its own proxy", () => {
+    const connection = chainOf(0);
+    connection.proxy = connection;
+    assert.throws(() => new FloatingIp("web", { ip, connection }), refusal);
+  });
+
+  test("is refused with such a chain in the stack's configuration", (t) => {
+    pulumi.runtime.setAllConfig({ "pacemaker:connection": chainJson(5000) });
+    t.after(() => pulumi.runtime.setAllConfig({}));
+    assert.throws(() => new FloatingIp("web", { ip }), refusal);
+  });
+});
+
+describe("the plugin", () => {
+  const urn = "urn:pulumi:test::infra::pacemaker:index:FloatingIp::web";
+  const providerUrn =
+    "urn:pulumi:test::infra::pulumi:providers:pacemaker::default";
+  const reason = `[validation] connection.proxy ${tooDeep}`;
+  const refusal = { inputs: {}, failures: [{ property: "", reason }] };
+  const secret = (value: unknown) => ({ ...wrapped(""), value });
+
+  test("accepts 16 jump hosts in its configuration", async () => {
+    const { failures } = await provider.check!(
+      providerUrn,
+      {},
+      { connection: chainJson(16) },
+    );
+    assert.deepEqual(failures, []);
+  });
+
+  for (const count of tooMany) {
+    const chain = chainOf(count);
+
+    test(`refuses ${count} jump hosts in an input, also inside a secret`, async () => {
+      for (const connection of [
+        chain,
+        secret(chain),
+        { ...chain, proxy: secret(chain.proxy) },
+      ])
+        assert.deepEqual(
+          await provider.check!(urn, {}, { ip, connection }),
+          refusal,
+        );
+    });
+
+    test(`refuses ${count} jump hosts in its configuration`, async () => {
+      for (const connection of [
+        chain,
+        chainJson(count),
+        secret(chainJson(count)),
+      ])
+        assert.deepEqual(
+          await provider.check!(providerUrn, {}, { connection }),
+          refusal,
+        );
+    });
+
+    test(`refuses ${count} jump hosts in a lookup`, async () => {
+      await assert.rejects(provider.read!("web", urn, { connection: chain }), {
+        message: reason,
+      });
+    });
+  }
+});
+
+describe("the command line", () => {
+  const folder = scratch();
+  after(() => folder.remove());
+
+  function file(text: string) {
+    const path = join(folder.path, "file");
+    writeFileSync(path, text, { mode: 0o600 });
+    return path;
+  }
+
+  const proxyJump = (count: number) =>
+    file(
+      `Host node\nProxyJump ${Array.from({ length: count }, (_, at) => `j${at}`).join(",")}\n`,
+    );
+
+  test("accepts 16 jump hosts", async () => {
+    assert.deepEqual(
+      await findConnection({ connection: file(chainJson(16)) }),
+      chainOf(16),
+    );
+    let host = await resolveHost("node", { file: proxyJump(16) });
+    for (let count = 0; count < 16; count++) host = host.jump!;
+    assert.deepEqual([host.alias, host.jump], ["j0", undefined]);
+  });
+
+  for (const count of tooMany) {
+    test(`refuses ${count} jump hosts in --connection`, async () => {
+      await assert.rejects(
+        findConnection({ connection: file(chainJson(count)) }),
+        {
+          message: `connection proxy: ${tooDeep}`,
+        },
+      );
+    });
+
+    test(`refuses ${count} jump hosts in ProxyJump`, async () => {
+      await assert.rejects(resolveHost("node", { file: proxyJump(count) }), {
+        message:
+          "--ssh-config: ProxyJump leads to node through more than 16 jump hosts in a row, which is the limit of a " +
+          "connection. Use a shorter route",
+      });
+    });
+  }
+});
