@@ -52,6 +52,23 @@ const wrapper = (wants: string) =>
     Type=oneshot
     RemainAfterExit=yes
     Wants=${wants}`);
+/** nginx as a resource, and another unit that one of its properties names. */
+const startedBy = (
+  property: string,
+  other: string,
+  otherState: string,
+  state = "disabled",
+): Given => ({
+  resources: web(),
+  nodes: {
+    "node-02": {
+      units: [
+        unit(`${nginx(state)}\n${property}=${other}`),
+        unit(`Id=${other}\n${otherState}`),
+      ],
+    },
+  },
+});
 const mail = primitive("mail", "systemd:postfix@-");
 const oracle = primitive("db", "ocf:heartbeat:oracle");
 const stack = `<group id="stack">${address("ip", "192.0.2.25")}${mail}</group>`;
@@ -901,6 +918,77 @@ export const cases: Readonly<Record<string, Case>> = {
         nodes: {
           "node-01": { versions: new Map([["pacemaker", "2.1.5"]]) },
           "node-02": {},
+        },
+      },
+    ],
+  },
+
+  "started-by-unit": {
+    has: [
+      [
+        "web",
+        undefined,
+        startedBy("UpheldBy", "a.service", "ActiveState=active"),
+      ],
+      [
+        "web",
+        undefined,
+        startedBy("OnFailureOf", "a.service", "UnitFileState=enabled"),
+      ],
+      [
+        "web",
+        undefined,
+        startedBy("WantedBy", "a.target", "ActiveState=active"),
+      ],
+      [
+        "web",
+        "systemctl disable a.service",
+        startedBy("BoundBy", "a.service", "UnitFileState=enabled"),
+      ],
+      [
+        "web",
+        "systemctl disable --now a.socket",
+        startedBy("TriggeredBy", "a.socket", "ActiveState=active"),
+      ],
+      [
+        "web",
+        "systemctl disable 'a\\x2db.service'",
+        startedBy("WantedBy", "a\\x2db.service", "UnitFileState=enabled"),
+      ],
+      // The wrapper is upheld, and starts the instance.
+      [
+        "mail",
+        undefined,
+        {
+          resources: mail,
+          nodes: {
+            "node-02": {
+              units: [
+                unit("Id=postfix@-.service\nWantedBy=postfix.service"),
+                {
+                  ...wrapper("postfix@-.service"),
+                  startLinks: [{ by: "a.service", setting: "Upholds" }],
+                },
+                unit("Id=a.service\nActiveState=active"),
+              ],
+            },
+          },
+        },
+      ],
+    ],
+    hasNot: [
+      startedBy("UpheldBy", "a.service", "ActiveState=inactive"),
+      // enabled-unit reports these two.
+      startedBy("WantedBy", "a.target", "ActiveState=active", "enabled"),
+      {
+        resources: mail,
+        nodes: {
+          "node-02": {
+            units: [
+              unit("Id=postfix@-.service\nWantedBy=postfix.service"),
+              wrapper("postfix@-.service"),
+            ],
+          },
         },
       },
     ],

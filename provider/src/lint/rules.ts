@@ -4,12 +4,14 @@ import { constraintRules } from "./constraints";
 import type { Evidence, Remark, Rule } from "./evidence";
 import { nodeRules } from "./nodes";
 import { resourceRules } from "./resources";
+import { unitStarterRules } from "./unitStarters";
 
 export const rules: Readonly<Record<string, Rule>> = {
   ...clusterRules,
   ...resourceRules,
   ...constraintRules,
   ...nodeRules,
+  ...unitStarterRules,
 };
 
 /** What a rule has found, under the name of the rule. */

@@ -1,3 +1,26 @@
+/**
+ * The settings by which one unit starts another, each with the property that shows it on the started unit. systemd
+ * before 249 has no UpheldBy, OnFailureOf and OnSuccessOf, and `systemctl show` leaves out what it does not know.
+ */
+export const startProperties = {
+  Triggers: "TriggeredBy",
+  Upholds: "UpheldBy",
+  Wants: "WantedBy",
+  Requires: "RequiredBy",
+  BindsTo: "BoundBy",
+  OnFailure: "OnFailureOf",
+  OnSuccess: "OnSuccessOf",
+} as const;
+
+export type StartSetting = keyof typeof startProperties;
+
+/** A setting of another unit that starts this one. */
+export interface StartLink {
+  /** The full name of the unit that has the setting. */
+  readonly by: string;
+  readonly setting: StartSetting;
+}
+
 /** What `systemctl show` says of a service unit. */
 export interface Unit {
   /** Its real name, whatever alias it was asked by; without ".service", as pcs names it. */
@@ -16,6 +39,8 @@ export interface Unit {
   readonly starts: readonly string[];
   /** The units that pull it in. */
   readonly startedBy: readonly string[];
+  /** Every way in which a loaded unit can start it. */
+  readonly startLinks: readonly StartLink[];
   /** The units that systemd stops with it: those that require it, are bound to it or a part of it. */
   readonly stops: readonly string[];
   /** The units with which systemd stops and restarts it, though it does not need them. */
@@ -48,6 +73,9 @@ export const unitProperties = [
   "Conflicts",
   "ConflictedBy",
   "TriggeredBy",
+  "UpheldBy",
+  "OnFailureOf",
+  "OnSuccessOf",
 ] as const;
 
 /**
@@ -76,6 +104,9 @@ export function parseUnit(asked: string, text: string): Unit {
       values.get("RemainAfterExit") === "yes",
     starts: [...words("Wants"), ...words("Requires")],
     startedBy: [...words("WantedBy"), ...words("RequiredBy")],
+    startLinks: Object.entries(startProperties).flatMap(([setting, property]) =>
+      words(property).map((by) => ({ by, setting: setting as StartSetting })),
+    ),
     stops: [
       ...new Set(
         [
@@ -167,20 +198,31 @@ export interface Install {
   readonly also: readonly string[];
   /** Names that are there while it is enabled. */
   readonly aliases: readonly string[];
+  /** Units that uphold it while it is enabled. */
+  readonly upheldBy: readonly string[];
 }
 
 /** Reads the [Install] sections of what `systemctl cat` prints; an empty value takes those before it back. */
 export function parseInstall(text: string): Install {
-  const values = { Also: [] as string[], Alias: [] as string[] };
+  const values = {
+    Also: [] as string[],
+    Alias: [] as string[],
+    UpheldBy: [] as string[],
+  };
   for (const line of text.split("\n")) {
-    const [, name, value = ""] = /^\s*(Also|Alias)\s*=(.*)$/.exec(line) ?? [];
-    if (name !== "Also" && name !== "Alias") continue;
+    const [, name, value = ""] =
+      /^\s*(Also|Alias|UpheldBy)\s*=(.*)$/.exec(line) ?? [];
+    if (name !== "Also" && name !== "Alias" && name !== "UpheldBy") continue;
     const words = value.split(/\s+/).filter((word) => word !== "");
     values[name] = words.length === 0 ? [] : [...values[name], ...words];
   }
   const plain = (names: string[]): string[] =>
     [...new Set(names)].filter((name) => !name.includes("%"));
-  return { also: plain(values.Also), aliases: plain(values.Alias) };
+  return {
+    also: plain(values.Also),
+    aliases: plain(values.Alias),
+    upheldBy: plain(values.UpheldBy),
+  };
 }
 
 /**

@@ -11,7 +11,7 @@ import { heldAddress } from "../../model/addresses";
 import { isFencing } from "../../model/cib";
 import { managersIn } from "../../model/managers";
 import { parseAddresses, showAddresses } from "../../model/network";
-import { parseUnit, unitProperties } from "../../model/unit";
+import { parseUnit, startProperties, unitProperties } from "../../model/unit";
 import { greetingParameters, parseParameters } from "../../postfix/hotStandby";
 import { findFolder, instanceOf, noNetworks } from "../../postfix/instance";
 import { pythonSetup, type Setup } from "../../postfix/sync";
@@ -86,10 +86,19 @@ function fileOf(agent: string): string | undefined {
   return standard === "stonith" ? `/usr/sbin/${names.join("/")}` : undefined;
 }
 
-/** The units, and those that start them: of several, systemd sets each apart by an empty line. */
-const showUnits = `show() { systemctl show --property=${[...unitProperties, "TimeoutStopUSec"].join(",")} -- "$@"; }
-show "$@" && starters=$(systemctl show --property=WantedBy,RequiredBy --value -- "$@" | tr ' ' '\\n' | grep '\\.service$' | sort -u)
-[ -z "$starters" ] || { echo; show $starters; }`;
+/**
+ * Shows the units, those that start them, and those that start the services among these, which may be wrappers. systemd
+ * separates units by an empty line. In a list, it quotes a name that has a backslash, and doubles the backslash.
+ */
+const showUnits = String.raw`set -f
+show() { systemctl show --property=${[...unitProperties, "TimeoutStopUSec"].join(",")} -- "$@"; }
+starters() {
+  [ $# = 0 ] || systemctl show --property=${Object.values(startProperties).join(",")} --value -- "$@" |
+    tr ' ' '\n' | sed 's/"//g; s/\\\\/\\/g' | sort -u
+}
+show "$@" && direct=$(starters "$@")
+all=$({ printf '%s\n' $direct; starters $(printf '%s\n' $direct | grep '\.service$'); } | sort -u)
+[ -z "$all" ] || { echo; show $all; }`;
 
 const showSettings = `folder=$("$@") && exec postconf -c "$folder" ${noNetworks} -x ${greetingParameters.join(" ")}`;
 

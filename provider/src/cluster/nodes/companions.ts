@@ -1,12 +1,12 @@
 /** What systemd does to other units when the service is started, or disabled so that Pacemaker alone starts it. */
-import { parseInstall, type Unit } from "../../model/unit";
+import { parseInstall, type Install, type Unit } from "../../model/unit";
 import type { Tell } from "../report";
 import { activeAmong, inspect, systemctl } from "./inspect";
 import { uncounted } from "./losses";
 import type { Member } from "./members";
 
 /** What would start the service on a node: its wrappers, and last its unit. */
-interface Starting {
+export interface Starting {
   readonly member: Member;
   readonly starters: readonly Unit[];
 }
@@ -87,7 +87,10 @@ const nodesIn = (found: Found): string =>
     .join(", ");
 
 /** What its files say; nothing where they cannot be read, since this is only told of. */
-async function installOf(member: Member, { names: [name = ""] }: Unit) {
+export async function installOf(
+  member: Member,
+  { names: [name = ""] }: Unit,
+): Promise<Install> {
   const { stdout } = await member.host.exec([systemctl, "cat", "--", name], {
     reads: true,
   });

@@ -15,6 +15,7 @@ import { endedBy, sparing, withLosses, type Starter } from "./losses";
 import { refuseSecondManager, warnOfLikelyManagers } from "./managers";
 import type { Cluster, Member } from "./members";
 import { onlineMembers } from "./online";
+import { warnOfOutsideStarts } from "./outsideStarts";
 import { tellStoppedWith } from "./stoppedWith";
 
 export interface UnitOnNodes {
@@ -85,7 +86,6 @@ export async function findUnit(
       `its unit "${declared}" is another name of ${first.name}.service, and that is the one that Pacemaker runs. Such a name ` +
         `may be gone while the unit is disabled: better set unit to "${first.name}".`,
     );
-  await warnOfTriggers(resource, found, tell);
   for (const { member, unit } of found) {
     const targets = unit.startedBy.filter((name) => name.endsWith(".target"));
     if (unit.isStatic && targets.length > 0)
@@ -102,6 +102,7 @@ export async function findUnit(
       starters: await startersOf(one),
     })),
   );
+  if (tell !== sayNothing) await warnOfOutsideStarts(resource, starting, tell);
   const { names, managed } = await namesOf(cluster, seen, resource, members, [
     ...starting.flatMap(({ starters }) => starters),
     ...found.map((one) => one.unit),
@@ -290,41 +291,4 @@ function stopsOn(
   const isHeld = isKnown && (status.maintenance || managed === false);
   const isOurs = isManagedBy(cib, resource, names);
   return (node) => !isHeld && !(isOurs && nodes.includes(node));
-}
-
-/**
- * A socket, a timer or a path that is on starts the service on whichever node it is triggered, and so does a service with
- * other work that has it started beside that, at boot.
- */
-async function warnOfTriggers(
-  resource: string,
-  found: readonly Found[],
-  tell: Tell,
-): Promise<void> {
-  const nodesOf = new Map<string, { name: string; nodes: string[] }>();
-  await Promise.all(
-    found.flatMap(({ member, unit }) =>
-      [...unit.triggeredBy, ...unit.startedBy.filter(isService)].map(
-        async (name) => {
-          const trigger = await inspect(member, name);
-          if (isWrapperOf(trigger, unit)) return;
-          // What the service requires is on wherever it runs, and takes it down where it is stopped.
-          const isNeeded =
-            unit.isActive &&
-            trigger.stops.some((one) => unit.names.includes(one));
-          const isOn = trigger.isActive && !isService(name) && !isNeeded;
-          if (!isOn && !trigger.isEnabled) return;
-          const words = `${isNeeded || isService(name) ? "" : "--now "}${name}`;
-          const { nodes = [] } = nodesOf.get(words) ?? {};
-          nodesOf.set(words, { name, nodes: [...nodes, member.node] });
-        },
-      ),
-    ),
-  );
-  for (const [words, { name, nodes }] of nodesOf)
-    tell(
-      resource,
-      `its unit can still be started by ${name} on ${nodes.sort().join(", ")}, beside the cluster: ` +
-        `"systemctl disable ${words}" there ends it.`,
-    );
 }
