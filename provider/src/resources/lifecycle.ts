@@ -61,6 +61,7 @@ import {
   touchesCluster,
 } from "./difference";
 import { failuresOf, holdsUnknown } from "./inputs";
+import { jumpHostRefusal } from "./jumpHosts";
 import { noteKind, uniqueId } from "./kinds";
 import {
   atBoundary,
@@ -435,6 +436,8 @@ export function handlers<Inputs extends CommonInputs, Outputs>(
   return told(
     askedAboutAll(kind.name, {
       async check(olds, given) {
+        const tooDeep = jumpHostRefusal(given.connection);
+        if (tooDeep) return tooDeep;
         const news = withoutNothing(
           Object.fromEntries(
             Object.entries(given).filter(([name]) => !name.startsWith("__")),
