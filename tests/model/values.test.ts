@@ -42,6 +42,9 @@ describe("values that do not", () => {
     ["timeout", "soon", "60s"],
     ["is-managed", "yes", "false"],
     ["x-note", "YES!", "yes"],
+    ["x-note", "true", "yes"],
+    ["cluster-name", "1m", "1min"],
+    ["constructor", "a", "b"],
   ];
   for (const [name, found, declared] of other)
     test(`${name}: ${found} and ${declared}`, () => {

@@ -33,6 +33,16 @@ const declared: DeclaredAlert = {
   recipients: [recipient("one@mail.example", { timeout: "10s" })],
 };
 
+test("an alert's options are compared as text, and its timeout as a duration", () => {
+  const changes = (given: Partial<DeclaredAlert>) =>
+    planAlert(cib, { ...declared, ...given }, declared, false).length;
+  assert.equal(changes({ options: { from: "x", theirs: "yes" } }), 1);
+  assert.equal(
+    changes({ recipients: [recipient("one@mail.example", { timeout: "10" })] }),
+    0,
+  );
+});
+
 const commands = (
   given: Partial<DeclaredAlert>,
   previous?: Partial<DeclaredAlert>,

@@ -1,5 +1,5 @@
 import { isIP } from "node:net";
-import { parseDuration, sameDuration } from "./duration";
+import { sameDuration } from "./duration";
 import { sameAddress } from "./network";
 
 /** The bits of a prefix, as the agents for addresses take it: "24", or the netmask "255.255.255.0". */
@@ -27,16 +27,63 @@ export function roleOf(text: string): string {
   return { master: "promoted", slave: "unpromoted" }[role] ?? role;
 }
 
-const isEndless = (text: string): boolean =>
-  text === "INFINITY" || text === "+INFINITY";
+/** The cluster properties, meta attributes and operation attributes that Pacemaker reads as booleans. */
+const booleans: ReadonlySet<string> = new Set([
+  ...["symmetric-cluster", "maintenance-mode", "start-failure-is-fatal"],
+  ...["enable-startup-probes", "shutdown-lock", "enable-acl", "have-watchdog"],
+  ...["stonith-enabled", "fencing-enabled", "concurrent-fencing"],
+  ...["startup-fencing", "fence-remote-without-quorum", "stop-all-resources"],
+  ...["stop-orphan-resources", "stop-orphan-actions", "remove-after-stop"],
+  ...["stop-removed-resources", "cancel-removed-actions"],
+  ...["critical", "is-managed", "maintenance", "standby", "allow-migrate"],
+  ...["allow-unhealthy-nodes", "remote-allow-migrate", "notify", "ordered"],
+  ...["globally-unique", "interleave", "promotable", "collocated"],
+  ...["enabled", "record-pending"],
+]);
+
+/** Those that it reads as durations, with the options of fencing devices and remote nodes that it reads itself. */
+const durations: ReadonlySet<string> = new Set([
+  ...["shutdown-lock-limit", "stonith-timeout", "fencing-timeout"],
+  ...["stonith-watchdog-timeout", "fencing-watchdog-timeout", "cluster-delay"],
+  ...["priority-fencing-delay", "node-pending-timeout", "dc-deadtime"],
+  ...["cluster-recheck-interval", "election-timeout", "shutdown-escalation"],
+  ...["join-integration-timeout", "join-finalization-timeout"],
+  ...["transition-delay", "failure-timeout", "remote-connect-timeout"],
+  ...["interval", "timeout", "start-delay", "reconnect_interval"],
+  ...["pcmk_delay_max", "pcmk_delay_base"],
+  ...["reboot", "off", "on", "list", "monitor", "status"].map(
+    (action) => `pcmk_${action}_timeout`,
+  ),
+]);
+
+/** Those that it reads as scores. */
+const scores: ReadonlySet<string> = new Set([
+  ...["priority", "resource-stickiness", "migration-threshold"],
+  ...["stonith-max-attempts", "fencing-max-attempts"],
+  ...["base", "green", "yellow", "red"].map((one) => `node-health-${one}`),
+]);
 
 /** What may stand between the nodes that a fencing device is for. */
-const hostSeparators: Readonly<Record<string, RegExp>> = {
-  pcmk_host_list: /[\s,;]+/g,
-  pcmk_host_map: /[\s;]+/g,
-};
+const hostSeparators: ReadonlyMap<string, RegExp> = new Map([
+  ["pcmk_host_list", /[\s,;]+/g],
+  ["pcmk_host_map", /[\s;]+/g],
+]);
 
-/** Whether two spellings of one attribute mean the same to Pacemaker and its agents. */
+/** Compares two values of an attribute. */
+export type Comparison = (
+  name: string,
+  found: string | undefined,
+  declared: string,
+) => boolean;
+
+/** For values that Pacemaker passes on without reading them. */
+export const sameText: Comparison = (_name, found, declared) =>
+  found === declared;
+
+/**
+ * Whether two spellings of an attribute mean the same. The name decides which spellings are equal, and the value of an unknown
+ * name is compared as text. The options of a resource have names of the agent's choice: compare them with `sameOption`.
+ */
 export function sameValue(
   name: string,
   found: string | undefined,
@@ -44,27 +91,28 @@ export function sameValue(
 ): boolean {
   if (found === undefined) return false;
   if (found === declared) return true;
-  if (name === "cidr_netmask") {
-    const [left, right] = [parsePrefix(found), parsePrefix(declared)];
-    return left !== undefined && left === right;
-  }
-  if (name === "role") return roleOf(found) === roleOf(declared);
-  if (isEndless(found)) return isEndless(declared);
-  const separators = hostSeparators[name];
-  if (separators) {
-    const [left, right] = [found, declared].map((text) =>
-      text.replace(separators, " ").replace(/=/g, ":").trim().split(" ").sort(),
+  const sameAs = (parse: (text: string) => unknown): boolean =>
+    parse(found) !== undefined && parse(found) === parse(declared);
+  if (booleans.has(name)) return sameAs(parseBoolean);
+  if (durations.has(name)) return sameDuration(found, declared);
+  if (scores.has(name)) return sameAs((text) => text.replace(/^\+/, ""));
+  if (name === "role") return sameAs(roleOf);
+  if (name === "cidr_netmask") return sameAs(parsePrefix);
+  if (name === "ip")
+    return (
+      isIP(found) !== 0 && isIP(declared) !== 0 && sameAddress(found, declared)
     );
-    return left!.join(" ") === right!.join(" ");
-  }
-  if (isIP(found) !== 0 && isIP(declared) !== 0)
-    return sameAddress(found, declared);
-  // "1" may be a number; "true" is none.
-  const isWord = (text: string) => /[a-z]/i.test(text);
-  if (isWord(found) || isWord(declared)) {
-    const [left, right] = [parseBoolean(found), parseBoolean(declared)];
-    if (left !== undefined && right !== undefined) return left === right;
-    return parseDuration(found) !== undefined && sameDuration(found, declared);
-  }
-  return false;
+  const separators = hostSeparators.get(name);
+  return (
+    separators !== undefined &&
+    sameAs((text) =>
+      text
+        .replace(separators, " ")
+        .replace(/=/g, ":")
+        .trim()
+        .split(" ")
+        .sort()
+        .join(" "),
+    )
+  );
 }

@@ -1,7 +1,7 @@
 import { holdsSecret } from "../model/secrets";
 import type { Cib } from "../model/cib";
 import { configurationOf, readSet, type SettingSet } from "../model/settings";
-import { sameValue } from "../model/values";
+import { sameText, sameValue } from "../model/values";
 import { freeId } from "../model/writing";
 import { child, children, type XmlElement } from "../model/xml";
 import {
@@ -160,7 +160,12 @@ function write(
   const written = sets.flatMap((kind): WrittenSet[] => {
     const set = plainSet(element, kind);
     const name = kind === "meta_attributes" ? "meta" : "options";
-    const changes = assign(set?.values ?? {}, declared[name], previous?.[name]);
+    const changes = assign(
+      set?.values ?? {},
+      declared[name],
+      previous?.[name],
+      name === "meta" ? sameValue : sameText,
+    );
     if (Object.keys(changes).length === 0) return [];
     // One that holds at certain times only may have the usual id.
     const setId = set?.id ?? newId(`${id}-${kind}`);
@@ -253,11 +258,14 @@ function alertDifferences(
 
 /** Values of options are not shown: an agent's may be a password. */
 function differences(whose: string, found: Part, declared: Part): string[] {
-  const named = (there: Values, wanted: Values, isShown: boolean) =>
+  const named = (there: Values, wanted: Values, isMeta: boolean) =>
     Object.entries(wanted)
-      .filter(([name, value]) => !sameValue(name, there[name], value))
+      .filter(
+        ([name, value]) =>
+          !(isMeta ? sameValue : sameText)(name, there[name], value),
+      )
       .map(([name, value]) =>
-        isShown
+        isMeta
           ? `${whose} ${name} is ${there[name] ?? "not set"}, declared is ${value}`
           : `${whose} option ${name} is ${name in there ? "another one" : "not set"}`,
       );

@@ -1,7 +1,8 @@
 import { PacemakerError } from "../errors";
 import type { Cib, Primitive } from "../model/cib";
 import { refuseParent } from "../model/understood";
-import { sameValue } from "../model/values";
+import { respelledOptions, sameOption } from "../model/options";
+import { sameText, sameValue, type Comparison } from "../model/values";
 import { setAttributes, setMarks } from "../model/writing";
 import {
   clearMeta,
@@ -57,6 +58,8 @@ export interface Previously extends Pick<
   readonly operations?: Operations;
   /** It may have stood in any group. */
   readonly anyGroup?: boolean;
+  /** Whether the options that `keptOptions` returns stay as the CIB spells them. */
+  readonly keepsSpellings?: boolean;
 }
 
 /** Nothing was declared before, and what is there shall be changed all the same. */
@@ -171,13 +174,20 @@ function hidden(
 /** The differences that matter between what is there and what is declared, in words. */
 function differences(found: Primitive, declared: Declared): string[] {
   return [
-    ...compare(found.options, declared.options, declared.hidesOptions),
+    ...compare(
+      found.options,
+      declared.options,
+      (...values) => sameOption(found.agent, ...values),
+      declared.hidesOptions,
+    ),
     ...(declared.absent ?? [])
       .filter((name) => name in found.options)
       .map((name) => `its ${name} is ${found.options[name]}, declared is none`),
     ...operationDifferences(found, declared.operations),
-    ...compare(found.meta, declared.meta).map((line) => `meta: ${line}`),
-    ...compare(utilizationOf(found), declared.utilization ?? {}).map(
+    ...compare(found.meta, declared.meta, sameValue).map(
+      (line) => `meta: ${line}`,
+    ),
+    ...compare(utilizationOf(found), declared.utilization ?? {}, sameText).map(
       (line) => `utilization: ${line}`,
     ),
     ...(found.group === undefined || found.group === declared.group
@@ -191,10 +201,11 @@ function differences(found: Primitive, declared: Declared): string[] {
 function compare(
   found: Readonly<Record<string, string>>,
   declared: Readonly<Record<string, string>>,
+  isSame: Comparison,
   hidesValues = false,
 ): string[] {
   return Object.entries(declared)
-    .filter(([name, value]) => !sameValue(name, found[name], value))
+    .filter(([name, value]) => !isSame(name, found[name], value))
     .map(([name, value]) => {
       const actual = found[name];
       if (!hidesValues)
@@ -203,14 +214,34 @@ function compare(
     });
 }
 
+/** Returns the names of the options that the program has not changed, and that the CIB only spells differently. */
+export function keptOptions(
+  found: Primitive,
+  declared: Readonly<Record<string, string>>,
+  previous: Readonly<Record<string, string>>,
+): string[] {
+  return respelledOptions(found, declared).filter(
+    (name) => previous[name] === declared[name],
+  );
+}
+
 function changes(
   cib: Cib,
   found: Primitive,
   declared: Declared,
   previous: Previously | undefined,
 ): PcsCommand[] {
+  const kept = previous?.keepsSpellings
+    ? keptOptions(found, declared.options, previous.options)
+    : [];
   const options = {
-    ...assign(found.options, declared.options, previous?.options),
+    ...assign(
+      found.options,
+      declared.options,
+      previous?.options,
+      (name, actual, value) =>
+        kept.includes(name) || sameOption(found.agent, name, actual, value),
+    ),
     ...Object.fromEntries(
       (declared.absent ?? [])
         .filter((name) => name in found.options)
@@ -222,6 +253,7 @@ function changes(
     utilizationOf(found),
     declared.utilization ?? {},
     previous?.utilization,
+    sameText,
   );
   // What its template says cannot be taken away in it.
   const own = utilizationIn(found.source?.element);
@@ -319,10 +351,11 @@ export function assign(
   found: Readonly<Record<string, string>>,
   declared: Readonly<Record<string, string>>,
   previous: Readonly<Record<string, string>> = {},
+  isSame: Comparison = sameValue,
 ): Record<string, string> {
   const values: Record<string, string> = {};
   for (const [name, value] of Object.entries(declared))
-    if (!sameValue(name, found[name], value)) values[name] = value;
+    if (!isSame(name, found[name], value)) values[name] = value;
   for (const name of Object.keys(previous))
     if (!(name in declared) && name in found) values[name] = "";
   return values;
@@ -332,7 +365,7 @@ export function assign(
 export function readAttributes(
   found: Readonly<Record<string, string>>,
   declared: Readonly<Record<string, string | number | boolean>> | undefined,
-  isSame = sameValue,
+  isSame: Comparison = sameValue,
 ): Record<string, string | number | boolean> | undefined {
   if (declared === undefined) return undefined;
   const entries = Object.entries(declared).flatMap(([name, value]) => {

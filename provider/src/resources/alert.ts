@@ -8,6 +8,7 @@ import {
   removeAlert,
   type DeclaredAlert,
 } from "../plan/alert";
+import { sameText } from "../model/values";
 import { readAttributes } from "../plan/primitive";
 import type { AlertArgs } from "./classes/alert";
 import { define, inputsOf } from "./define";
@@ -127,7 +128,7 @@ export const alert = define<object>()({
         ? {}
         : { description: there.description }),
       ...(given.options
-        ? { options: readAttributes(there.options, given.options) }
+        ? { options: readAttributes(there.options, given.options, sameText) }
         : {}),
       ...(given.meta ? { meta: readAttributes(there.meta, given.meta) } : {}),
     });

@@ -12,7 +12,8 @@ import {
 } from "../model/addresses";
 import type { Cib } from "../model/cib";
 import { networkOf, sameAddress } from "../model/network";
-import { parsePrefix, sameValue } from "../model/values";
+import { sameOption } from "../model/options";
+import { parsePrefix } from "../model/values";
 import type { FloatingIpArgs, FloatingIpOutputs } from "./classes/floatingIp";
 import { gateSchema, memberSchema } from "./common";
 import { define, inputsOf } from "./define";
@@ -25,6 +26,7 @@ import {
   networkInterface,
   prefix,
 } from "./inputs";
+import { readOptions } from "./optionSpellings";
 import { primitiveLife } from "./primitiveLife";
 import { primitivesDeclared } from "./program";
 import { isVerified, verifyStarted } from "./verify";
@@ -133,7 +135,7 @@ export const floatingIp = define<FloatingIpOutputs>()({
       cidrNetmask: prefix,
       nic: found.options.nic,
       monitorInterval: readInterval(found, state.monitorInterval),
-      options: readAttributes(found.options, state.options),
+      options: readOptions(found, state),
       timeouts: readTimeouts(found, state.timeouts),
       meta: readAttributes(found.meta, state.meta),
       ...unfinished(found),
@@ -168,7 +170,8 @@ function optionsToTry(
   const found = cib.primitives.get(id)?.options ?? {};
   const isNew =
     Object.entries(options).some(
-      ([name, value]) => !sameValue(name, found[name], value),
+      ([name, value]) =>
+        !sameOption("ocf:heartbeat:IPaddr2", name, found[name], value),
     ) || absent.some((name) => found[name] !== undefined);
   if (!isNew) return undefined;
   const kept = Object.entries(found).filter(([name]) => !absent.includes(name));

@@ -10,6 +10,7 @@ import { refuseSecondHolder } from "../model/addresses";
 import type { Cib } from "../model/cib";
 import { isPlainDuration } from "../model/duration";
 import { fullName, shortAgent, shortName } from "../model/unit";
+import { sameText } from "../model/values";
 import { readOperations, type Operations } from "../plan/operations";
 import {
   readAttributes,
@@ -22,6 +23,7 @@ import type { PrimitiveArgs, PrimitiveOutputs } from "./classes/primitive";
 import { gateSchema, objectSchema } from "./common";
 import { define, inputsOf } from "./define";
 import { asStrings, attributes, checkOwnId, id, text } from "./inputs";
+import { readOptions } from "./optionSpellings";
 import { primitiveLife } from "./primitiveLife";
 
 const agent = text(
@@ -104,10 +106,14 @@ export const primitive = define<PrimitiveOutputs>()({
       return undefined;
     return {
       ...state,
-      options: readAttributes(found.options, state.options),
+      options: readOptions(found, state),
       operations: readOperations(found, state.operations),
       meta: readAttributes(found.meta, state.meta),
-      utilization: readAttributes(utilizationOf(found), state.utilization),
+      utilization: readAttributes(
+        utilizationOf(found),
+        state.utilization,
+        sameText,
+      ),
       ...unfinished(found),
       ...waiting(found, state.group),
       activeNode:

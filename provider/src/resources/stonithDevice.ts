@@ -19,6 +19,7 @@ import { define, inputsOf } from "./define";
 import { asStrings, attributes, text } from "./inputs";
 import { operations, operationsOf } from "./primitive";
 import { isReplaced } from "./replaced";
+import { readOptions } from "./optionSpellings";
 import { primitiveLife } from "./primitiveLife";
 
 const hostsOfItsOwn = "it has an input of its own, hosts";
@@ -97,7 +98,7 @@ export const stonithDevice = define<StonithDeviceOutputs>()({
     if (found?.agent !== `stonith:${state.agent}`) return undefined;
     return {
       ...state,
-      options: readAttributes(found.options, state.options),
+      options: readOptions(found, state),
       hosts: readHosts(found.options, state.hosts),
       operations: readOperations(found, state.operations),
       meta: readAttributes(found.meta, state.meta),

@@ -1,0 +1,104 @@
+import { newCluster } from "./fakeSsh";
+import { listen } from "./person";
+import assert from "node:assert/strict";
+import test, { describe } from "node:test";
+import { floatingIp } from "../../provider/src/provider";
+
+const person = listen();
+
+type Properties = Record<string, unknown>;
+
+// The fake cluster cannot take the hidden options of a Primitive. A FloatingIp's are planned by the same code.
+const agent = "ocf:heartbeat:IPaddr2";
+const ip = "192.0.2.80";
+
+function setUp() {
+  const { cluster, connection } = newCluster();
+  const inputs = (options: Properties, more = {}): Properties => ({
+    connection,
+    resourceId: "web",
+    ip,
+    monitorInterval: "30s",
+    options,
+    ...more,
+  });
+  return { cluster, inputs, options: () => cluster.primitive("web")?.options };
+}
+
+for (const [name, before, after] of [
+  ["flush_routes", "false", "no"],
+  ["force_unmount", "Yes", "true"],
+  ["rate", "100Mbit", "100MB"],
+  ["timeout", "60", "1min"],
+  ["role", "Master", "Promoted"],
+] as const)
+  test(`${name}: a change from ${before} to ${after} is written`, async () => {
+    const { inputs, options } = setUp();
+    const { outs } = await floatingIp.create(inputs({ [name]: before }));
+    await floatingIp.update("web", outs, inputs({ [name]: after }));
+    assert.deepEqual(options(), { ip, [name]: after });
+  });
+
+test("a refresh shows another spelling as drift, and the update takes it back", async () => {
+  const { cluster, inputs, options } = setUp();
+  const { outs } = await floatingIp.create(inputs({ flush_routes: "no" }));
+  cluster.edit("resource update web flush_routes=false");
+  // Another connection does not share the last observation of the cluster.
+  const state = {
+    ...outs,
+    connection: { ...(outs.connection as object), port: 22 },
+  };
+  const { props } = await floatingIp.read("web", state);
+  assert.deepEqual(props?.options, { flush_routes: "false" });
+  await floatingIp.update(
+    "web",
+    props!,
+    inputs({ flush_routes: "no" }, { connection: state.connection }),
+  );
+  assert.deepEqual(options(), { ip, flush_routes: "no" });
+});
+
+describe("a state of format 2 whose option the CIB spells differently", () => {
+  function upgraded() {
+    const made = setUp();
+    made.cluster.edit(
+      `resource create web ${agent} ip=${ip} flush_routes=false op monitor interval=30s`,
+    );
+    return { ...made, state: made.inputs({ flush_routes: "no" }) };
+  }
+  const warning =
+    "warning: web: the cluster spells the value of flush_routes differently from the program, and the agent may not read both " +
+    "alike. The cluster's value stays, because a change can restart the resource. Declare that value, or set the declared " +
+    "one with pcs.\n";
+
+  test("has no change after a refresh, which warns", async () => {
+    const { state } = upgraded();
+    const { props } = await floatingIp.read("web", state);
+    assert.equal((await floatingIp.diff("web", props!, state)).changes, false);
+    assert.equal(person.said, warning);
+  });
+
+  test("keeps the value through changes of other inputs", async () => {
+    const { inputs, options, state } = upgraded();
+    let last = state;
+    for (const priority of [1, 2])
+      ({ outs: last } = await floatingIp.update(
+        "web",
+        last,
+        inputs({ flush_routes: "no" }, { meta: { priority } }),
+      ));
+    assert.deepEqual(options(), { ip, flush_routes: "false" });
+    assert.equal(person.said, warning.repeat(2));
+  });
+
+  test("writes a change of that option, and compares exactly from then on", async () => {
+    const { inputs, options, state } = upgraded();
+    const { outs } = await floatingIp.update(
+      "web",
+      state,
+      inputs({ flush_routes: "off" }),
+    );
+    assert.deepEqual(options(), { ip, flush_routes: "off" });
+    assert.equal(outs.exactOptions, true);
+  });
+});
