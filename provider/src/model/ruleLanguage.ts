@@ -8,13 +8,22 @@ import type { XmlElement } from "./xml";
 const comparisons = ["lt", "gt", "lte", "gte", "eq", "ne"];
 const types = ["string", "integer", "number", "version"];
 
+/** How deep the parentheses of a rule may be nested. Rules are parsed, compared and printed by recursion. */
+export const maxRuleDepth = 64;
+
 /**
- * Reads a rule.
+ * Reads a rule. Keywords may be in any case, as in pcs 0.12. The values are checked by `ruleMistakes`.
  *
  * @returns a `<rule>` without ids
  * @throws Error that says what is wrong with it.
  */
 export function parseRule(text: string): XmlElement {
+  if (/["']/.test(text))
+    throw new Error(
+      `holds a quotation mark: no version of pcs takes one in a rule of a location`,
+    );
+  if (isNestedTooDeep(text))
+    throw new Error(`has parentheses nested more than ${maxRuleDepth} deep`);
   const words = wordsOf(text);
   let at = 0;
   const here = (): string =>
@@ -23,10 +32,13 @@ export function parseRule(text: string): XmlElement {
     throw new Error(`is no rule of pcs's ${here()}: expected is ${expected}`);
   };
   const next = (expected: string): string => words[at++] ?? fail(expected);
-  const is = (...wanted: string[]): boolean => wanted.includes(words[at] ?? "");
+  const keyword = (): string => words[at]?.toLowerCase() ?? "";
+  const is = (...wanted: string[]): boolean => wanted.includes(keyword());
 
   const attribute = (expected: string): string => {
-    if (is("(", ")", "and", "or", ...comparisons)) fail(expected);
+    // In upper case these words are also names and values: "state eq OR".
+    if (["(", ")", "and", "or", ...comparisons].includes(words[at] ?? ""))
+      fail(expected);
     return next(expected);
   };
 
@@ -42,7 +54,7 @@ export function parseRule(text: string): XmlElement {
   };
 
   const date = (): XmlElement => {
-    const operation = next(`gt, lt or in_range`);
+    const operation = next(`gt, lt or in_range`).toLowerCase();
     if (operation === "gt")
       return element("date_expression", {
         operation,
@@ -80,7 +92,7 @@ export function parseRule(text: string): XmlElement {
       return inner;
     }
     if (is("defined", "not_defined")) {
-      const operation = next("");
+      const operation = next("").toLowerCase();
       return element("expression", {
         attribute: attribute("the name of a node attribute"),
         operation,
@@ -100,10 +112,10 @@ export function parseRule(text: string): XmlElement {
       `defined, not_defined, date, date-spec, the name of a node attribute or (`,
     );
     if (!is(...comparisons)) fail(comparisons.join(", "));
-    const operation = next("");
+    const operation = next("").toLowerCase();
     const isTyped =
       is(...types) && !["and", "or", ")"].includes(words[at + 1] ?? ")");
-    const type = isTyped ? next("") : undefined;
+    const type = isTyped ? next("").toLowerCase() : undefined;
     return element("expression", {
       attribute: name,
       operation,
@@ -114,7 +126,7 @@ export function parseRule(text: string): XmlElement {
 
   const expression = (): XmlElement => {
     const parts = [term()];
-    const operator = words[at] ?? "";
+    const operator = keyword();
     while (is("and", "or")) {
       if (!is(operator))
         throw new Error(
@@ -131,12 +143,17 @@ export function parseRule(text: string): XmlElement {
   return rule;
 }
 
-function wordsOf(text: string): string[] {
-  if (/["']/.test(text))
-    throw new Error(
-      `holds a quotation mark: no version of pcs takes one in a rule of a location`,
-    );
+export function wordsOf(text: string): string[] {
   return text.match(/[()]|[^\s()]+/g) ?? [];
+}
+
+export function isNestedTooDeep(text: string): boolean {
+  let depth = 0;
+  for (const character of text) {
+    if (character === "(" && ++depth > maxRuleDepth) return true;
+    if (character === ")") depth -= 1;
+  }
+  return false;
 }
 
 function element(

@@ -3,6 +3,7 @@ import { z } from "zod";
 import { clusterOf, type Cluster } from "../cluster/nodes/members";
 import { observe, observeShared } from "../cluster/transaction/observe";
 import { operationMistakes, resourceMistakes } from "../model/metaNames";
+import { isNestedTooDeep, maxRuleDepth } from "../model/ruleLanguage";
 import { parseScore } from "../model/score";
 import { movingMark, stagedMark } from "../model/staging";
 import {
@@ -27,7 +28,9 @@ const scoreWords = `a whole number, "INFINITY" or "-INFINITY"`;
 const rule = text(
   `a rule in pcs's own language, such as "resource ocf:heartbeat:IPaddr2"`,
   (value) => value.trim() !== "" && !/\p{Cc}/u.test(value),
-);
+).refine((value) => !isNestedTooDeep(value), {
+  error: `has parentheses nested more than ${maxRuleDepth} deep`,
+});
 
 const ownMark = "it is this package's own mark";
 

@@ -1,0 +1,103 @@
+import { newCluster } from "./fakeSsh";
+import { listen } from "./person";
+import assert from "node:assert/strict";
+import test from "node:test";
+import { PacemakerError } from "../../provider/src/errors";
+import {
+  locationConstraint,
+  resourceDefaults,
+} from "../../provider/src/provider";
+
+const person = listen();
+
+const night = {
+  resourceId: "night",
+  resource: "job",
+  rule: "date-spec hours=22-6",
+  score: "-INFINITY",
+};
+
+const mistake =
+  "- hours=22-6 must go from the lower number to the higher one: to wrap around, write " +
+  "(date-spec hours=22-23 or date-spec hours=0-6)";
+const refusal = `[validation] night: the rule "date-spec hours=22-6" is not valid:\n${mistake}\nCorrect "rule". Nothing was changed.`;
+const warning = `warning: night: the rule "date-spec hours=22-6" stays in the cluster, but it is not valid and may not hold when you expect it to:\n${mistake}\n`;
+
+function setUp(hasRule = false) {
+  const { cluster, connection } = newCluster();
+  cluster.edit("resource create job ocf:pacemaker:Dummy");
+  if (hasRule)
+    cluster.constraints =
+      `<rsc_location id="night" rsc="job"><rule id="r" score="-INFINITY"><date_expression id="e" operation="date_spec">` +
+      `<date_spec id="s" hours="22-6"/></date_expression></rule></rsc_location>`;
+  return { cluster, inputs: { connection, ...night } };
+}
+
+const reasons = async (olds: object, news: object) =>
+  (await locationConstraint.check({ ...olds }, { ...news })).failures.map(
+    ({ reason }) => reason,
+  );
+
+test("a new rule with a wrong value is refused", async () => {
+  assert.deepEqual(await reasons({}, setUp().inputs), [refusal]);
+});
+
+test("it is refused also where no node answers", async () => {
+  const { cluster, inputs } = setUp();
+  for (const node of cluster.nodes)
+    node.openFails = new PacemakerError("connect", "nobody is there");
+  assert.deepEqual(await reasons({}, inputs), [refusal]);
+});
+
+test("a change from one wrong rule to another is refused", async () => {
+  const { inputs } = setUp();
+  assert.deepEqual(
+    await reasons({ ...inputs, rule: "date-spec hours=23-6" }, inputs),
+    [refusal],
+  );
+});
+
+test("a wrong rule in the state gets a warning, and no node is asked", async () => {
+  const { cluster, inputs } = setUp(true);
+  assert.deepEqual(await reasons(inputs, inputs), []);
+  assert.equal(person.said, warning);
+  assert.deepEqual(cluster.log, []);
+});
+
+test("a constraint with a wrong rule takes other changes and the correction", async () => {
+  const { inputs } = setUp(true);
+  assert.deepEqual(await reasons(inputs, { ...inputs, score: "-5" }), []);
+  assert.deepEqual(
+    await reasons(inputs, {
+      ...inputs,
+      rule: "date-spec hours=22-23 OR date-spec hours=0-6",
+    }),
+    [],
+  );
+});
+
+test("a wrong rule in the cluster is taken over with a warning", async () => {
+  assert.deepEqual(await reasons({}, setUp(true).inputs), []);
+  assert.ok(person.said.includes(warning), person.said);
+});
+
+test("a rule nested 5,000 deep is refused with the limit", async () => {
+  const { inputs } = setUp();
+  const rule = `${"(".repeat(5000)}defined a${")".repeat(5000)}`;
+  assert.deepEqual(await reasons({}, { ...inputs, rule }), [
+    `[validation] rule "${"(".repeat(200)}…" has parentheses nested more than 64 deep`,
+  ]);
+  const { failures } = await resourceDefaults.check(
+    {},
+    {
+      connection: inputs.connection,
+      resourceId: "deep",
+      values: { priority: 1 },
+      rule,
+    },
+  );
+  assert.deepEqual(
+    failures.map(({ reason }) => reason),
+    ["[validation] rule has parentheses nested more than 64 deep"],
+  );
+});
