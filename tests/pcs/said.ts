@@ -28,6 +28,7 @@ import {
 } from "../../provider/src/model/taking";
 import { setMarks } from "../../provider/src/model/writing";
 import {
+  addRemoteNode,
   changeType,
   cibadminWord,
   forFencing,
@@ -533,6 +534,9 @@ export const said: Readonly<Record<string, Said>> = Object.fromEntries(
       { rack: "a" },
       { memory: "4096" },
     ),
+    "a remote or guest node gets its first attribute or capacity": on(start, [
+      addRemoteNode("remote-01"),
+    ]),
     "an attribute of a node, where several sets of it hold the name": on(
       twice,
       ["c", undefined].flatMap(

@@ -151,6 +151,23 @@ describe("a node", () => {
     );
   });
 
+  test("that is remote gets an entry before its first value", () => {
+    const remote = parseCib(
+      cibWith(
+        `<primitive id="far" class="ocf" provider="pacemaker" type="remote"/>`,
+      ),
+    );
+    const commands = (given: Partial<DeclaredNode>) =>
+      planNode(remote, { ...declared, node: "far", ...given }).commands.map(
+        (one) => one.join(" "),
+      );
+    assert.deepEqual(commands({ utilization: { cpu: "2" } }), [
+      `cibadmin --modify --allow-create --xml-text <configuration><nodes><node id="far" uname="far" type="remote"/></nodes></configuration>`,
+      "node utilization far cpu=2",
+    ]);
+    assert.deepEqual(commands({ modes: { standby: false } }), []);
+  });
+
   test("that is none is refused", () => {
     assert.throws(
       () => plan({ node: "c" }),

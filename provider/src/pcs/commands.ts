@@ -298,6 +298,15 @@ export function modifySet(
   ];
 }
 
+/** Gives a remote or guest node the entry in `<nodes>` that holds its attributes and its utilization. */
+export function addRemoteNode(node: string): PcsCommand {
+  const name = escape(node);
+  return [
+    ...[cibadminWord, "--modify", "--allow-create", "--xml-text"],
+    `<configuration><nodes><node id="${name}" uname="${name}" type="remote"/></nodes></configuration>`,
+  ];
+}
+
 /** Sets an attribute of a node, or takes it away where the value is empty: it must be there then. */
 export function setNodeAttribute(
   node: string,

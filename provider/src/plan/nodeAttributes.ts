@@ -1,5 +1,6 @@
 import { PacemakerError } from "../errors";
 import type { Cib } from "../model/cib";
+import { nodeNames } from "../model/nodeNames";
 import {
   nodeSettings,
   valuesOf,
@@ -8,6 +9,7 @@ import {
 } from "../model/settings";
 import { freeId } from "../model/writing";
 import {
+  addRemoteNode,
   changePair,
   deleteByXPath,
   modifyResource,
@@ -66,16 +68,26 @@ export function modeValues(
   );
 }
 
+/** A remote or guest node has no entry in `<nodes>` until something is set for it. */
+function settingsOf(cib: Cib, node: string): NodeSettings | undefined {
+  return (
+    nodeSettings(cib, node) ??
+    (nodeNames(cib).includes(node)
+      ? { id: node, attributes: [], utilization: [] }
+      : undefined)
+  );
+}
+
 /** A node's attributes, its modes among them, as they hold at all times. */
 export function attributesOf(cib: Cib, node: string): Values | undefined {
-  const found = nodeSettings(cib, node);
+  const found = settingsOf(cib, node);
   return found && { ...noModes, ...valuesOf(found.attributes) };
 }
 
 const noModes = modeValues({ standby: false, maintenance: false });
 
 export function utilizationOfNode(cib: Cib, node: string): Values | undefined {
-  const found = nodeSettings(cib, node);
+  const found = settingsOf(cib, node);
   return found && valuesOf(found.utilization);
 }
 
@@ -91,11 +103,11 @@ export function planNode(
   elsewhere: Partial<Record<keyof OwnedNode, ReadonlySet<string>>> = {},
 ): NodePlan {
   const { what, node, adopts } = declared;
-  const found = nodeSettings(cib, node);
+  const found = settingsOf(cib, node);
   if (!found)
     throw new PacemakerError(
       "conflict",
-      `${what}: the cluster has no node ${node}: it has ${cib.nodes.join(", ")}. Correct "node". Nothing was changed.`,
+      `${what}: the cluster has no node ${node}: it has ${nodeNames(cib).join(", ")}. Correct "node". Nothing was changed.`,
     );
   const wanted = { ...declared.attributes, ...modeValues(declared.modes) };
   refuseRuled(what, node, found.attributes, wanted);
@@ -116,26 +128,29 @@ export function planNode(
       what: `${what} (${node}, utilization)`,
       values: declared.utilization,
       adopts,
+      isText: true,
     },
     owned.utilization,
     elsewhere.utilization,
   );
   const isMode = (name: string) => (modes as readonly string[]).includes(name);
+  const commands = [
+    ...Object.entries(attributes.changes).flatMap(([name, value]) => {
+      const holding = found.attributes.filter((set) => name in set.values);
+      if (holding.length > 1 && name in actual)
+        return [changeAmong(holding, name, value)];
+      // "pcs node unstandby" takes it away too.
+      const given = isMode(name) && value === off ? "" : value;
+      if (given === "" && !(name in actual)) return [];
+      return given !== "" && declared.isSecret?.(name)
+        ? [setHidden(cib, found, name, given)]
+        : [setNodeAttribute(node, name, given)];
+    }),
+    ...setNodeUtilization(node, utilization.changes),
+  ];
+  const needsEntry = commands.length > 0 && !cib.nodes.includes(node);
   return {
-    commands: [
-      ...Object.entries(attributes.changes).flatMap(([name, value]) => {
-        const holding = found.attributes.filter((set) => name in set.values);
-        if (holding.length > 1 && name in actual)
-          return [changeAmong(holding, name, value)];
-        // "pcs node unstandby" takes it away too.
-        const given = isMode(name) && value === off ? "" : value;
-        if (given === "" && !(name in actual)) return [];
-        return given !== "" && declared.isSecret?.(name)
-          ? [setHidden(cib, found, name, given)]
-          : [setNodeAttribute(node, name, given)];
-      }),
-      ...setNodeUtilization(node, utilization.changes),
-    ],
+    commands: needsEntry ? [addRemoteNode(node), ...commands] : commands,
     before: {
       attributes: attributes.before,
       utilization: utilization.before,

@@ -1,5 +1,6 @@
 import { PacemakerError } from "../errors";
 import type { Cib } from "../model/cib";
+import { nodeNames } from "../model/nodeNames";
 import { configurationOf } from "../model/settings";
 import { child, children, type XmlElement } from "../model/xml";
 import {
@@ -70,7 +71,7 @@ export const levelLike = (
  *
  * @param previous what was declared before; undefined when the program declares it for the first time
  * @param adopts whether a level that is there and has other devices is changed then
- * @param isComing whether the program itself will make a device that is not there
+ * @param isComing whether the program itself will make a device or a node that is not there
  * @param goesOn whether another resource of the program declares by now what this one did before: it is that one's
  * @throws PacemakerError (conflict) when somebody else has made such a level, or a node or a device is missing.
  */
@@ -79,7 +80,7 @@ export function planLevel(
   declared: DeclaredLevel,
   previous: DeclaredLevel | undefined,
   adopts: boolean,
-  isComing: (device: string) => boolean,
+  isComing: (name: string) => boolean,
   goesOn = false,
 ): PcsCommand[] {
   const { id, target, level, devices } = declared;
@@ -126,23 +127,21 @@ export function removeLevel(cib: Cib, declared: DeclaredLevel): PcsCommand[] {
 
 function refuseMissing(
   cib: Cib,
-  { id, target, devices }: DeclaredLevel,
-  isComing: (device: string) => boolean,
+  declared: DeclaredLevel,
+  isComing: (name: string) => boolean,
 ): void {
-  // A remote node without attributes of its own does not stand among the nodes.
-  const isRemote = (node: string): boolean =>
-    cib.primitives.get(node)?.agent === "ocf:pacemaker:remote" ||
-    [...cib.primitives.values()].some(
-      ({ meta }) => meta["remote-node"] === node,
-    );
+  const { id, target, devices } = declared;
+  const nodes = nodeNames(cib);
+  // A level that is there already can outlive its node.
   if (
     "node" in target &&
-    !cib.nodes.includes(target.node) &&
-    !isRemote(target.node)
+    !nodes.includes(target.node) &&
+    !isComing(target.node) &&
+    !levelLike(cib, declared)
   )
     throw new PacemakerError(
       "conflict",
-      `${id}: the cluster has no node ${target.node}: it has ${cib.nodes.join(", ")}. Correct "node". Nothing was changed.`,
+      `${id}: the cluster has no node ${target.node}: it has ${nodes.join(", ")}. Correct "node". Nothing was changed.`,
     );
   const missing = devices.filter(
     (device) =>

@@ -4,7 +4,8 @@ import { clusterOf, type Cluster } from "../cluster/nodes/members";
 import { explainNotStopped } from "../cluster/outcome/explain";
 import { observe, observeShared } from "../cluster/transaction/observe";
 import type { Cib } from "../model/cib";
-import { parseBoolean } from "../model/values";
+import { nodeNames } from "../model/nodeNames";
+import { parseBoolean, sameText } from "../model/values";
 import {
   attributesOf,
   modeValues,
@@ -34,6 +35,7 @@ import {
   text,
 } from "./inputs";
 import type { Properties } from "./boundary";
+import { declaredNodes } from "./namedNodes";
 import { madeAnewAs, replacedBy } from "./replaced";
 import { namedIn, sameIn, settingsLife, type SettingsPlan } from "./settings";
 
@@ -68,7 +70,9 @@ type Inputs = z.output<typeof schema>;
 type Outputs = Partial<NodeAttributesOutputs>;
 
 const life = settingsLife<Inputs, Outputs>({
-  plan(cib, inputs, previous) {
+  plan(cib, inputs, previous, isAhead) {
+    // The change itself is planned again, once the resource that makes the node is there.
+    if (isAhead && isStillToCome(cib, inputs)) return { commands: [] };
     if (previous && previous.node !== inputs.node) {
       const old = takenAway(cib, previous);
       const plan = planned(cib, inputs, inputs, undefined);
@@ -135,11 +139,7 @@ export const nodeAttributes = define<NodeAttributesOutputs>()({
         : parseBoolean(found[name] ?? "") === true;
     return {
       ...state,
-      attributes: readAttributes(
-        found,
-        state.attributes,
-        (_, actual, value) => actual === value,
-      ),
+      attributes: readAttributes(found, state.attributes, sameText),
       utilization: asNumbers(
         readAttributes(utilizationOfNode(cib, state.node)!, state.utilization),
       ),
@@ -148,6 +148,14 @@ export const nodeAttributes = define<NodeAttributesOutputs>()({
     };
   },
 });
+
+/** Whether the node is a remote or guest node of the program that the CIB does not have yet. */
+function isStillToCome(cib: Cib, { connection, node }: Inputs): boolean {
+  return (
+    !nodeNames(cib).includes(node) &&
+    declaredNodes(clusterOf(connection)).includes(node)
+  );
+}
 
 /** What the resource had declared, and found, whose place this one takes: the values that both declare are ours already. */
 function leftBy(inputs: Inputs): (Inputs & Outputs) | undefined {

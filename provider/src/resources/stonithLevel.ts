@@ -14,6 +14,7 @@ import { claimedElsewhere } from "./claims";
 import type { StonithLevelArgs } from "./classes/stonithLevel";
 import { define, inputsOf } from "./define";
 import { adopt, connection, id, text } from "./inputs";
+import { declaredNodes } from "./namedNodes";
 import { isDeclared } from "./program";
 import { isReplaced } from "./replaced";
 import { settingsLife } from "./settings";
@@ -89,7 +90,9 @@ const life = settingsLife<Inputs, object>({
         declared(inputs),
         previous && declared(previous),
         inputs.adopt === "update" || isGivenUp,
-        (device) => coming.has(deviceClaim(device)),
+        (name) =>
+          coming.has(deviceClaim(name)) ||
+          (name === inputs.node && declaredNodes(cluster).includes(name)),
         previous !== undefined && coming.has(claimOf(previous)),
       ),
     };

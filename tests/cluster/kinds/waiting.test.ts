@@ -126,7 +126,7 @@ for (const suite of suitesOr("trixie"))
       const away = constraint(
         "Location",
         "away",
-        `resource: a, node: "node-09", score: "-INFINITY"`,
+        `resource: a, node: "node-03", score: "-INFINITY"`,
       );
       const project = await makeProject(t, lab(), {
         program: dummies("a") + away,
