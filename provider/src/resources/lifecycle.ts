@@ -79,6 +79,8 @@ import {
 export type { Handlers, Properties } from "./boundary";
 import { providerText, type ProviderName } from "./shim";
 import { ofFiles, putOn } from "./rehearsal";
+import { unknownNodes } from "./namedNodes";
+import { wrongRule } from "./ruleValues";
 import { noteResting, takenUp } from "./resting";
 import { noteStranded, waitsOf } from "./stranded";
 import { askedAboutAll } from "./wholePlan";
@@ -483,7 +485,9 @@ export function handlers<Inputs extends CommonInputs, Outputs>(
           failures.length === 0
             ? (alreadyNamed(inputs, given.__called) ??
               alreadyDeclared(inputs) ??
-              notToBeCloned(inputs, previous))
+              notToBeCloned(inputs, previous) ??
+              (await wrongRule(kind.name, inputs, previous)) ??
+              (await unknownNodes(kind, inputs, previous)))
             : undefined;
         if (claimed)
           failures.push({ property: "", reason: messageOf(claimed) });

@@ -24,9 +24,10 @@ const rule = z
     try {
       parseRule(value);
     } catch (error) {
+      const shown = value.length > 200 ? `${value.slice(0, 200)}…` : value;
       context.addIssue({
         code: "custom",
-        message: `${JSON.stringify(value)} ${(error as Error).message}`,
+        message: `${JSON.stringify(shown)} ${(error as Error).message}`,
       });
     }
   });

@@ -35,6 +35,11 @@ import {
 } from "../plan/primitive";
 import { foretellPrimitive } from "./foresee";
 import type { CommonInputs, Kind } from "./lifecycle";
+import {
+  keepsSpellings,
+  recordOptions,
+  type OptionsState,
+} from "./optionSpellings";
 import { ownClone, withAwaited, withClone } from "./program";
 import {
   comesAgain,
@@ -46,6 +51,7 @@ import { returnToStandby } from "./standby";
 
 export interface PrimitiveInputs extends CommonInputs, Taking {
   resourceId: string;
+  options?: OptionsState["options"];
   group?: string;
   adopt?: "update";
   /** Where a change of it makes another resource. */
@@ -82,6 +88,7 @@ interface PrimitiveKind<Inputs> {
 
 interface Placed {
   activeNode?: string;
+  exactOptions?: true;
 }
 
 type Life = "examine" | "apply" | "foretell" | "settle" | "placed" | "remove";
@@ -94,7 +101,7 @@ export function primitiveLife<Inputs extends PrimitiveInputs>({
 }: PrimitiveKind<Inputs>): Pick<Kind<Inputs, Placed>, Life> {
   const last = (inputs: Inputs, previous: Inputs | undefined) =>
     previous
-      ? declared(previous)
+      ? { ...declared(previous), keepsSpellings: keepsSpellings(previous) }
       : inputs.adopt === "update"
         ? takenOver
         : undefined;
@@ -146,7 +153,14 @@ export function primitiveLife<Inputs extends PrimitiveInputs>({
       );
       await tryAgain(cluster, inputs.resourceId, status);
       await freeLeftAlone(cluster, status, [inputs.resourceId]);
-      return madeMember(cluster, before, inputs);
+      return {
+        ...(await madeMember(cluster, before, inputs)),
+        ...recordOptions(
+          before.primitives.get(inputs.resourceId),
+          inputs,
+          previous,
+        ),
+      };
     },
 
     async foretell(inputs, previous, isReplacement) {
@@ -174,7 +188,7 @@ export function primitiveLife<Inputs extends PrimitiveInputs>({
                 cib.primitives.has(previous.resourceId) ? staying : inputs,
               ),
             ),
-            declared(previous),
+            last(inputs, previous),
           ),
         }),
       );
