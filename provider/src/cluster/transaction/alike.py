@@ -75,7 +75,7 @@ def shape(resource):
     def said(one):
         return tuple((name, value[skip:] if name == "id" else value if one.tag != "nvpair" or name != "value" else bool(value))
                      for name, value in one.items())
-    return resource.getparent().tag, *((one.tag, len(one), said(one)) for one in resource.iter())
+    return (resource.getparent().tag, *((one.tag, len(one), said(one)) for one in resource.iter()))
 
 def like(example, own, values):
     """The same with another id, and with these values."""

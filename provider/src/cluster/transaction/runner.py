@@ -178,6 +178,11 @@ def answer(work, code):
 def serve():
     requests = os.open(home + "/requests", os.O_RDWR)
     try:
+        try:
+            # This puts the modules that Red Hat bundles with pcs on the path. Older versions of pcs lack it.
+            import pcs.entry_points.cli
+        except ImportError:
+            pass
         import pcs.app
         from pcs import utils
         from pcs.lib.cib import tools
@@ -195,6 +200,10 @@ def serve():
             except Exception:
                 answer(work, 5)
 
+# In the C locale, Python 3.6 takes only ASCII in arguments, files and pipes. Later versions switch to UTF-8 by themselves.
+if sys.getfilesystemencoding() == "ascii" and os.environ.get("LC_ALL") != "C.UTF-8":
+    again = [sys.executable, *subprocess._args_from_interpreter_flags(), *sys.argv]
+    os.execve(sys.executable, again, dict(os.environ, LC_ALL="C.UTF-8"))
 if sys.argv[1] == "--ordinary":
     script, cib, commands, index = sys.argv[2:]
     sys.exit(run(script, cib, json.loads(text(commands))[int(index)]))
