@@ -13,6 +13,7 @@ import {
   type Host,
 } from "../../ssh";
 import { refusal, refuseHidden } from "./refusal";
+import { checkPacemakerVersion } from "./version";
 
 /** A cluster node that answers over ssh. */
 export interface Member {
@@ -322,11 +323,14 @@ export async function readView(member: Member): Promise<ClusterStatus> {
     "--output-as=xml",
     "--inactive",
   ]).catch(async (error: unknown) => {
-    // Pacemaker 3.0's crm_mon crashes on a configuration of which an ACL hides a part.
-    if (error instanceof PacemakerError && error.kind === "cluster")
+    if (error instanceof PacemakerError && error.kind === "cluster") {
+      await checkPacemakerVersion(member.host, "");
+      // Pacemaker 3.0's crm_mon crashes on a configuration of which an ACL hides a part.
       await refuseHidden(member);
+    }
     throw error;
   });
+  await checkPacemakerVersion(member.host, text);
   return parseWhole(member, text);
 }
 
