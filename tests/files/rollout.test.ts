@@ -254,7 +254,8 @@ test("a remote node is none that has to have the files", async () => {
 
 /** What a script on a node was asked to do. */
 function asked(stdin: unknown): string {
-  const [, text = ""] = /b64decode\("([^"]*)"\)/.exec(String(stdin)) ?? [];
+  const [, text] = /b64decode\("([^"]*)"\)/.exec(String(stdin)) ?? [];
+  if (text === undefined) return "find Python";
   const request: unknown = JSON.parse(Buffer.from(text, "base64").toString());
   return (request as { do: string }).do;
 }

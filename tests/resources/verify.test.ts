@@ -47,7 +47,7 @@ describe("verify", () => {
     );
     assert.deepEqual(more, []);
     const { node, given } =
-      /^(?<node>\S+): .*python3 -I - (?<given>.*)$/.exec(talk ?? "")?.groups ??
+      /^(?<node>\S+): .*python3 - (?<given>.*)$/.exec(talk ?? "")?.groups ??
       assert.fail(talk);
     assert.notEqual(node, cluster.runsOn("smtp_ip"));
     assert.deepEqual(JSON.parse(given!), {

@@ -27,6 +27,6 @@ for program in $(printf '%s\n' "$words" | awk '!/^[^ ]*postconf: / && /^[^ ]/ { 
   fi
 done
 # On a terminal it says what is wrong; anywhere else that goes to the log.
-/usr/bin/python3 -I -c 'import pty, sys
+run_python -c 'import pty, sys
 sys.exit(pty.spawn(sys.argv[1:]) != 0)' /usr/sbin/postfix -c "$folder.check" check || bad=1
 exit "$bad"

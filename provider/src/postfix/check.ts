@@ -1,4 +1,6 @@
+import { runPython } from "../python";
 import { shipped } from "../shipped";
 
 /** Has Postfix's own tools check a configuration. Its arguments are the folder, and the parameters that are declared. */
-export const checkScript = (): string => shipped(__dirname, "check.sh");
+export const checkScript = (): string =>
+  `run_python() { ${runPython} "$@"; }\n${shipped(__dirname, "check.sh")}`;

@@ -1,4 +1,5 @@
 import type { ClientChannel } from "ssh2";
+import { pythonCommand } from "../python";
 import { shipped } from "../shipped";
 import type { Outcome } from "./channel";
 import type { Client } from "./client";
@@ -37,10 +38,7 @@ interface Answer {
 }
 
 const command = (): string =>
-  quoteArgv([
-    ...["python3", "-I", "-u", "-c"],
-    shipped(__dirname, "session.py"),
-  ]);
+  quoteArgv(pythonCommand("-u", "-c", shipped(__dirname, "session.py")));
 
 /**
  * Opens a session. Undefined where the node has none to give, no Python, or a login shell that says something else.

@@ -9,6 +9,8 @@ import {
   waitOnline,
   type Lab,
 } from "../../../lab";
+import { pythonCommand } from "../../../provider/src/python";
+import { shown as shownCommand } from "../../../provider/src/ssh/command";
 import {
   eventually,
   failedWith,
@@ -111,7 +113,7 @@ onLab("bookworm", "files that are the same on every node", (lab) => {
     const asked = remoteCommands(calm);
     assert.deepEqual(
       asked,
-      lab().nodes.map(() => "/usr/bin/python3 -I -"),
+      lab().nodes.map(() => shownCommand(pythonCommand("-"))),
       "one remote command a node",
     );
     texts.set("refresh", calm.output);

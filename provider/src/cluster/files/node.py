@@ -433,11 +433,13 @@ def look():
         except Problem as problem:
             problems.append(problem.told)
     status = command(["/usr/sbin/crm_mon", "--output-as=xml", "--inactive"])
+    version = command(["/usr/sbin/crm_mon", "--version"])
     named = command(["/usr/sbin/crm_node", "--name"])
     return {
         "node": named["words"].strip() if named["code"] == 0 else "",
         "hostName": os.uname().nodename,
         "status": status["words"] if status["code"] == 0 else "",
+        "version": version["words"],
         "files": files,
         "problems": problems,
         "reports": [command(argv) for argv in request["reports"]],
@@ -455,4 +457,9 @@ def run():
 
 os.umask(0o077)
 signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-print(json.dumps(run()))
+if sys.getfilesystemencoding() == "ascii":
+    # Under sudo the locale is C, where Python 3.6 takes other bytes in paths and arguments only as surrogate escapes.
+    request = json.loads(os.fsdecode(bytes_of(json.dumps(request, ensure_ascii=False))))
+    print(json.dumps(json.loads(text_of(bytes_of(json.dumps(run(), ensure_ascii=False))))))
+else:
+    print(json.dumps(run()))

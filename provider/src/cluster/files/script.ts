@@ -1,7 +1,9 @@
 import { PacemakerError } from "../../errors";
 import type { Build, SeenFile, WantedFile } from "../../model/files";
+import { findPython, pythonCommand } from "../../python";
 import { shipped } from "../../shipped";
 import type { Host } from "../../ssh";
+import { refuseOldPacemaker } from "../nodes/version";
 import { indent } from "../report";
 
 /** What a command on a node said, and how it ended. */
@@ -27,6 +29,8 @@ export interface Looked {
   readonly hostName: string;
   /** What crm_mon printed; empty where Pacemaker did not answer. */
   readonly status: string;
+  /** What `crm_mon --version` printed. */
+  readonly version?: string;
   readonly files: Readonly<Record<string, SeenFile>>;
   readonly problems: readonly Problem[];
   readonly reports: readonly Report[];
@@ -75,7 +79,11 @@ export interface CommitRequest extends ActivateRequest {
 /** How long a command that activates may take, in seconds. */
 const activateSeconds = 120;
 
-const argv = ["/usr/bin/python3", "-I", "-"];
+/** Prints the interpreter for sudo. Existing sudoers rules name /usr/bin/python3, so that one comes first. */
+const findPythonForSudo = `PATH=/usr/sbin:/usr/bin:/sbin:/bin
+command -v /usr/bin/python3 && exit
+${findPython}
+`;
 
 /** The text that is given to Python on a node: what is asked comes first, so that it stands in no arguments. */
 export function scriptFor(request: object): string {
@@ -91,6 +99,8 @@ export interface Who {
   readonly user: string;
   /** The id in the names beside a file. */
   readonly resource: string;
+  /** The interpreter that sudo runs, once the node has named it. */
+  python?: string;
 }
 
 export async function lookAt(who: Who, request: LookRequest): Promise<Looked> {
@@ -104,7 +114,9 @@ export async function lookAt(who: Who, request: LookRequest): Promise<Looked> {
     refuseProblems(who.resource, [
       { node: who.host.label, problems: found.problems ?? [] },
     ]);
-  return found as Looked;
+  const looked = found as Looked;
+  refuseOldPacemaker(who.host, looked);
+  return looked;
 }
 
 export async function stageFiles(
@@ -170,13 +182,28 @@ async function activated(
   return failed;
 }
 
+/** A sudoers rule names the interpreter itself, so a user other than root has to ask for its path first. */
+async function commandFor(who: Who): Promise<string[]> {
+  if (who.user === "root") return pythonCommand("-");
+  if (who.python === undefined) {
+    const { stdout } = await who.host.exec(["/bin/sh", "-s"], {
+      stdin: findPythonForSudo,
+      reads: true,
+    });
+    // Without an answer, the attempt to run the usual interpreter reports what is wrong.
+    who.python = /^\/\S+$/.exec(stdout.trim())?.[0] ?? "/usr/bin/python3";
+  }
+  return [who.python, "-I", "-"];
+}
+
 async function run<Answer>(
-  { host, user, resource }: Who,
+  who: Who,
   request: object,
   reads: boolean,
   timeoutSeconds: number,
 ): Promise<Answer> {
-  const result = await host.exec(argv, {
+  const { host, user, resource } = who;
+  const result = await host.exec(await commandFor(who), {
     stdin: scriptFor({ ...request, id: resource }),
     rights: user === "root" ? "none" : "root",
     reads,
@@ -185,7 +212,7 @@ async function run<Answer>(
   if (result.code === 127)
     throw new PacemakerError(
       "configuration",
-      `${resource}: there is no /usr/bin/python3 on ${host.label}, which works on the files there. Install python3 on that node.`,
+      `${resource}: there is no Python on ${host.label}, which works on the files there. Install python3 on that node.`,
       host.address,
     );
   try {

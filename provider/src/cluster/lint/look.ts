@@ -7,6 +7,7 @@ import {
 } from "../../lint/evidence";
 import type { ClusterStatus } from "../../model/status";
 import { parseFlags } from "../../model/votes";
+import { pythonCommand } from "../../python";
 import {
   asPacemakerError,
   memberOn,
@@ -94,10 +95,11 @@ async function lookAt(cluster: Cluster, node: string, subjects: Subjects) {
       "connect",
       `${node} is reached by none of connection.hosts. Add its address, or see whether ssh answers there.`,
     );
-  const { code, stdout, stderr } = await member.host.exec(
-    ["/usr/bin/env", "python3", "-I", "-"],
-    { reads: true, stdin: script(subjects), timeoutSeconds: lookSeconds },
-  );
+  const { code, stdout, stderr } = await member.host.exec(pythonCommand("-"), {
+    reads: true,
+    stdin: script(subjects),
+    timeoutSeconds: lookSeconds,
+  });
   if (code !== 0)
     throw new PacemakerError(
       "cluster",

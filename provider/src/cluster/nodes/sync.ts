@@ -1,6 +1,7 @@
 import { PacemakerError } from "../../errors";
 import type { ClusterStatus } from "../../model/status";
 import { differences, pythonSetup, type Setup } from "../../postfix/sync";
+import { pythonCommand } from "../../python";
 import { indent, warn } from "../report";
 import { asPacemakerError, memberOn, parse, type Cluster } from "./members";
 
@@ -51,10 +52,11 @@ async function setupOn(
   const member = await memberOn(cluster, node);
   if (!member)
     throw new PacemakerError("connect", `it cannot be reached by ssh`);
-  const { code, stdout, stderr } = await member.host.exec(
-    ["/usr/bin/env", "python3", "-I", "-"],
-    { reads: true, stdin: pythonSetup(instance), timeoutSeconds: lookSeconds },
-  );
+  const { code, stdout, stderr } = await member.host.exec(pythonCommand("-"), {
+    reads: true,
+    stdin: pythonSetup(instance),
+    timeoutSeconds: lookSeconds,
+  });
   if (code === 0)
     return parse(
       member,

@@ -7,6 +7,7 @@ import {
   type Dialogue,
   type Expectations,
 } from "../../postfix/dialogue";
+import { pythonCommand } from "../../python";
 import { memberOn, type Cluster, type Member } from "../nodes/members";
 import { indent, warn } from "../report";
 import { talkFromHere } from "./dialogue";
@@ -162,8 +163,7 @@ async function talkFrom(
 ): Promise<Dialogue> {
   const { port } = expected;
   const given = dialogueRequest(address, expected);
-  // Without site packages and without the working directory in its path.
-  const argv = ["/usr/bin/env", "python3", "-I", "-", given];
+  const argv = pythonCommand("-", given);
   const { code, stdout, stderr } = await host.exec(argv, {
     ...{ reads: true, stdin: pythonDialogue() },
     timeoutSeconds: dialogueSeconds,
@@ -172,7 +172,7 @@ async function talkFrom(
   throw new PacemakerError(
     "cluster",
     `the dialogue with ${address}, port ${port}, could not be held from ${node} (exit code ${code}):\n${indent(stderr || stdout)}\n` +
-      `It needs python3 there, which pcs is written in: see "python3 --version".`,
+      `It needs Python there, which pcs is written in: see "pcs --version".`,
     host.address,
   );
 }

@@ -5,6 +5,7 @@ import {
   sameAddress,
   showAddresses,
 } from "../../model/network";
+import { runPython } from "../../python";
 import { shipped } from "../../shipped";
 import type { Cluster, Member } from "../nodes/members";
 import { observeShared } from "../transaction/observe";
@@ -12,7 +13,7 @@ import { lookedAt } from "./agent";
 
 /** All at once: it takes a second, however many they are. Where there is neither Python nor ping, none answers. */
 const echoAll =
-  `python3 -I - "$@" 2>/dev/null || ` +
+  `${runPython} - "$@" 2>/dev/null || ` +
   `{ for ip; do ping -c1 -W1 -n -- "$ip" >/dev/null 2>&1 && echo "$ip" & done; wait; }`;
 
 /**

@@ -1,4 +1,5 @@
 /** The script that has a node compute what becomes of a CIB, and what it prints. */
+import { runPython } from "../../python";
 import { shipped } from "../../shipped";
 import { halves, memories } from "../../model/memories";
 import type { ExecResult } from "../../ssh";
@@ -76,6 +77,7 @@ const shows = `CIB_file="$work/cib.xml" crm_mon --output-as=xml --inactive`;
 function transitionLines(boundary: string, rests = "false"): string[] {
   return [
     ...file("transition.py", shipped(__dirname, "transition.py"), boundary),
+    `transition() { ${runPython} "$work/transition.py" "$@"; }`,
     "shown=",
     `if ${rests}; then turn=${transitions}; else turn=0; fi`,
     `while [ "$turn" -lt ${transitions} ]; do`,
@@ -89,10 +91,10 @@ function transitionLines(boundary: string, rests = "false"): string[] {
     // Looks, and memories that go, are no actions. What cannot happen would be planned for ever.
     `sed -n '/<actions>/,/<\\/actions>/p' "$work/said" | grep '_action ' | grep -qv ' blocked="true"' || break`,
     "shown=",
-    `python3 -I "$work/transition.py" "$work/cib.xml" "$work/graph.xml" 2>/dev/null && continue`,
+    `transition "$work/cib.xml" "$work/graph.xml" 2>/dev/null && continue`,
     `crm_simulate --xml-file "$work/cib.xml" --simulate --save-output "$work/next.xml" >/dev/null 2>&1 || exit 1`,
     `mv "$work/next.xml" "$work/cib.xml"`,
-    `python3 -I "$work/transition.py" --acted-out "$work/cib.xml" "$work/graph.xml" 2>/dev/null`,
+    `transition --acted-out "$work/cib.xml" "$work/graph.xml" 2>/dev/null`,
     "done",
     "section cib 0",
     `cat "$work/cib.xml"`,
