@@ -14,6 +14,8 @@ import {
   stageFiles,
 } from "../../provider/src/cluster/files/script";
 import { script as lintScript } from "../../provider/src/cluster/lint/questions";
+import { clusterOf } from "../../provider/src/cluster/nodes/members";
+import { takenElsewhere } from "../../provider/src/cluster/preview/taken";
 import { advanceScript } from "../../provider/src/cluster/rehearsal/advance";
 import {
   readStaged,
@@ -26,13 +28,13 @@ import {
 } from "../../provider/src/postfix/dialogue";
 import { pythonSetup } from "../../provider/src/postfix/sync";
 import { pythonCommand } from "../../provider/src/python";
-import { shipped } from "../../provider/src/shipped";
 import { createPool } from "../../provider/src/ssh/pool";
 import { readInSessions } from "../../provider/src/ssh/run";
 import { ensurePython36 } from "../../scripts/testing/python36";
 import { makeKey } from "../ssh/keys";
 import { startSshd } from "../ssh/sshd";
 import { connectionTo } from "../ssh/support";
+import { FakeCluster } from "../transaction/fakeCluster";
 import { needsPython36, rhel8Node } from "./node";
 
 const sources = join(__dirname, "../../provider/src");
@@ -278,19 +280,29 @@ test(
 );
 
 test(
-  "an address that answers an echo request is found",
-  needsPython36,
+  "an address that answers an echo request is found, without ping",
+  {
+    skip:
+      needsPython36.skip ||
+      (userInfo().uid !== 0 && "an echo request needs root"),
+  },
   async (t) => {
     const { exec } = await rhel8Node(t);
-    const { code, stdout, stderr } = await exec(
-      pythonCommand("-", "127.0.0.1"),
-      {
-        stdin: shipped(join(sources, "cluster/preview"), "echo.py"),
-      },
+    const fake = new FakeCluster();
+    const noAddresses = { code: 0, stdout: "[]", stderr: "" };
+    for (const node of fake.nodes)
+      node.answer = (argv, options) =>
+        argv[0] === "/bin/sh"
+          ? exec(argv, options)
+          : argv.includes("ip")
+            ? noAddresses
+            : undefined;
+    assert.deepEqual(
+      await takenElsewhere(clusterOf(fake.connection, fake.open), [
+        "127.0.0.1",
+      ]),
+      ["127.0.0.1"],
     );
-    assert.equal(stderr, "");
-    // A user other than root may lack the right to send one.
-    if (userInfo().uid === 0 || code === 0) assert.equal(stdout, "127.0.0.1\n");
   },
 );
 
