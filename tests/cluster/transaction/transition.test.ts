@@ -16,7 +16,6 @@ import { parseCib } from "../../../provider/src/model/cib";
 import { parseSimulation } from "../../../provider/src/model/simulation";
 import { parseStatus } from "../../../provider/src/model/status";
 import { descendants, parseXml } from "../../../provider/src/model/xml";
-import { runPython } from "../../../provider/src/python";
 import { cibText, onLab, suitesOr } from "../harness";
 
 const address = (id: string, last: number, more = ""): string =>
@@ -107,7 +106,7 @@ for (const suite of suitesOr("trixie"))
         const [ours, theirs] = await Promise.all([
           advanced(lab(), changed, (script) => script),
           advanced(lab(), changed, (script) =>
-            script.replace(runPython, "false"),
+            script.replace(`transition "$work/cib.xml"`, "false"),
           ),
         ]);
         assert.ok(ours.actions.length > 0, what);
