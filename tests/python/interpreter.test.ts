@@ -1,7 +1,14 @@
 /** The rule by which a node's Python is found. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "node:test";
@@ -68,3 +75,13 @@ for (const shell of ["/bin/sh", "/bin/bash"])
         assert.match(stderr, /python3.*No such file/);
       }
     });
+
+test("no other code starts python3 by its name", () => {
+  const sources = join(__dirname, "../../provider/src");
+  const starting = readdirSync(sources, { recursive: true, encoding: "utf8" })
+    .filter((name) => /\.(ts|sh)$/.test(name))
+    .filter((name) =>
+      /python3(", "-| -[Ic-])/.test(readFileSync(join(sources, name), "utf8")),
+    );
+  assert.deepEqual(starting, []);
+});

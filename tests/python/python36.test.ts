@@ -373,6 +373,8 @@ esac`,
     });
     const answers = JSON.parse(stdout);
     assert.equal(answers.pacemaker.stdout, "Pacemaker 2.1.7\n");
+    assert.equal(answers["setup -"].stderr, "");
+    assert.equal(JSON.parse(answers["setup -"].stdout).version, "3.5.8");
   });
 
   for (const code of [0, 1])

@@ -15,6 +15,7 @@ import { parseUnit, startProperties, unitProperties } from "../../model/unit";
 import { greetingParameters, parseParameters } from "../../postfix/hotStandby";
 import { findFolder, instanceOf, noNetworks } from "../../postfix/instance";
 import { pythonSetup, type Setup } from "../../postfix/sync";
+import { pythonCommand } from "../../python";
 import { shipped } from "../../shipped";
 
 interface Job {
@@ -123,7 +124,7 @@ export function script(subjects: Subjects): string {
     })),
     ...named(postfix, "folder", (instance) => ({ argv: findFolder(instance) })),
     ...named(postfix, "setup", (instance) => ({
-      argv: ["python3", "-I", "-"],
+      argv: pythonCommand("-"),
       stdin: pythonSetup(instance),
     })),
     ...named(postfix, "settings", (instance) => ({
