@@ -259,6 +259,8 @@ async function previewText(options: PreviewOptions): Promise<string> {
   // What the program's own limits refuse is to be shown too, and is refused by this command.
   const { text, problem } = await pulumi(options, argv, 0, {
     PACEMAKER_MAX_DISRUPTION: "stop",
+    // With it, Pulumi prints engine events, which lack the dependencies.
+    PULUMI_ENABLE_STREAMING_JSON_PREVIEW: "false",
     [forCommand]: "1",
   });
   // A preview that found errors has printed them, and fails.

@@ -75,6 +75,10 @@ export function readPreview(
   text: string,
   known?: readonly ResourceState[],
 ): PulumiPreview {
+  if (isEventStream(text))
+    throw new Error(
+      `it is a stream of engine events, which lack the dependencies between resources. Run "pulumi preview --json" without PULUMI_ENABLE_STREAMING_JSON_PREVIEW`,
+    );
   const parsed = preview.safeParse(JSON.parse(text));
   if (!parsed.success)
     throw new Error(`it is not what "pulumi preview --json" prints`);
@@ -165,6 +169,17 @@ export function readPreview(
     ),
     lacksSames: lacksSames && !known,
   };
+}
+
+const engineEvent = z.object({ sequence: z.number(), timestamp: z.number() });
+
+/** Whether the first line is an engine event. */
+function isEventStream(text: string): boolean {
+  try {
+    return engineEvent.safeParse(JSON.parse(text.split("\n", 1)[0]!)).success;
+  } catch {
+    return false;
+  }
 }
 
 type Step = z.output<typeof preview>["steps"][number];

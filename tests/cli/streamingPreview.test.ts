@@ -1,0 +1,33 @@
+/** PULUMI_ENABLE_STREAMING_JSON_PREVIEW makes `pulumi preview --json` print engine events instead of steps. */
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { readPreview } from "../../provider/src/cli/previewSteps";
+import { ensurePulumi, offlineEnv, pathWith } from "../../scripts/cli";
+import { commandArgv } from "./process";
+
+test("preview reads the output of Pulumi with the variable set, and refuses a saved stream by name", async (t) => {
+  const cwd = mkdtempSync(join(tmpdir(), "pacemaker-streaming-"));
+  t.after(() => rmSync(cwd, { recursive: true }));
+  const { bin } = await ensurePulumi(() => undefined);
+  const env = {
+    ...offlineEnv(cwd),
+    HOME: cwd,
+    PATH: pathWith(bin, process.env.PATH ?? ""),
+    PULUMI_ENABLE_STREAMING_JSON_PREVIEW: "true",
+  };
+  const run = ([program = "", ...args]: readonly string[]) =>
+    spawnSync(program, args, { cwd, env, encoding: "utf8" });
+  // The project has no program, so its preview fails, and the command ends before it contacts a node.
+  writeFileSync(join(cwd, "Pulumi.yaml"), "name: empty\nruntime: nodejs\n");
+  assert.equal(run(["pulumi", "stack", "init", "test"]).status, 0);
+
+  const { stderr } = run([...commandArgv, "preview", "--host", "127.0.0.1"]);
+  assert.match(stderr, /^Pulumi's own preview failed:/);
+
+  const { stdout } = run(["pulumi", "preview", "--json"]);
+  assert.throws(() => readPreview(stdout), /it is a stream of engine events/);
+});
