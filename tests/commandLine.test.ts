@@ -2,7 +2,8 @@ import test from "node:test";
 import assert from "node:assert/strict";
 import {
   isPreviewCommand,
-  leavesOut,
+  includesGroup,
+  targetsOnlyClones,
   namesOthers,
   mayBePreview,
   namesPart,
@@ -52,7 +53,7 @@ test("of a resource whose name is not known yet, its type decides", () => {
 
 test("runs that leave out the group of a member", () => {
   const isLeftOut = (...words: string[]) =>
-    leavesOut(["pulumi", "up", ...words], "smtp-stack", urn);
+    includesGroup(["pulumi", "up", ...words], "smtp-stack", urn) === false;
   const group = urn.replace("FloatingIp::smtp_ip", "ResourceGroup::smtp-stack");
   assert.equal(isLeftOut("--target", urn), true);
   assert.equal(isLeftOut(`-t=${urn}`), true);
@@ -66,6 +67,40 @@ test("runs that leave out the group of a member", () => {
   assert.equal(isLeftOut("--exclude=**ResourceGroup**"), true);
   assert.equal(isLeftOut("--exclude", "**::other"), false);
   assert.equal(isLeftOut("--target", urn, "--target-dependents"), false);
+});
+
+test("--target-replace is a target, and a group that may be left out does not count as included", () => {
+  const includes = (member: string | undefined, ...words: string[]) =>
+    includesGroup(["up", ...words], "smtp-stack", member);
+  const plain = urn.replace("pacemaker:index:SmtpStack$", "");
+  const other = urn.replace("FloatingIp::smtp_ip", "ResourceGroup::other");
+  assert.equal(includes(urn, "--target-replace", urn), false);
+  assert.equal(includes(urn, "--target-replace", "**"), true);
+  assert.equal(includes(urn, "--exclude", "**::db"), true);
+  assert.equal(
+    includes(urn, "--exclude", "**::db", "--exclude-dependents"),
+    undefined,
+  );
+  assert.equal(includes(urn, "--target", urn, "--target", other), undefined);
+  assert.equal(includes(urn, "--target", urn, "--target-dependents"), true);
+  assert.equal(includes(urn, "-t", urn, "--target-dependents=false"), false);
+  assert.equal(includes(plain, "-t", plain, "--target-dependents"), undefined);
+  assert.equal(includes(undefined, "--target", urn), undefined);
+  assert.equal(includes(undefined), true);
+});
+
+test("a clone's resource is known to stay only if no target can be that resource", () => {
+  const stays = (...words: string[]) =>
+    targetsOnlyClones(["destroy", ...words], "db-clone");
+  const types = "urn:pulumi:s::p::pulumi-nodejs:dynamic/pacemaker";
+  assert.equal(stays("-t", `${types}:Clone::any-name`), true);
+  assert.equal(stays("-t", "**::db-clone"), true);
+  assert.equal(
+    stays("-t", "**::db-clone", "-t", `${types}:Primitive::database`),
+    false,
+  );
+  assert.equal(stays("-t", "**"), false);
+  assert.equal(stays("--exclude-protected"), false);
 });
 
 test("runs that are about a part of the resources", () => {
@@ -128,4 +163,7 @@ test("what is left as it is: what others are named for, or what is excluded by i
     assert.equal(isLeft(`--target=${all}`), false, all);
   assert.equal(isLeft("--exclude", "**::db"), true);
   assert.equal(isLeft("--exclude-protected"), false);
+  assert.equal(isLeft("--target-replace", "**::web"), true);
+  assert.equal(isLeft("--exclude", "**::files"), false);
+  assert.equal(isLeft("--exclude", "**::files", "--exclude-dependents"), true);
 });

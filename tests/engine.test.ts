@@ -56,6 +56,21 @@ const dynamic = ["cmd/dynamic-provider/index.js", address];
 
 const ways: Record<string, [between: string[][], script: string[]]> = {
   "dynamic providers": [[["pulumi-resource-pulumi-nodejs"]], dynamic],
+  "dynamic providers, with --logflow and --tracing": [
+    [["pulumi-resource-pulumi-nodejs"]],
+    [
+      dynamic[0]!,
+      "--logtostderr",
+      "-v=3",
+      "--tracing",
+      "127.0.0.1:9411",
+      address,
+    ],
+  ],
+  "dynamic providers, behind a shim for node": [
+    [["pulumi-resource-pulumi-nodejs"], ["volta-shim", ...dynamic]],
+    dynamic,
+  ],
   "the plugin as a program": [
     [],
     ["pulumi-resource-pacemaker", "--logtostderr", address],
@@ -77,6 +92,22 @@ for (const [way, [between, script]] of Object.entries(ways))
       },
     );
   });
+
+test("the CLI is found under another name", () => {
+  assert.deepEqual(learnt([["/opt/pulumi-3.259", "preview"]], dynamic), {
+    address,
+    isPreview: true,
+    asksAboutAll: true,
+  });
+});
+
+test("a run whose command line is not found may leave resources out", () => {
+  assert.deepEqual(learnt([preview, ["sandbox"]], dynamic), {
+    address,
+    isPreview: false,
+    asksAboutAll: false,
+  });
+});
 
 test("any other process learns nothing", () => {
   assert.deepEqual(learnt([preview], ["index.js", address]), {

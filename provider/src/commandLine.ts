@@ -10,6 +10,12 @@ export const isPreviewCommand = (words: readonly string[]): boolean =>
 export const isDestroyCommand = (words: readonly string[]): boolean =>
   holdsCommand(words, ["destroy", "down", "dn"]);
 
+/** Whether a command line has one of the CLI's commands that run providers. */
+export const isEngineCommand = (words: readonly string[]): boolean =>
+  isPreviewCommand(words) ||
+  isDestroyCommand(words) ||
+  holdsCommand(words, ["up", "update", "refresh", "import", "watch"]);
+
 /** Whether it is that of an update which shows a preview first. */
 export const isUpdateWithPreview = (words: readonly string[]): boolean =>
   holdsCommand(words, ["up", "update"]) &&
@@ -45,48 +51,84 @@ export function namesReplacement(
   return named.some((name) => patternOf(name).test(urn));
 }
 
+const targetOptions = ["--target", "-t", "--target-replace"];
+const excludeOptions = ["--exclude", "-x"];
+
 /**
- * Whether these words of a command line leave out the group of a member. A wildcard is held against the URN that the group has where
- * the program calls it as the cluster does.
+ * Whether a command line includes the group of a member in the run. Only the member's URN is known, so the patterns are matched
+ * against the URN of a sibling whose Pulumi name is the group's id.
+ *
+ * @returns undefined if the command line does not settle it: the group may have another name, or may be a dependent.
  */
-export function leavesOut(
+export function includesGroup(
   argv: readonly string[],
   group: string,
   member: string | undefined,
-): boolean {
-  const urn = member?.replace(/\w+::(?:(?!::).)*$/, `ResourceGroup::${group}`);
-  const names = (name: string): boolean =>
-    urn === undefined || patternOf(name).test(urn);
-  const targets = givenTo(argv, ["--target", "-t"]);
-  const isTarget = (name: string): boolean =>
-    name.includes("*") ? names(name) : /(ResourceGroup|SmtpStack)::/.test(name);
-  return (
-    (targets.length > 0 &&
-      !argv.includes("--target-dependents") &&
-      !targets.some(isTarget)) ||
-    (urn !== undefined && givenTo(argv, ["--exclude", "-x"]).some(names))
-  );
+): boolean | undefined {
+  const targets = givenTo(argv, targetOptions);
+  const excludes = givenTo(argv, excludeOptions);
+  if (targets.length + excludes.length === 0) return true;
+  if (member === undefined) return undefined;
+  const urn = member.replace(/\w+::(?:(?!::).)*$/, `ResourceGroup::${group}`);
+  const matches = (name: string): boolean => patternOf(name).test(urn);
+  const hasGroupType = (name: string): boolean => /ResourceGroup::/.test(name);
+  if (targets.length === 0) {
+    if (excludes.some(matches)) return false;
+    return hasFlag(argv, "--exclude-dependents") || excludes.some(hasGroupType)
+      ? undefined
+      : true;
+  }
+  if (targets.some(matches)) return true;
+  // The group of an SmtpStack depends on its members. Another group may name them as plain strings.
+  if (hasFlag(argv, "--target-dependents"))
+    return member.includes(":SmtpStack$") ? true : undefined;
+  return targets.some(hasGroupType) ? undefined : false;
 }
 
-/** Whether these words of a command line choose among the resources. */
+/** Whether a command line limits the run to some of the resources. */
 export function namesPart(argv: readonly string[]): boolean {
-  const options = ["--target", "-t", "--exclude", "-x", "--target-replace"];
   return (
-    givenTo(argv, options).length > 0 ||
-    argv.some((word) => /^--exclude-protected(=true)?$/.test(word))
+    givenTo(argv, [...targetOptions, ...excludeOptions]).length > 0 ||
+    hasFlag(argv, "--exclude-protected")
   );
 }
 
-/** Whether these words of a command line leave an object as it is: they name others as targets, or exclude it. */
+/** Whether a command line may leave a resource out of the run. Its Pulumi name is assumed to be its id. */
 export function namesOthers(argv: readonly string[], id: string): boolean {
   const isIts = (name: string): boolean =>
     patternOf(name.split("::").at(-1)!).test(id) ||
     patternOf(name).test(`urn:pulumi:stack::project::type::${id}`);
-  const targets = givenTo(argv, ["--target", "-t"]);
-  return targets.length > 0
-    ? !targets.some(isIts)
-    : givenTo(argv, ["--exclude", "-x"]).some(isIts);
+  const targets = givenTo(argv, targetOptions);
+  if (targets.length > 0) return !targets.some(isIts);
+  const excludes = givenTo(argv, excludeOptions);
+  return hasFlag(argv, "--exclude-dependents")
+    ? excludes.length > 0
+    : excludes.some(isIts);
 }
+
+/** Whether a command line has targets, and each of them is the given clone, another clone or a constraint. */
+export function targetsOnlyClones(
+  argv: readonly string[],
+  clone: string,
+): boolean {
+  const targets = givenTo(argv, targetOptions);
+  return (
+    targets.length > 0 &&
+    targets.every(
+      (name) =>
+        /:(Clone|\w+Constraint)::/.test(name) ||
+        name.split(/::|\*/).at(-1) === clone,
+    )
+  );
+}
+
+/** Whether a boolean option is on. The values are those of Go's `strconv.ParseBool`. */
+const hasFlag = (argv: readonly string[], option: string): boolean =>
+  argv.some(
+    (word) =>
+      word.startsWith(option) &&
+      /^(=(1|t|true))?$/i.test(word.slice(option.length)),
+  );
 
 /** What a command line gives to these options, each as the next word, behind "=", or right behind a single letter. */
 function givenTo(argv: readonly string[], options: string[]): string[] {
@@ -136,9 +178,11 @@ export function withOptionsOf(
           .filter(Boolean)
           .map((urn) => `${option}=${urn}`),
       ),
-    ...["--target-dependents", "--exclude-protected"].filter((option) =>
-      isYes(variable(option)),
-    ),
+    ...[
+      "--target-dependents",
+      "--exclude-dependents",
+      "--exclude-protected",
+    ].filter((option) => isYes(variable(option))),
   ];
 }
 

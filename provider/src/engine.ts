@@ -1,22 +1,24 @@
 /**
- * What the provider process can learn from Pulumi's engine and tell it, beyond what the handlers are given: which resource
- * a call is about, whether the person has seen the preview already, and words that stand under their resource. Nothing
- * here is promised by Pulumi: whatever is missing, the provider does without.
+ * What the provider process can learn from Pulumi's engine and tell it, beyond the arguments of the handlers: the URN of a call,
+ * the CLI's command line, and diagnostics that are shown under their resource. Pulumi supports none of this, so each answer may
+ * be missing. Each function then returns the answer that deletes and stops the least.
  */
 import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import type { Message } from "./cluster/report";
 import {
+  includesGroup,
   isDestroyCommand,
+  isEngineCommand,
   isPreviewCommand,
   isUpdateWithPreview,
   isYes,
-  leavesOut,
   mayBePreview,
   namesOthers,
   namesPart,
   namesReplacement,
+  targetsOnlyClones,
   withOptionsOf,
 } from "./commandLine";
 
@@ -105,11 +107,10 @@ const isPlugin = (script: string): boolean =>
 /** The engine that has started this process to run providers: it gives its address. Undefined in any other process. */
 export function engineAddress(): string | undefined {
   const [, script = "", ...words] = process.argv;
-  // Words for the log may come before it.
-  const address = isPlugin(script)
-    ? words.at(-1)
-    : /[\\/]dynamic-provider[\\/]/.test(script)
-      ? words[0]
+  // The engine puts `--logtostderr`, `-v=N` and `--tracing X` before its address.
+  const address =
+    isPlugin(script) || /[\\/]dynamic-provider([\\/]|$)/.test(script)
+      ? words.at(-1)
       : undefined;
   return address !== undefined && /:\d+$/.test(address) ? address : undefined;
 }
@@ -191,20 +192,20 @@ export const isPreviewAlone = (): boolean => isCommandOfRun(isPreviewCommand);
 
 const isCommandOfRun = (
   isMeant: (words: readonly string[]) => boolean,
-): boolean =>
-  holdsOfRun(
-    ([program = "", ...words]) =>
-      /(^|\/)pulumi$/.test(program) && isMeant(words),
-  );
+): boolean => askCommandLine(isMeant) ?? false;
 
-/** Whether it holds of the CLI's command line; where that cannot be seen, it does not. */
-function holdsOfRun(holds: (argv: readonly string[]) => boolean): boolean {
-  if (!isProviderProcess()) return false;
-  try {
-    return holds(argvOfCli());
-  } catch {
-    return false;
-  }
+/**
+ * Answers a question about the CLI's arguments. A process that Pulumi did not start has none.
+ *
+ * @returns undefined if the command line cannot be read.
+ */
+function askCommandLine<Answer>(
+  question: (words: readonly string[]) => Answer,
+): Answer | undefined {
+  const engine = engineAddress();
+  if (engine === undefined) return question([]);
+  if (known === undefined) known = argumentsOfCli(engine);
+  return known === null ? undefined : question(known);
 }
 
 /**
@@ -212,43 +213,44 @@ function holdsOfRun(holds: (argv: readonly string[]) => boolean): boolean {
  * calls no diff, and asks for a check as if nothing had been there.
  *
  * @param type the end of its type token, with a small letter
- * @param urn undefined of the first call of a process, which was read before this module was: then any of the type counts
+ * @param urn if it is undefined, any resource of the type counts
  */
 export function isAskedToReplace(
   type: string,
   urn: string | undefined,
 ): boolean {
-  return holdsOfRun((argv) => namesReplacement(argv, type, urn));
+  return askCommandLine((argv) => namesReplacement(argv, type, urn)) ?? false;
 }
 
 /**
- * Whether the run that this process belongs to leaves out the group of a member, because a person has named what to change, or what
- * not to.
+ * Whether this run includes the group of a member. Undefined if that is not known.
  *
- * @param member its URN, where that is known
+ * @param member the member's URN, if it is known
  */
-export function leavesGroupOut(
+export function isGroupInRun(
   group: string,
   member: string | undefined,
-): boolean {
-  return holdsOfRun((argv) => leavesOut(argv, group, member));
+): boolean | undefined {
+  return askCommandLine((argv) => includesGroup(argv, group, member));
 }
 
-/** Whether a person has named what the run that this process belongs to is to change, or not to. */
+/** Whether this run may be limited to some of the resources. True if the command line cannot be read. */
 export function isPartOnly(): boolean {
-  return holdsOfRun(namesPart);
+  return askCommandLine(namesPart) ?? true;
 }
 
 /** Whether Pulumi checks each resource of the program in this run, and compares each that is in the state. */
 export const asksAboutAll = (): boolean =>
   !isPartOnly() && !isYes(process.env.PULUMI_ENABLE_LEGACY_DIFF);
 
-/**
- * Whether a person has the run that this process belongs to leave an object as it is, by naming others, or it. Pulumi's name of it is
- * mostly its id.
- */
+/** Whether this run may leave a resource out. True if the command line cannot be read. */
 export function leavesAsIs(id: string): boolean {
-  return holdsOfRun((argv) => namesOthers(argv, id));
+  return askCommandLine((argv) => namesOthers(argv, id)) ?? true;
+}
+
+/** Whether the targets of this run are known to leave out the resource that a clone holds. */
+export function leavesCloneContentOut(clone: string): boolean {
+  return askCommandLine((argv) => targetsOnlyClones(argv, clone)) ?? false;
 }
 
 function followsPreview(engine: string): boolean {
@@ -267,19 +269,28 @@ function followsPreview(engine: string): boolean {
   }
 }
 
-let known: readonly string[] = [];
+/** The CLI's arguments, which are read once. Null if they cannot be read. */
+let known: readonly string[] | null | undefined;
 
-/** The command line of the CLI that has started this process; empty where it has ended. It is asked for with each resource. */
-function argvOfCli(): readonly string[] {
-  if (known.length === 0)
-    known = withOptionsOf(process.env, argvOf(cliOf(String(process.ppid))));
-  return known;
+/**
+ * Finds the CLI among the ancestors of this process, whatever its name. The processes in between are Pulumi's script or language
+ * host, or a shim such as Volta's, which has the engine's address among the arguments that it passes on.
+ */
+function argumentsOfCli(engine: string): readonly string[] | null {
+  const isBetween = (argv: readonly string[]): boolean =>
+    argv.some((word) => word.includes(engine)) ||
+    argv.slice(0, 2).some((word) => /pulumi-(resource|language)-/.test(word));
+  try {
+    let pid = String(process.ppid);
+    while (isBetween(argvOf(pid))) pid = parentOf(pid);
+    const words = argvOf(pid).slice(1);
+    return isEngineCommand(words) ? withOptionsOf(process.env, words) : null;
+  } catch {
+    return null;
+  }
 }
 
-/** The CLI's process: between it and us there may be the script that it started, or its host for Node.js. */
-function cliOf(pid: string): string {
-  if (!argvOf(pid).some((word) => /pulumi-(resource|language)-/.test(word)))
-    return pid;
+function parentOf(pid: string): string {
   if (process.platform === "darwin") return shownByPs("ppid", pid);
   const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
   return stat.slice(stat.lastIndexOf(")") + 2).split(" ")[1] ?? "";

@@ -55,6 +55,58 @@ test("so it does where the run that made the new one ended before the old one we
   assert.notEqual(cluster.runsOn("web_ip"), undefined);
 });
 
+/** An address in a state without a URN. As without the patched prototypes, only `check` learns a URN, from the program. */
+async function withoutUrns() {
+  const { cluster, connection } = newCluster();
+  const inputs = {
+    ...{ connection, resourceId: `ip_${connection.user}`, ip: "192.0.2.31" },
+    monitorInterval: "30s",
+  };
+  const { id, outs } = await floatingIp.create({ ...inputs });
+  const check = async (olds: Record<string, unknown>) =>
+    (await floatingIp.check(olds, { ...inputs, __urn: urnOf("new") })).inputs;
+  const staysAfterDelete = async () => {
+    await floatingIp.delete(id, outs);
+    return cluster.runsOn(id) !== undefined;
+  };
+  return { id, outs, inputs, check, staysAfterDelete };
+}
+
+test("a renamed resource stays if the requests' URNs cannot be seen", async () => {
+  const { check, staysAfterDelete } = await withoutUrns();
+  const { outs } = await floatingIp.create(await check({}));
+  assert.equal(await staysAfterDelete(), true);
+  assert.equal(outs.__urn, undefined, "a stored URN would go stale");
+});
+
+test("it also stays in the run after an interrupted rename", async () => {
+  const { id, outs, inputs, check, staysAfterDelete } = await withoutUrns();
+  await floatingIp.diff(id, outs, await check(inputs));
+  assert.equal(await staysAfterDelete(), true);
+});
+
+test("without URNs, a resource that Pulumi replaces after an empty diff is deleted", async () => {
+  const { id, outs, inputs, check, staysAfterDelete } = await withoutUrns();
+  await floatingIp.diff(id, outs, await check(inputs));
+  await check({});
+  assert.equal(await staysAfterDelete(), false);
+});
+
+test("without URNs, a resource that only a refresh has diffed is deleted", async () => {
+  const { id, outs, inputs, staysAfterDelete } = await withoutUrns();
+  await floatingIp.diff(id, outs, { ...inputs });
+  assert.equal(await staysAfterDelete(), false);
+});
+
+test("a refresh of the old resource after the new one was created does not make it the owner", async () => {
+  const { id, outs, inputs, check, staysAfterDelete } = await withoutUrns();
+  await floatingIp.create(await check({}));
+  const old = { ...inputs };
+  for (const one of [old, outs]) noteUrn(one, urnOf("old"));
+  await floatingIp.diff(id, outs, old);
+  assert.equal(await staysAfterDelete(), true);
+});
+
 test("what leaves the program as its key changes is deleted with the new key", async () => {
   const { cluster, connection } = newCluster();
   const inputs = (resourceId: string, ip: string) => ({

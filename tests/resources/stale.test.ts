@@ -54,24 +54,32 @@ test("a run that asks the cluster nothing leaves outputs as they are", async () 
   assert.deepEqual(cluster.log, []);
 });
 
-test("what a run has seen is what its outputs say, and the cluster is not touched for it", async () => {
-  const { cluster, inputs, member, web } = await failedOver();
+test("a failover does not change the answer of diff, so a saved plan stays valid", async () => {
+  const { inputs, member, web } = await failedOver();
   const wanted = { ...inputs.web_ip, monitorInterval: "20s" };
   await floatingIp.diff("web_ip", member, wanted);
   await floatingIp.update("web_ip", member, wanted);
-  const commits = cluster.commits.length;
-  const { changes, replaces } = await resourceGroup.diff(
-    "web",
-    web,
-    inputs.web,
+  const { changes } = await resourceGroup.diff("web", web, inputs.web);
+  assert.equal(changes, false);
+  assert.equal(
+    told.at(-1),
+    'warning: web: its output activeNode is out of date. "pulumi refresh" updates it.',
   );
-  assert.equal(changes, true);
-  assert.deepEqual(replaces, []);
-  const { outs } = await resourceGroup.update("web", web, inputs.web);
-  assert.deepEqual(outs, { ...web, activeNode: "node-02" });
+});
+
+test("an update of the state alone stores the node that the run has seen, and does not touch the cluster", async () => {
+  const { cluster, inputs, member, web } = await failedOver();
+  await floatingIp.update("web_ip", member, {
+    ...inputs.web_ip,
+    monitorInterval: "20s",
+  });
+  const commits = cluster.commits.length;
+  const { outs } = await resourceGroup.update("web", web, {
+    ...inputs.web,
+    rollback: true,
+  });
+  assert.deepEqual(outs, { ...web, rollback: true, activeNode: "node-02" });
   assert.equal(cluster.commits.length, commits);
-  const again = await resourceGroup.diff("web", outs, inputs.web);
-  assert.equal(again.changes, false);
 });
 
 test("what was left as it is before anything was seen is named", async () => {

@@ -35,6 +35,12 @@ export interface Handlers {
   delete(id: string, props: Properties): Promise<void>;
 }
 
+/** The URN of a call: from the request if that can be seen, and otherwise from the input that the program passes to `check`. */
+export function declaredUrn(properties: Properties): string | undefined {
+  const { __urn } = properties;
+  return urnOf(properties) ?? (typeof __urn === "string" ? __urn : undefined);
+}
+
 /** What a handler says stands under its resource, and has arrived when the handler answers. */
 export function told(all: Handlers): Handlers {
   const each = Object.entries(all).map(([name, handler]) => [
@@ -42,9 +48,9 @@ export function told(all: Handlers): Handlers {
     async (...values: unknown[]) => {
       // Each is given the properties that it is about last.
       const properties = values.at(-1) as Properties;
-      const { resourceId, __urn } = properties;
-      const urn = urnOf(properties) ?? __urn;
-      if (typeof urn === "string" && typeof resourceId === "string")
+      const { resourceId } = properties;
+      const urn = declaredUrn(properties);
+      if (urn !== undefined && typeof resourceId === "string")
         nameResource(resourceId, urn);
       try {
         return await (handler as (...values: unknown[]) => Promise<unknown>)(

@@ -5,6 +5,7 @@ import {
   tryEverywhere,
   freeLeftAlone,
 } from "../cluster/change/change";
+import { abandon, reclaim } from "../cluster/change/abandoned";
 import { warn } from "../cluster/report";
 import { leaveDisabled } from "../cluster/change/move";
 import { keepRole, noteBereft, noteDisabled } from "../cluster/change/waiting";
@@ -24,7 +25,7 @@ import {
 } from "../cluster/transaction/observe";
 import type { Plan } from "../cluster/transaction/changes";
 import { transact } from "../cluster/transaction/transact";
-import { isPartOnly, leavesAsIs, previewWasSeen } from "../engine";
+import { isPartOnly, leavesCloneContentOut, previewWasSeen } from "../engine";
 import { PacemakerError } from "../errors";
 import { contentOf, type Cib } from "../model/cib";
 import { isDisabled, isStaged, unstage } from "../model/staging";
@@ -42,6 +43,7 @@ import type { CloneArgs, CloneOutputs } from "./classes/clone";
 import { gateSchema, objectSchema } from "./common";
 import { define, inputsOf } from "./define";
 import { asStrings, attributes, flag, id } from "./inputs";
+import { keptOf } from "./kept";
 import { awaits, isAwaited, isDeclared, isOwnOn, noteArrived } from "./program";
 import {
   isMadeAnew,
@@ -122,6 +124,7 @@ export const clone = define<Known>()({
     await transact(cluster, `start what waits for ${resourceId}`, plan);
     noteArrived(cluster, resourceId);
     const { cib } = await observeRecent(cluster);
+    await reclaim(cluster, cib.clones.get(resourceId));
     const content = contentOf(cib, resource);
     await cleanUpFailures(cluster, status, content);
     // What is only taken over stays as it is.
@@ -192,17 +195,24 @@ export const clone = define<Known>()({
     };
   },
 
-  async remove(state) {
+  async remove(state, undoes) {
     const cluster = clusterOf(state.connection);
     const { resourceId } = state;
     await untilItsTurn(cluster, resourceId);
     const { cib: seen } = await observeRecent(cluster);
-    if (!seen.clones.has(resourceId)) return;
+    const found = seen.clones.get(resourceId);
+    if (!found) return;
+    const fate = contentFate(cluster, state);
+    if (fate === "may stay" && !undoes && !isDisabled(found))
+      return abandon(cluster, resourceId, resourceId, {
+        staying: [found.content],
+        uncertain: [],
+      });
     const isOwn = isOwnOn(cluster, state.resource);
     const references = seen.references.filter(({ id }) => !isOwn(id));
     warnOfReferences(cluster, { ...seen, references }, resourceId);
     // Then what it was of stays stopped: the operator has not enabled that.
-    const wasDisabled = isDisabled(seen.clones.get(resourceId)!);
+    const wasDisabled = isDisabled(found);
     if (wasDisabled) noteDisabled(cluster, resourceId);
     const content = (cib: Cib) =>
       contentOf(cib, cib.clones.get(resourceId)?.content ?? "");
@@ -210,12 +220,7 @@ export const clone = define<Known>()({
     await sayingWhatStays(cluster, content(seen), async () => {
       await stopResources(cluster, resourceId, content, resourceId);
       // What goes too stays stopped until then, and what is not the program's is left as pcs would leave it.
-      const goesToo =
-        state.contentIsDeclared === true &&
-        !leavesAsIs(state.resource) &&
-        !isDeclared(cluster, state.resource);
-      const staying = (cib: Cib) =>
-        isMadeAnew(state) || goesToo ? [] : content(cib);
+      const staying = (cib: Cib) => (fate === "waits" ? [] : content(cib));
       const { cib } = await transact(
         cluster,
         `delete ${resourceId}`,
@@ -235,6 +240,25 @@ export const clone = define<Known>()({
     });
   },
 });
+
+/**
+ * What becomes of the resource in a deleted clone. It "waits", stopped, for its own delete or for the next clone; it "runs alone"
+ * if it is known to stay without the clone; and it "may stay" if Pulumi retains it or may leave it out of this run.
+ */
+function contentFate(
+  cluster: Cluster,
+  state: Inputs & Partial<Known>,
+): "waits" | "runs alone" | "may stay" {
+  if (isMadeAnew(state)) return "waits";
+  if (isDeclared(cluster, state.resource)) return "runs alone";
+  if (keptOf(state).retained.length > 0) return "may stay";
+  if (
+    state.contentIsDeclared !== true ||
+    leavesCloneContentOut(state.resourceId)
+  )
+    return "runs alone";
+  return isPartOnly() ? "may stay" : "waits";
+}
 
 /** Starts what was stopped for its clone to go, unless an operator had disabled that. */
 function planStaying(

@@ -9,14 +9,15 @@ import type { Connection } from "../connection";
 import {
   isAskedToReplace,
   isForCommand,
+  isGroupInRun,
   isPartOnly,
   isPreviewAlone,
-  leavesGroupOut,
   previewWasSeen,
   urnOf,
 } from "../engine";
 import { PacemakerError } from "../errors";
 import { toItsEnd } from "../lifetime";
+import { leaveAbandonedGroup } from "../cluster/change/abandoned";
 import { noteGone, noteReturning } from "../cluster/change/references";
 import { whileDeleted } from "../cluster/change/stopOrder";
 import { isBereft, noteWhole } from "../cluster/change/waiting";
@@ -53,7 +54,7 @@ import {
   replacedBy,
   replacementOf,
 } from "./replaced";
-import { isRenamed, noteOwner } from "./renamed";
+import { isRenamed, markChecked, noteOwner } from "./renamed";
 import {
   changedInputs,
   incomplete,
@@ -62,9 +63,11 @@ import {
 } from "./difference";
 import { failuresOf, holdsUnknown } from "./inputs";
 import { jumpHostRefusal } from "./jumpHosts";
+import { hasKeptChanged, keptIn, warnOfUnrecordedKept } from "./kept";
 import { noteKind, uniqueId } from "./kinds";
 import {
   atBoundary,
+  declaredUrn,
   marked,
   messageOf,
   partial,
@@ -199,6 +202,11 @@ export function handlers<Inputs extends CommonInputs, Outputs>(
     previous?: Inputs & Outputs,
   ): Promise<Applied<Outputs>> => {
     const made = await kind.apply(inputs, previous);
+    if (previous && "group" in previous && !("group" in inputs))
+      await leaveAbandonedGroup(
+        clusterOf(inputs.connection),
+        inputs.resourceId,
+      );
     const isStaged =
       made.isStaged === true &&
       !(await takenUp(clusterOf(inputs.connection), inputs));
@@ -217,10 +225,13 @@ export function handlers<Inputs extends CommonInputs, Outputs>(
       );
       return { [incomplete]: true };
     }
-    if (!leavesGroupOut(group, urnOf(member))) return {};
+    const isIncluded = isGroupInRun(group, urnOf(member));
+    if (isIncluded) return {};
     warn(
       resourceId,
-      `waits, stopped: its group ${group} is not among the targets of this run. The next "pulumi up" without targets starts it.`,
+      isIncluded === false
+        ? `waits, stopped: its group ${group} is not among the targets of this run. The next "pulumi up" without targets starts it.`
+        : `waits, stopped, for its group ${group}. If this run leaves the group out, the next "pulumi up" without targets starts it.`,
     );
     return { [incomplete]: true };
   };
@@ -450,8 +461,11 @@ export function handlers<Inputs extends CommonInputs, Outputs>(
         const inputs = kind.normalise(news);
         // What stands in the state has been checked: where nothing changes, there is nothing to do.
         const previous = withoutProvider(olds ?? {});
+        delete previous.__kept;
+        const checked = { ...inputs, ...keptIn(given) };
         const isNew = Object.keys(previous).length === 0;
-        const isRenewed = isNew && isAskedToReplace(kind.name, urnOf(given));
+        const isRenewed =
+          isNew && isAskedToReplace(kind.name, declaredUrn(given));
         const isSame = isDeepStrictEqual(inputs, previous);
         const failures = isSame
           ? []
@@ -460,6 +474,11 @@ export function handlers<Inputs extends CommonInputs, Outputs>(
           const cluster = clusterOf(inputs.connection as Connection);
           const { __groups: groups, __replaceOn: replaceOn } = given;
           noteOfProgram(cluster, given);
+          markChecked(
+            inputs as unknown as Inputs,
+            given,
+            uniqueId(kind, inputs.resourceId),
+          );
           if (typeof replaceOn === "string")
             noteReplaceOn(
               inputs,
@@ -491,7 +510,7 @@ export function handlers<Inputs extends CommonInputs, Outputs>(
             : undefined;
         if (claimed)
           failures.push({ property: "", reason: messageOf(claimed) });
-        if (isSame) return { inputs, failures };
+        if (isSame) return { inputs: checked, failures };
         const isToBeLookedAt =
           failures.length === 0 &&
           !holdsUnknown(inputs) &&
@@ -501,7 +520,7 @@ export function handlers<Inputs extends CommonInputs, Outputs>(
           : undefined;
         if (isToBeLookedAt && !refused) expectChange(...changeOf(inputs));
         return {
-          inputs,
+          inputs: checked,
           failures: refused
             ? [{ property: "", reason: messageOf(refused) }]
             : failures,
@@ -577,12 +596,21 @@ export function handlers<Inputs extends CommonInputs, Outputs>(
           (news.__provider !== undefined && olds.__provider === undefined) ||
           isUnfinished(kind, olds) ||
           isWaitedFor(news) ||
-          // An "up" that has nothing to do looks at nothing, and could not end what a preview alone says.
-          (!isPreviewAlone() && isStale(olds));
+          hasKeptChanged(olds, news);
+        // A stale activeNode is not a change: a failover after `preview --save-plan` would make Pulumi reject the plan.
+        if (
+          !isChanged &&
+          isStale(olds) &&
+          !isOfRefresh(news.connection as Connection)
+        )
+          warn(
+            String(olds.resourceId),
+            `its output activeNode is out of date. "pulumi refresh" updates it.`,
+          );
+        if (!isChanged && isHeard) warnOfUnrecordedKept(olds, news);
         if (kind.isWaitedFor && !holdsUnknown(news))
           noteRest(withoutProvider(olds), news, isChanged);
         return {
-          // Where only the outputs are out of date, the update brings these, and touches nothing.
           changes: isChanged,
           replaces,
           // Ids are unique in a cluster: the old one must be gone before the new one can be made.

@@ -4,6 +4,7 @@ import {
   observeRecent,
   observeShared,
 } from "../cluster/transaction/observe";
+import { abandon, isAbandoned, reclaim } from "../cluster/change/abandoned";
 import { cleanUpFailures, freeLeftAlone } from "../cluster/change/change";
 import { clusterOf, type Cluster } from "../cluster/nodes/members";
 import { noteLooked } from "../cluster/nodes/stranded";
@@ -53,6 +54,7 @@ import { parsePrefix } from "../model/values";
 import {
   isDisabled,
   isStaged,
+  isToStop,
   movingMark,
   stagedMark,
   unstage,
@@ -93,6 +95,7 @@ import {
   withoutCold,
 } from "./inputs";
 import type { Properties } from "./lifecycle";
+import { survivorsOf } from "./survivors";
 import { isVerified, verifyStarted } from "./verify";
 import { refuseToStrandAll, refuseToStrandByNarrowing } from "./queues";
 import {
@@ -180,6 +183,8 @@ export const resourceGroup = define<Known>()({
         last,
         replacedId(inputs),
       );
+      if (inputs.standby === "hot")
+        await reclaim(cluster, partsOf(inputs, cib).clone);
       noteArranged(cluster, resourceId, members);
       return { ...changed, outputs: foreignIn(cluster, inputs, previous) };
     }
@@ -210,6 +215,7 @@ export const resourceGroup = define<Known>()({
       ],
       { makes: resourceId },
     );
+    await reclaim(cluster, before.groups.get(resourceId));
     noteArranged(cluster, resourceId, members);
     await freeLeftAlone(cluster, status, members);
     await leave(leaving.slice(0, 1));
@@ -379,13 +385,47 @@ export const resourceGroup = define<Known>()({
     // Where an earlier run got no further, its members still wait to be started.
     if (!found && state.standby !== "hot")
       return startAlone(cluster, state.members);
-    refuseParent(found);
+    const isInAbandonedClone = isAbandoned(
+      cib.clones.get(found?.parent?.id ?? ""),
+    );
+    if (!isInAbandonedClone) refuseParent(found);
     refuseShared(found);
     const holder = state.standby === "hot" ? partsOf(state, cib).clone : found;
     if (holder && isDisabled(holder)) noteDisabled(cluster, state.resourceId);
-    if (!undoes && !isMadeAnew(state)) {
+    const isForGood = !undoes && !isMadeAnew(state);
+    const held = state.members.filter((member) => {
+      const one = cib.primitives.get(member);
+      return (
+        one !== undefined &&
+        one.group === found?.id &&
+        !(movingMark in one.meta) &&
+        !isLeftAlone(cluster, state, member)
+      );
+    });
+    const survivors = survivorsOf(cluster, state, held);
+    // If all members are known to stay, nothing stops and no mail is stranded.
+    const allStay = state.members.every((one) =>
+      survivors.staying.includes(one),
+    );
+    if (isForGood && !allStay) {
       await refuseToStrandAll(cluster, cib, state);
       noteLooked(cluster, state.members);
+    }
+    const mayStopSurvivor = [...survivors.staying, ...survivors.uncertain].some(
+      (one) => !isToStop(cib.primitives.get(one)!),
+    );
+    if (holder && isInAbandonedClone)
+      return abandon(cluster, state.resourceId, holder.id, {
+        staying: survivors.staying,
+        uncertain: held.filter((one) => !survivors.staying.includes(one)),
+      });
+    if (holder && isForGood && mayStopSurvivor && !isDisabled(holder)) {
+      await abandon(cluster, state.resourceId, holder.id, survivors);
+      const leaving = (found?.members ?? []).filter(
+        (one) => cib.primitives.get(one)?.meta[movingMark] === one,
+      );
+      await leaveGroup(cluster, state.resourceId, leaving);
+      return startAlone(cluster, leaving);
     }
     if (!found) {
       const wasDisabled = holder !== undefined && isDisabled(holder);

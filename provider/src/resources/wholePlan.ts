@@ -9,14 +9,10 @@ import { expectQuestions, expectRehearsal } from "../cluster/preview/ready";
 import { warn, withoutWords } from "../cluster/report";
 import { observeShared } from "../cluster/transaction/observe";
 import type { Connection } from "../connection";
-import {
-  isAskedToReplace,
-  isForCommand,
-  isPreviewAlone,
-  urnOf,
-} from "../engine";
+import { isAskedToReplace, isForCommand, isPreviewAlone } from "../engine";
 import { PacemakerError } from "../errors";
 import {
+  declaredUrn,
   messageOf,
   quiet,
   withoutProvider,
@@ -110,7 +106,7 @@ async function noteChecked(
   inputs: Properties,
 ): Promise<PacemakerError | undefined> {
   const { __count: count, __called: called } = given;
-  const urn = urnOf(given);
+  const urn = declaredUrn(given);
   // What ignores all changes keeps what its state has, and that has neither.
   const name = `${kind} ${String(called ?? urn ?? inputs.resourceId)}`;
   const before = all.get(name);

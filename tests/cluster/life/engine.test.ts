@@ -131,7 +131,7 @@ onLab("bookworm", "an engine that is killed", (lab) => {
 });
 
 onLab("bookworm", "what a person is told", (lab) => {
-  test("stands once, under its resource; outputs say what the run has seen", async (t) => {
+  test("stands once, under its resource; a stale output is named", async (t) => {
     await makeUnit(t, lab(), "life-one");
     const text = (last: number, more: object) =>
       programOf(
@@ -181,7 +181,7 @@ onLab("bookworm", "what a person is told", (lab) => {
     );
     noWaitTimedOut(outcome);
 
-    // A node is lost, and the run which sees that says in its outputs where things are.
+    // A node is lost, and the run which sees that warns of the stale output.
     delete project.env.PULUMI_PARALLEL_DIFF;
     const lost = await whereAre(lab(), members);
     await onNode(lab(), lost, "pcs", "cluster", "stop", "--force");
@@ -202,9 +202,11 @@ onLab("bookworm", "what a person is told", (lab) => {
     project.writeProgram(text(33, { monitorInterval: "25s" }));
     const seen = succeeded(await project.up());
     assert.match(seen.output, new RegExp(`offline: ${lost}`));
-    assert.equal((await project.outputs()).web, now);
-    assert.deepEqual(seen.changes, { same: 2, update: 2 });
+    assert.match(seen.output, /web: its output activeNode is out of date/);
+    assert.deepEqual(seen.changes, { same: 3, update: 1 });
+    succeeded(await project.refresh());
     nothingChanged(await project.up());
+    assert.equal((await project.outputs()).web, now);
     succeeded(await project.destroy());
   });
 });

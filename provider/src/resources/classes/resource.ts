@@ -6,6 +6,7 @@ import {
   connectionSecrets,
   type ConnectionArgs,
 } from "./connection";
+import { keptInput, registerKept } from "./kept";
 import { replacedInOrder } from "./options";
 import {
   awaitedInput,
@@ -25,7 +26,6 @@ import {
   ownName,
   ownOfType,
   programInput,
-  urnInput,
   whereaboutsOf,
 } from "./program";
 import type { PlacementName } from "./placement";
@@ -124,6 +124,20 @@ function membersIn(args: object): (string | undefined)[] {
     : [];
 }
 
+/**
+ * The resource's URN, for `check`: Pulumi does not pass it to a dynamic provider. It is not stored, because an alias or `pulumi
+ * state rename` would make it stale. It is a promise, because an Output would make the resource depend on its parent.
+ */
+function urnInput(
+  token: string,
+  name: string,
+  parent: pulumi.Resource | undefined,
+): Promise<string> {
+  return new Promise((resolve) =>
+    pulumi.createUrn(name, token, parent).apply(resolve),
+  );
+}
+
 /** By the end of the type token. */
 const classes = new Map<string, ClassFacts>();
 
@@ -166,6 +180,8 @@ export function resourceClass<Args extends CommonArgs, Own>({
       const named = isOn?.(args).map(knownId);
       const members = isGroup ? membersIn(args) : [];
       noteDeclared(resourceId, type, options);
+      const contents = type === "Clone" ? (named ?? []) : members;
+      if (!isOfFiles(type)) registerKept(resourceId, contents, options);
       if ("maxDisruption" in args && !isOfFiles(type))
         noteLimit(resourceId, args.maxDisruption, where);
       const { token, told, aliases } = registrationOf(type, (token) => ({
@@ -195,7 +211,10 @@ export function resourceClass<Args extends CommonArgs, Own>({
           : {}),
         ...ignoredInput(),
         ...promiseInput(),
-        ...urnInput(token, name, options?.parent),
+        __urn: urnInput(token, name, options?.parent),
+        ...(isGroup || type === "Clone"
+          ? { __kept: keptInput(contents, options) }
+          : {}),
         // What is only looked up is not asked about.
         ...((options?.id ?? options?.urn) ? {} : { __count: countInput() }),
       }));
