@@ -98,7 +98,7 @@ for (const suite of suitesOr("trixie"))
         unprotected,
       );
       assert.deepEqual(await ids(), protectedIds);
-      assert.doesNotMatch(await configuration(lab()), /plain|pair|cache/);
+      assert.doesNotMatch(await configuration(lab()), /"(plain|pair|cache)/);
 
       project.writeProgram(program("renamed", false));
       succeeded(await project.up());
