@@ -96,6 +96,16 @@ describe("a deleted group", () => {
     assert.deepEqual(cluster.group("web")?.meta, {});
   });
 
+  test("is adopted again after it has lost a member", async () => {
+    const { b, web, running } = await createGroup();
+    hideCommandLine();
+    await resourceGroup.delete("web", web.outs);
+    await floatingIp.delete("b", b.outs);
+    await floatingIp.create(later(b.inputs));
+    await resourceGroup.create(later(web.inputs));
+    assert.deepEqual(running(), ["a", "b"]);
+  });
+
   test("is removed with its last member, and no member starts in between", async () => {
     const { cluster, a, b, web, running } = await createGroup();
     hideCommandLine();

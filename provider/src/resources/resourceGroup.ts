@@ -162,7 +162,7 @@ export const resourceGroup = define<Known>()({
       foreseeGroup(
         withoutReplaced(cib, inputs, previous),
         wantedOf(cluster, cib, inputs),
-        known ? declared(known) : adopted(inputs),
+        known ? declared(known) : adopted(inputs, cib),
       ),
     );
   },
@@ -173,7 +173,7 @@ export const resourceGroup = define<Known>()({
     const seen = await membersExist(cluster, inputs, previous?.members ?? []);
     const { cib, status } = seen;
     const wanted = wantedOf(cluster, cib, inputs);
-    const last = previous ? declared(previous) : adopted(inputs);
+    const last = previous ? declared(previous) : adopted(inputs, cib);
     await refuseToStrandByNarrowing(cluster, seen, inputs, previous);
     if (inputs.standby === "hot" || previous?.standby === "hot") {
       const changed = await changeStandby(
@@ -714,9 +714,15 @@ function addressOf(cib: Cib, member: string) {
   ];
 }
 
-/** Nothing was declared before, and what is there shall be changed all the same. */
-function adopted(inputs: Inputs) {
-  return inputs.adopt === "update" ? { members: [], meta: {} } : undefined;
+/** What counts as declared before for a new group that may change the existing one. An abandoned group may have lost members. */
+function adopted(inputs: Inputs, cib: Cib) {
+  const found =
+    inputs.standby === "hot"
+      ? partsOf(inputs, cib).clone
+      : cib.groups.get(inputs.resourceId);
+  return inputs.adopt === "update" || isAbandoned(found)
+    ? { members: [], meta: {} }
+    : undefined;
 }
 
 function declared(inputs: Inputs): DeclaredGroup {
