@@ -12,7 +12,7 @@ import {
   type Taking,
 } from "../cluster/change/handover";
 import { takeUpLeftOver } from "../cluster/change/leftOver";
-import { removePrimitive } from "../cluster/change/remove";
+import { removeMember } from "../cluster/change/abandoned";
 import { hasPlace, returnToPlace } from "../cluster/change/waiting";
 import { clusterOf, type Cluster } from "../cluster/nodes/members";
 import { cloneSettles } from "../cluster/outcome/clone";
@@ -252,7 +252,7 @@ export async function removeDeclared(
 ): Promise<void> {
   const { id, group, clone } = was;
   await takeUpLeftOver(cluster, id, (cib) => planToGo(cib, was));
-  await removePrimitive(cluster, id, group, clone, comesAgain);
+  await removeMember(cluster, id, group, clone, comesAgain);
 }
 
 /** It goes before it comes again, and no clone is of nothing in between: nor does one go first that is replaced as well. */

@@ -293,23 +293,6 @@ export function countInput(): pulumi.Output<string | undefined> {
   );
 }
 
-/**
- * In preview, tells the provider how Pulumi calls the resource. Of its first call it does not learn that otherwise, and of a new resource there
- * is no second one: what it says of that would stand under the stack. The provider keeps none of it.
- */
-export function urnInput(
-  token: string,
-  name: string,
-  parent: pulumi.Resource | undefined,
-): { __urn?: Promise<string> } {
-  if (!pulumi.runtime.isDryRun()) return {};
-  // As an Output, it would make the resource depend on its parent.
-  const __urn = new Promise<string>((resolve) =>
-    pulumi.createUrn(name, token, parent).apply(resolve),
-  );
-  return { __urn };
-}
-
 /** What holds once all that the program declares in one go is declared. */
 function atEnd<Value>(
   value: () => Value | Promise<Value>,
