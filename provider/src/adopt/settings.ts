@@ -1,6 +1,11 @@
 /** What is no resource of the cluster, as the classes of this package declare it. */
 import type { Cib } from "../model/cib";
 import {
+  findProperty,
+  propertyNames,
+  withoutOverridden,
+} from "../model/propertyNames";
+import {
   configurationOf,
   nodeSettings,
   propertySets,
@@ -41,12 +46,16 @@ const notDeclared = [...Object.keys(ownProperties), "maintenance-mode"];
 
 export function propertyDeclarations(cib: Cib): Found[] {
   const sets = propertySets(cib);
-  const all = valuesOf(sets);
+  const given = valuesOf(sets);
+  const all = withoutOverridden(given, cib.text);
   const agents = withoutAgents(omit(all, ...notDeclared));
   const own = withoutRuled(sets, agents.given);
   const properties = plainValues(own.given);
   const left = [
     ...operatorsIn(all, ["maintenance-mode"]),
+    ...Object.keys(omit(given, ...Object.keys(all))).map(
+      (name) => `${name}, which ${findProperty(all, name).name} overrides`,
+    ),
     ...agents.left,
     ...own.left,
   ];
@@ -66,7 +75,10 @@ function withoutRuled(
   values: Readonly<Record<string, string>>,
 ) {
   const names = Object.keys(values).filter((name) =>
-    sets.some((set) => set.isRuled && name in set.values),
+    sets.some(
+      (set) =>
+        set.isRuled && propertyNames(name).some((one) => one in set.values),
+    ),
   );
   return {
     given: omit(values, ...names),

@@ -3,11 +3,12 @@ import { isFencing } from "../model/cib";
 import { parseDuration } from "../model/duration";
 import { metaHolder, metaOf, metaWayOut } from "../model/inherited";
 import { isFalse, isTrue } from "../model/placement";
+import { findProperty } from "../model/propertyNames";
 import { votersIn, type Evidence, type Remark, type Rule } from "./evidence";
 
 export const clusterRules = {
   "no-fencing": (evidence) => {
-    const { "stonith-enabled": enabled } = evidence.placement.properties;
+    const { name, value: enabled } = fencingProperty(evidence);
     if (votersIn(evidence).length < 2) return [];
     const devices = allDevicesIn(evidence);
     if (isFalse(enabled))
@@ -15,11 +16,11 @@ export const clusterRules = {
         {
           object: "cluster",
           why:
-            "A node that is not heard of any more is not switched off (stonith-enabled=false): the others start its resources " +
+            `A node that is not heard of any more is not switched off (${name}=false): the others start its resources ` +
             "while they may still run there, and both write to the same data.",
           ...(devices.length > 0
-            ? { command: "pcs property set stonith-enabled=true" }
-            : { otherwise: declareFencing }),
+            ? { command: `pcs property set ${name}=true` }
+            : { otherwise: declareFencing(name) }),
         },
       ];
     if (devicesIn(evidence).length > 0 || isFencedByWatchdog(evidence))
@@ -35,14 +36,14 @@ export const clusterRules = {
       : [
           {
             object: "cluster",
-            why: "There is no fencing device, and without one Pacemaker starts nothing (stonith-enabled is true).",
-            otherwise: declareFencing,
+            why: `There is no fencing device, and without one Pacemaker starts nothing (${name} is true).`,
+            otherwise: declareFencing(name),
           },
         ];
   },
 
   "unfenced-node": (evidence) => {
-    const { "stonith-enabled": enabled } = evidence.placement.properties;
+    const { value: enabled } = fencingProperty(evidence);
     const hosts = devicesIn(evidence).map(hostsOf);
     // What a device finds out by itself is not known here.
     if (isFalse(enabled) || hosts.length === 0 || hosts.includes(undefined))
@@ -132,9 +133,12 @@ export const clusterRules = {
       : [],
 } satisfies Record<string, Rule>;
 
-const declareFencing =
-  `Declare a StonithDevice, and "stonith-enabled": true in ClusterProperties; by hand, "pcs stonith create", then "pcs property set ` +
-  `stonith-enabled=true".`;
+const fencingProperty = ({ placement }: Evidence) =>
+  findProperty(placement.properties, "stonith-enabled");
+
+const declareFencing = (name: string): string =>
+  `Declare a StonithDevice, and "${name}": true in ClusterProperties; by hand, "pcs stonith create", then "pcs property set ` +
+  `${name}=true".`;
 
 const allDevicesIn = ({ cib }: Evidence) =>
   [...cib.primitives.values()].filter(isFencing);
@@ -149,8 +153,9 @@ const devicesIn = (evidence: Evidence) =>
 
 /** Where sbd's watchdog switches a node off that is alone, no device is needed. */
 function isFencedByWatchdog({ placement }: Evidence): boolean {
-  const { "stonith-watchdog-timeout": timeout, "have-watchdog": has } =
-    placement.properties;
+  const { properties } = placement;
+  const has = properties["have-watchdog"];
+  const timeout = findProperty(properties, "stonith-watchdog-timeout").value;
   return isTrue(has) && (parseDuration(timeout ?? "0") ?? 1) > 0;
 }
 

@@ -1,3 +1,4 @@
+import { withoutOverridden } from "./propertyNames";
 import { child, children, descendants, parseXml, type XmlElement } from "./xml";
 import { naming } from "./attributes";
 import { historyIn } from "./history";
@@ -41,6 +42,7 @@ export interface Ticket {
 
 /** All that decides where Pacemaker may run what, read from a whole CIB, its status included. */
 export interface Placement {
+  /** Use `findProperty` for a property that has two names. */
   readonly properties: Readonly<Record<string, string>>;
   readonly nodes: readonly NodeFacts[];
   readonly objects: ReadonlyMap<string, PlacedObject>;
@@ -77,7 +79,10 @@ export function parsePlacement(text: string): Placement {
   const objects = new Map<string, PlacedObject>();
   collect(child(configuration, "resources"), undefined, objects);
   return {
-    properties: propertiesIn(child(configuration, "crm_config")),
+    properties: withoutOverridden(
+      propertiesIn(child(configuration, "crm_config")),
+      text,
+    ),
     nodes: nodesOf(configuration, status),
     objects,
     constraints: child(configuration, "constraints")?.children ?? [],

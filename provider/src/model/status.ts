@@ -1,3 +1,4 @@
+import { findProperty } from "./propertyNames";
 import { child, children, descendants, parseXml, type XmlElement } from "./xml";
 
 export interface NodeStatus {
@@ -107,7 +108,7 @@ export function parseStatus(text: string): ClusterStatus {
       : { quorumPolicy: options["no-quorum-policy"] }),
     maintenance: options["maintenance-mode"] === "true",
     stopAll: options["stop-all-resources"] === "true",
-    fencing: options["stonith-enabled"] === "true",
+    fencing: findProperty(options, "stonith-enabled").value === "true",
     nodes: nodesIn(root).map(nodeStatus),
     resources: resourcesOf(child(root, "resources")),
     failures: children(child(root, "failures"), "failure").map(failureStatus),

@@ -1,11 +1,18 @@
 import { PacemakerError } from "../errors";
 import type { Cib } from "../model/cib";
 import {
+  findProperty,
+  knowsNewNames,
+  propertyNames,
+  withoutOverridden,
+} from "../model/propertyNames";
+import {
   firstPropertySet,
   propertySets,
   valuesOf,
   type SettingSet,
 } from "../model/settings";
+import { sameValue } from "../model/values";
 import {
   deleteByXPath,
   modifySet,
@@ -37,18 +44,66 @@ export function planProperties(
   elsewhere?: ReadonlySet<string>,
 ): PropertiesPlan {
   const sets = propertySets(cib);
-  refuseRuled(sets, declared);
-  const plan = assignOwned(valuesOf(sets), declared, owned, elsewhere);
+  refuseRuled(cib, sets, declared);
+  const found = valuesOf(sets);
+  const plan = assignOwned(found, declared, owned, elsewhere);
+  if (knowsNewNames(cib.text))
+    refuseOtherName(cib, found, declared, plan.changes, owned);
   return { ...plan, commands: write(cib, sets, declared.what, plan.changes) };
+}
+
+/**
+ * Refuses a property that has another value under its other name. A declared old name would have no effect. A declared new name
+ * would override somebody else's value, which needs `adopt` like any other change of it.
+ */
+function refuseOtherName(
+  cib: Cib,
+  found: Readonly<Record<string, string>>,
+  { what, values, adopts }: DeclaredValues,
+  changes: Readonly<Record<string, string>>,
+  owned: Owned | undefined,
+): void {
+  const after = Object.fromEntries(
+    Object.entries({ ...found, ...changes }).filter(
+      ([, value]) => value !== "",
+    ),
+  );
+  const effectiveBefore = withoutOverridden(found, cib.text);
+  const effectiveAfter = withoutOverridden(after, cib.text);
+  for (const [name, value] of Object.entries(values)) {
+    const differs = (other: ReturnType<typeof findProperty>): boolean =>
+      other.name !== name && !sameValue(name, other.value, value);
+    const winner = findProperty(effectiveAfter, name);
+    if (differs(winner))
+      throw new PacemakerError(
+        "conflict",
+        `${what}: ${name}=${value} would have no effect, because ${winner.name}=${winner.value} overrides it. Both are names of ` +
+          `one property. Declare only ${winner.name}, or run "pcs property unset ${winner.name}". Nothing was changed.`,
+      );
+    const current = findProperty(effectiveBefore, name);
+    const isOwned = propertyNames(name).some(
+      (one) => one in (owned?.values ?? {}),
+    );
+    if (differs(current) && !isOwned && !adopts)
+      throw new PacemakerError(
+        "conflict",
+        `${what}: ${name}=${value} would override ${current.name}=${current.value}, which the cluster has. Both are names of one ` +
+          `property. Change the program to that value, or set adopt to "update" to change the cluster. Nothing was changed.`,
+      );
+  }
 }
 
 /** A value that holds at certain times only would be hidden by ours, or hide it. */
 function refuseRuled(
+  cib: Cib,
   sets: readonly SettingSet[],
   { what, values }: DeclaredValues,
 ): void {
+  const names = Object.keys(values).flatMap((name) =>
+    knowsNewNames(cib.text) ? propertyNames(name) : [name],
+  );
   for (const { id, isRuled, values: given } of sets) {
-    const name = Object.keys(values).find((one) => one in given);
+    const name = names.find((one) => one in given);
     if (isRuled && name !== undefined)
       throw new PacemakerError(
         "conflict",

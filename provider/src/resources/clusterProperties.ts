@@ -5,6 +5,11 @@ import {
   observeShared,
   type Observation,
 } from "../cluster/transaction/observe";
+import {
+  findProperty,
+  propertyNames,
+  withoutOverridden,
+} from "../model/propertyNames";
 import { propertySets, valuesOf } from "../model/settings";
 import { parseBoolean } from "../model/values";
 import { planProperties } from "../plan/clusterProperties";
@@ -45,7 +50,17 @@ type State = Inputs & Partial<SettingsOutputs>;
 
 const claimOf = (name: string): string => `the property ${name}`;
 
-/** What a person who reads the preview should not miss. */
+/** A property with two names has a second claim, which both names share. */
+function claimsOf({ properties }: Inputs): string[] {
+  const names = Object.keys(properties);
+  const shared = names.flatMap((name) => {
+    const [old, current] = propertyNames(name);
+    return current ? [claimOf(`${old} (also called ${current})`)] : [];
+  });
+  return [...names.map(claimOf), ...new Set(shared)];
+}
+
+/** What a person who reads the preview should not miss, by the oldest name of the property. */
 const dangers: Readonly<Record<string, (value: string) => string | undefined>> =
   {
     "maintenance-mode": whereTrue(
@@ -88,12 +103,13 @@ const life = settingsLife<Inputs, Partial<SettingsOutputs>>({
     refuseUnknownProperties(cluster, seen, resourceId, asStrings(properties)),
 
   dangers({ cib }, { properties }) {
-    const found = valuesOf(propertySets(cib));
+    const found = withoutOverridden(valuesOf(propertySets(cib)), cib.text);
     return Object.entries(asStrings(properties)).flatMap(([name, value]) => {
-      const says = dangers[name];
+      const says = dangers[propertyNames(name)[0]!];
       const text = says?.(value);
       const isNew =
-        text !== undefined && says?.(found[name] ?? "") === undefined;
+        text !== undefined &&
+        says?.(findProperty(found, name).value ?? "") === undefined;
       return isNew ? [`with ${name}=${value}, ${text}`] : [];
     });
   },
@@ -103,12 +119,20 @@ export const clusterProperties = define<SettingsOutputs>()({
   name: "clusterProperties",
   schema,
   isOutside: true,
-  claims: ({ properties }: Inputs) => Object.keys(properties).map(claimOf),
+  claims: claimsOf,
   ...life,
 
   async read(state) {
     const { cib } = await observeShared(clusterOf(state.connection));
-    const found = valuesOf(propertySets(cib));
+    const given = valuesOf(propertySets(cib));
+    const effective = withoutOverridden(given, cib.text);
+    // A value that the property's other name overrides has drifted.
+    const found = Object.fromEntries(
+      Object.keys(given).map((name) => [
+        name,
+        findProperty(effective, name).value!,
+      ]),
+    );
     return { ...state, properties: readAttributes(found, state.properties)! };
   },
 });

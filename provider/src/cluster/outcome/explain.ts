@@ -1,6 +1,7 @@
 import { isDisabled } from "../../model/staging";
 import { isFencing, type Cib } from "../../model/cib";
 import { isTrue, parsePlacement } from "../../model/placement";
+import { findProperty } from "../../model/propertyNames";
 import type { ClusterStatus, FailureStatus } from "../../model/status";
 import {
   declaredAs,
@@ -203,7 +204,8 @@ function awaitedNode({ quorate, nodes }: ClusterStatus): string | undefined {
 }
 
 function clusterWide(status: ClusterStatus, cib: Cib): string[] {
-  const { "have-watchdog": watchdog } = parsePlacement(cib.text).properties;
+  const { properties } = parsePlacement(cib.text);
+  const { "have-watchdog": watchdog } = properties;
   const fences = [...cib.primitives.values()].some((primitive) =>
     primitive.agent.startsWith("stonith:"),
   );
@@ -222,7 +224,7 @@ function clusterWide(status: ClusterStatus, cib: Cib): string[] {
         ]),
     ...(status.fencing && !fences && !isTrue(watchdog)
       ? [
-          `stonith-enabled is true and there is no fencing device, so Pacemaker starts nothing: define a fencing device ` +
+          `${findProperty(properties, "stonith-enabled").name} is true and there is no fencing device, so Pacemaker starts nothing: define a fencing device ` +
             `("pcs stonith create")`,
         ]
       : []),

@@ -1,3 +1,4 @@
+import { findProperty } from "../../../model/propertyNames";
 import { metaOf, metaWayOut } from "../../../model/inherited";
 import { isFalse, isTrue, primitivesIn } from "../../../model/placement";
 import {
@@ -244,7 +245,9 @@ function together(causes: readonly NodeCause[]): string[] {
 
 /** Nodes that are up and yet run nothing. Those that are offline or in standby are told anyhow. */
 export function unusable({ placement, simulated }: Evidence): string[] {
-  const isFencing = !isFalse(placement.properties["stonith-enabled"]);
+  const isFencing = !isFalse(
+    findProperty(placement.properties, "stonith-enabled").value,
+  );
   return simulated.nodes.flatMap((node) => {
     const { name } = node;
     // "pcs stonith confirm" wants --force or --yes, by version, where nobody is there to be asked.
