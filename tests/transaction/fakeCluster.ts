@@ -683,7 +683,7 @@ export class FakeCluster {
     );
     stub(
       "crm_verify",
-      `case "$2" in */old.xml) printf %s "$VERIFY_OLD"; exit "$VERIFY_OLD_CODE";; *) printf %s "$VERIFY_NEW"; exit "$VERIFY_NEW_CODE";; esac\n`,
+      `case "$2" in */old.xml) printf %s "$VERIFY_OLD"; exit "$VERIFY_OLD_CODE";; */reference.xml) printf %s "$VERIFY_REFERENCE"; exit 78;; *) printf %s "$VERIFY_NEW"; exit "$VERIFY_NEW_CODE";; esac\n`,
     );
     const simulation = (actions: string): string =>
       `printf '<pacemaker-result><actions>%s</actions></pacemaker-result>\\n' "${actions}"`;
@@ -708,6 +708,7 @@ export class FakeCluster {
       REFUSAL: this.refuses?.text ?? "",
       VERIFY_OLD: this.verify.old.text,
       VERIFY_OLD_CODE: String(this.verify.old.code),
+      VERIFY_REFERENCE: noFencingDevice,
       VERIFY_NEW: this.verify.new.text,
       VERIFY_NEW_CODE: String(this.verify.new.code),
     });
@@ -929,3 +930,12 @@ function resourceXml(found: FakePrimitive | FakeGroup): string {
     `</operations></primitive>`
   );
 }
+
+/** What crm_verify 3.0.0 prints when fencing is enabled and there is no device. */
+export const noFencingDevice = [
+  "error: Resource start-up disabled since no STONITH resources have been defined",
+  "error: Either configure some or disable STONITH with the stonith-enabled option",
+  "error: NOTE: Clusters with shared data need STONITH to ensure data integrity",
+  "error: CIB did not pass schema validation",
+  "Configuration invalid (with errors)\n",
+].join("\n");

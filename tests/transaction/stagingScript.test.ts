@@ -514,29 +514,34 @@ test(
   },
 );
 
-test("what crm_verify only warns of is no refusal", async () => {
-  const warned = (words: string) => {
+test("what crm_verify only warns of is no refusal, whatever its summary is", async () => {
+  const isRefused = async (summary: string, withErrors: string) => {
     stub(
       "crm_verify",
-      `case $2 in *new.xml) echo "crm_verify: ${words}" >&2; exit 78;; esac`,
+      `case $2 in *new.xml) echo "${summary}" >&2; exit 78;; *reference.xml) echo "${withErrors}" >&2; exit 78;; esac`,
     );
-    return runScript(
-      stagingScript("<cib/>\n", [["one"]], boundary),
+    const commands = [["property", "set", "stonith-enabled=true"]];
+    const result = await runScript(
+      stagingScript("<cib/>\n", commands, boundary),
       folder,
-    ).then((result) => outcome(result, [["one"]]));
+    );
+    return "error" in outcome(result, commands);
   };
-  const accepted = await warned(
-    "Warnings found during check: config may not be valid",
-  );
-  assert.ok(!("error" in accepted));
-  // Pacemaker 3 has other words.
-  const later = (kind: string) =>
-    warned(`Configuration invalid (with ${kind})`);
-  assert.ok(!("error" in (await later("warnings"))));
-  assert.ok("error" in (await later("errors")));
-  assert.ok(
-    "error" in (await warned("Errors found during check: config not valid")),
-  );
+  // Pacemaker 2.1.5, 3.0.0 and 3.0.2.
+  for (const [warnings, errors] of [
+    [
+      "crm_verify: Warnings found during check: config may not be valid",
+      "crm_verify: Errors found during check: config not valid",
+    ],
+    [
+      "Configuration invalid (with warnings)",
+      "Configuration invalid (with errors)",
+    ],
+    ["Configuration may need attention", "Configuration invalid"],
+  ] as const) {
+    assert.equal(await isRefused(warnings, errors), false, warnings);
+    assert.equal(await isRefused(errors, errors), true, errors);
+  }
 });
 
 test(
@@ -546,7 +551,7 @@ test(
     const { lib } = pythonPcs();
     stub(
       "crm_verify",
-      `echo "$2" | sed 's/.*\\///' >>'${folder}/verified'; case $2 in *old.xml) ;; *) echo "no schema" >&2; exit 78;; esac`,
+      `echo "$2" | sed 's/.*\\///' >>'${folder}/verified'; case $2 in *old.xml|*reference.xml) ;; *) echo "error: no schema" >&2; exit 78;; esac`,
     );
     const commands = [["one"]];
     const result = await runScript(
@@ -562,7 +567,7 @@ test(
     assert.ok("error" in staged);
     assert.match(
       staged.error.message,
-      /^crm_verify on node-01 refuses the changed configuration \(exit code 78\):\n {4}no schema\n/,
+      /^crm_verify on node-01 refuses the changed configuration \(exit code 78\):\n {4}error: no schema\n/,
     );
     assert.deepEqual(read("verified").trimEnd().split("\n"), [
       "ahead.xml",
@@ -570,6 +575,7 @@ test(
       "old.xml",
       "new.xml",
       "old.xml",
+      "reference.xml",
     ]);
   },
 );

@@ -332,12 +332,13 @@ test("a configuration that crm_verify refuses is not pushed", async () => {
   const fake = withResource();
   fake.verify.new = {
     code: 78,
-    text: "error: CIB did not pass schema validation\nConfiguration invalid (with errors)\n",
+    text: "Did not expect element foo there\n\nerror: CIB did not pass schema validation\nConfiguration invalid (with errors)\n",
   };
   await assert.rejects(transact(handle(fake), "change a", setOnA("x")), {
     kind: "cluster",
     message:
       "crm_verify on node-01 refuses the changed configuration (exit code 78):\n" +
+      "    Did not expect element foo there\n" +
       "    error: CIB did not pass schema validation\n" +
       "    Configuration invalid (with errors)\n" +
       "Nothing was changed in the cluster.",
@@ -353,6 +354,25 @@ test("a configuration that was refused before is the operator's to mend, and hol
   };
   await transact(handle(fake), "change a", setOnA("x"));
   assert.equal(fake.commits.length, 1);
+});
+
+test("an error that the change adds is refused, although the old CIB had warnings or errors", async () => {
+  for (const text of [
+    "crm_verify: Warnings found during check: config may not be valid\n",
+    "error: an old one\n",
+  ]) {
+    const fake = withResource();
+    fake.verify = {
+      old: { code: 78, text },
+      new: { code: 78, text: `error: a new one\n${text}` },
+    };
+    await assert.rejects(transact(handle(fake), "change a", setOnA("x")), {
+      message:
+        "crm_verify on node-01 refuses the changed configuration (exit code 78):\n" +
+        "    error: a new one\nNothing was changed in the cluster.",
+    });
+    assert.deepEqual(fake.commits, []);
+  }
 });
 
 const full = failed(
@@ -467,6 +487,7 @@ test("the only fencing device may go for a moment", async () => {
     [`${words}\nelement op: Relax-NG validity error`, false, setOnA("x")],
     // But it must be there before fencing is turned on.
     [words, false, () => fencing],
+    [words, false, () => [["property", "set", "fencing-enabled=true"]]],
   ] as const) {
     const fake = withResource();
     fake.verify.new = { code: 78, text };

@@ -2,11 +2,13 @@ import { randomBytes } from "node:crypto";
 import { PacemakerError } from "../../errors";
 import { cibadminWord, shown, type PcsCommand } from "../../pcs/commands";
 import type { Foresight } from "../preview/foresight";
+import { propertyNames } from "../../model/propertyNames";
 import { parseSimulation, type SimulatedAction } from "../../model/simulation";
 import { quoteArgv } from "../../ssh";
 import { indent } from "../report";
 import { shipped } from "../../shipped";
 import { file, ownFolder, sectionsOf, unable } from "./script";
+import { addedErrors, referenceCib } from "./verdict";
 
 /** How a staging script begins and ends. */
 const begin = "# Applies commands to a copy of the configuration.\n{\n";
@@ -62,16 +64,19 @@ export function stagingScript(
     "roomy",
     ...file("old.xml", cib, boundary),
     ...byRunner(commands, boundary, runner),
+    ...file("reference.xml", referenceCib(cib), boundary),
+    `verify() { run crm_verify --xml-file "$work/$1.xml" -V; }`,
+    `check() { verify new; [ "$code" -eq 0 ] || roomy; section verify "$code" >"$work/verdict" || exit ${unable}; }`,
+    // The old CIB has just been verified. See verdict.ts for how the three verdicts are compared.
+    `compare() { cat "$work/verdict"; section verify-old "$code"; verify reference; section verify-reference "$code"; }`,
     "verified=",
-    // pcs may not have been told what is wrong with the result: where it was right before, the ordinary calls are asked.
     `if [ "$code" -eq 0 ]; then`,
-    // The runner has looked as well; only where all is right does that count.
-    `if [ -e "$work/verified" ]; then : >"$work/out"; : >"$work/err"; else`,
-    `run crm_verify --xml-file "$work/new.xml" -V`,
-    "fi",
+    // The runner has verified the result too, and leaves this file only if crm_verify had nothing to say.
+    `if [ -e "$work/verified" ]; then : >"$work/out"; : >"$work/err"; else check; fi`,
     `if [ "$code" -eq 0 ]; then verified=yes; section verify 0; else`,
-    `run crm_verify --xml-file "$work/old.xml" -V`,
-    `[ "$code" -eq 0 ] && code=1 || code=0`,
+    "verify old",
+    // The runner skips some checks of pcs. If the old CIB was clean, ordinary pcs calls repeat the change and may name the mistake.
+    `if [ "$code" -eq 0 ]; then code=1; else verified=yes; compare; code=0; fi`,
     "fi",
     "fi",
     `if [ "$code" -ne 0 ]; then`,
@@ -87,14 +92,8 @@ export function stagingScript(
     ]),
     "fi",
     `if [ -z "$verified" ]; then`,
-    `run crm_verify --xml-file "$work/new.xml" -V`,
-    `[ "$code" -eq 0 ] || roomy`,
-    `section verify "$code"`,
-    // Whether it was refused before as well.
-    `if [ "$code" -ne 0 ]; then`,
-    `run crm_verify --xml-file "$work/old.xml" -V`,
-    `section verify-old "$code"`,
-    "fi",
+    "check",
+    `if [ "$code" -eq 0 ]; then cat "$work/verdict"; else verify old; compare; fi`,
     "fi",
     // The runner has compared them already, where its work is what counts.
     `if [ -n "$verified" ] && mv "$work/difference" "$work/out" 2>/dev/null; then`,
@@ -233,12 +232,13 @@ export function readStaged(
         ),
       };
   }
-  const before = sections.get("verify-old");
+  const old = sections.get("verify-old");
+  const reference = sections.get("verify-reference");
   const verified = sections.get("verify");
   const diff = sections.get("diff");
   const isWhole =
     diff?.code !== 1 || /<\/diff>|<diff[^>]*\/>/.test(diff.output);
-  if (!verified || !diff || (verified.code !== 0 && !before) || !isWhole)
+  if (!verified || !diff || (verified.code !== 0 && !reference) || !isWhole)
     return {
       isUnable: true,
       error: refuse(
@@ -251,20 +251,21 @@ export function readStaged(
           ),
       ),
     };
-  // A configuration that was refused before (such as one without a fencing device) is the operator's to mend. Warnings refuse
-  // nothing: with fencing on, Pacemaker 2.1 gives one for each node, since the copy has no status that says who is there.
-  const isRefused =
-    verified.code !== 0 &&
-    !/Warnings found during check|\(with warnings\)/.test(verified.output);
-  // Whoever turns fencing on needs a device first.
-  const turnsFencing = commands.some((command) =>
-    command.some((word) => word.includes("stonith-enabled")),
-  );
-  const isForgiven = !turnsFencing && lacksFencing(verified.output);
-  if (isRefused && before?.code === 0 && !isForgiven)
+  // Fencing has no device for a moment while the only one is replaced, and what runs goes on. A change that enables fencing
+  // needs a device first.
+  const setsFencing = commands
+    .flat()
+    .some((word) =>
+      propertyNames("stonith-enabled").some((name) => word.includes(name)),
+    );
+  const errors =
+    old &&
+    reference &&
+    addedErrors({ old, changed: verified, reference }, !setsFencing);
+  if (errors !== undefined)
     return {
       error: refuse(
-        `crm_verify on ${node} refuses the changed configuration (exit code ${verified.code}):\n${indent(wordsOf(verified.output))}`,
+        `crm_verify on ${node} refuses the changed configuration (exit code ${verified.code}):\n${indent(wordsOf(errors))}`,
       ),
     };
   // crm_diff exits with 1 where it found a difference.
@@ -290,22 +291,6 @@ export function readStaged(
       ? { foresight: { before: without, after: withChange } }
       : {}),
   };
-}
-
-/**
- * Whether all that is wrong is that fencing is on, and nothing can fence. So it is for a moment where the only device is replaced, and
- * Pacemaker 2.1 lets it be; what runs goes on.
- */
-function lacksFencing(output: string): boolean {
-  const about =
-    /no STONITH resources have been defined|configure some or disable STONITH|shared data need STONITH|is unclean but cannot be fenced/;
-  const sum =
-    /CIB did not pass schema validation|Configuration invalid|found during check/;
-  const lines = output.split("\n").filter((line) => line.trim() !== "");
-  return (
-    lines.some((line) => about.test(line)) &&
-    lines.every((line) => about.test(line) || sum.test(line))
-  );
 }
 
 /**

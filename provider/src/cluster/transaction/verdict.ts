@@ -1,0 +1,72 @@
+/**
+ * Finds the errors that a change adds, by comparing what `crm_verify -V` prints for three CIBs.
+ *
+ * crm_verify has the same exit code for errors and for warnings, and its messages differ between versions. So no message is
+ * recognized by its text. The node's own crm_verify checks a reference CIB whose only error is known, and that shows how this
+ * version reports an error, and how it reports a missing fencing device.
+ */
+
+/** One run of crm_verify. */
+export interface Verdict {
+  readonly code: number;
+  readonly output: string;
+}
+
+export interface Verdicts {
+  readonly old: Verdict;
+  readonly changed: Verdict;
+  /** For the result of `referenceCib`. */
+  readonly reference: Verdict;
+}
+
+/** CRM_EX_CONFIG: crm_verify has checked the CIB, and found errors or warnings. */
+const exitConfig = 78;
+
+/** A CIB with the schema and the nodes of this one, fencing enabled, and no fencing device. */
+export function referenceCib(cib: string): string {
+  const [root = "<cib"] = /<cib\b[^>]*?(?=\/?>)/.exec(cib) ?? [];
+  const nodes = cib.match(/<node\s[^>]*?(?=\/?>)/g) ?? [];
+  return (
+    `${root}><configuration><crm_config><cluster_property_set id="reference">` +
+    `<nvpair id="reference-fencing" name="stonith-enabled" value="true"/></cluster_property_set></crm_config>` +
+    `<nodes>${nodes.map((node) => `${node}/>`).join("")}</nodes><resources/><constraints/></configuration><status/></cib>`
+  );
+}
+
+/**
+ * Returns what crm_verify says of the changed CIB and not of the old one, or undefined if the change adds no error.
+ *
+ * @param mayLackDevice whether the change may leave fencing enabled without a device
+ */
+export function addedErrors(
+  { old, changed, reference }: Verdicts,
+  mayLackDevice: boolean,
+): string | undefined {
+  if (changed.code === 0) return undefined;
+  // It crashed or could not read the CIB, so the CIB was not checked.
+  if (changed.code !== exitConfig && changed.code !== old.code)
+    return changed.output;
+  const lines = linesOf(changed);
+  const referenceLines = linesOf(reference);
+  // The last line is the summary. It is the only sign of an error in Pacemaker 2.1.7, which prints no severities.
+  const hasErrors =
+    lines.some((line) => ["error", "crit"].includes(severityOf(line))) ||
+    lines.at(-1) === referenceLines.at(-1);
+  if (!hasErrors) return undefined;
+  const known = new Set(linesOf(old));
+  const added = [...new Set(lines)].filter(
+    (line) => !known.has(line) && severityOf(line) !== "warning",
+  );
+  const isAllowed = (line: string): boolean =>
+    mayLackDevice && referenceLines.includes(line);
+  return added.every(isAllowed) ? undefined : added.join("\n");
+}
+
+function linesOf({ output }: Verdict): string[] {
+  return output.split("\n").filter((line) => line.trim() !== "");
+}
+
+/** Up to Pacemaker 2.1.6, the name of the function that logs comes before the severity. Schema errors have no severity. */
+function severityOf(line: string): string {
+  return /^(?:\(\S+\)\s+)?(crit|error|warning): /.exec(line)?.[1] ?? "";
+}
