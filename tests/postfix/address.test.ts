@@ -1,5 +1,6 @@
 /** A floating address that main.cf names, and that changes: Postfix would start neither without the old one nor before the new one. */
 import { newCluster } from "../resources/fakeSsh";
+import type { FakeCluster } from "../transaction/fakeCluster";
 import assert from "node:assert/strict";
 import test from "node:test";
 import { noteProgram } from "../../provider/src/cluster/change/handover";
@@ -76,8 +77,13 @@ test("it is changed where nothing names it", async () => {
 });
 
 /** Why main.cf cannot be given this value, while the node has the old address. */
-async function whyNot(interfaces: string, declared?: string): Promise<string> {
+async function whyNot(
+  interfaces: string,
+  declared?: string,
+  hold?: (cluster: FakeCluster) => void,
+): Promise<string> {
   const { cluster, connection, node } = await made("all");
+  hold?.(cluster);
   const { stdout: status } = await cluster.run(node, ["/usr/sbin/crm_mon"]);
   const found = [{ addr_info: [{ local: "127.0.0.1" }, { local: old }] }];
   const file = { isUnfinished: false, text: "", sha256: "", mode: "0644" };
@@ -131,4 +137,16 @@ test("main.cf does not name an address before it is there", async () => {
   // One that the program brings may come first.
   assert.equal(await whyNot(`127.0.0.1, ${next}`, next), "");
   assert.equal(await whyNot("[2001:db8::26]", "2001:DB8:0::26"), "");
+});
+
+test("a change that needs a restart is refused before any file is written, while Pacemaker does not manage Postfix", async () => {
+  assert.equal(
+    await whyNot(old, undefined, (cluster) => (cluster.maintenance = true)),
+    `[conflict] mail_postfix: service cannot be stopped, because the cluster is in maintenance mode. Nothing was changed. ` +
+      `"pcs property set maintenance-mode=false" ends it; then run this again.`,
+  );
+  assert.match(
+    await whyNot(old, undefined, (cluster) => cluster.unmanaged.add("service")),
+    /because service is unmanaged\. Nothing was changed\. "pcs resource manage service" ends it/,
+  );
 });

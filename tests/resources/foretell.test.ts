@@ -276,9 +276,13 @@ describe("where nothing can be foreseen", () => {
   test("an operator holds the cluster", async () => {
     const { cluster, ip } = await stack();
     cluster.maintenance = true;
+    await ip({ options: { arp_count: 3 } });
     await ip({ ip: "192.0.2.32" });
     assert.deepEqual(told, [
       "foreseen: web_ip: this change will not stop, restart or move anything as long as the cluster is in maintenance mode.",
+      "foreseen: web_ip: as things stand, this change will be refused: web_ip: its address cannot be changed, because the cluster is " +
+        `in maintenance mode: the old address would stay on node-01. Nothing was changed. "pcs property set maintenance-mode=false" ` +
+        "ends it; then run this again.",
     ]);
   });
 

@@ -1,6 +1,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { z } from "zod";
 import type { PlacementName } from "./classes/placement";
+import { settleUnlessHeld } from "./heldOutcome";
 import {
   handlers,
   type CommonInputs,
@@ -88,6 +89,7 @@ export const define =
     };
     return handlers<CommonInputs, object>({
       ...rest,
+      settle: settleUnlessHeld(rest),
       schema,
       inputNames: Object.keys(schema.shape) as (keyof CommonInputs)[],
       normalise: (inputs) =>

@@ -4,6 +4,7 @@ import type { NodeRollout } from "../cluster/files/rollout";
 import type { Report } from "../cluster/files/script";
 import { declaredFor } from "../cluster/change/handover";
 import { restartByCluster, startWaiting } from "../cluster/change/restart";
+import { cannotStop } from "../cluster/change/stop";
 import { clusterOf } from "../cluster/nodes/members";
 import { noInstance } from "../cluster/nodes/postfix";
 import { previewWasSeen } from "../engine";
@@ -287,6 +288,8 @@ function activation(
         `${[...runsOn].sort().join(", ")} at once. Set standby to "cold" for this change, or make it on each node by hand while that node is ` +
         `in standby.`,
     );
+  const held = at.held(service);
+  if (held) throw cannotStop(resourceId, [service], held);
   // A new one may be there by then, where the program says that it comes first: that shows in the change itself.
   const isComing = (ip: string): boolean =>
     !previewWasSeen() &&

@@ -11,6 +11,7 @@ import {
   withoutLeaving,
   type Taking,
 } from "../cluster/change/handover";
+import { refuseHeldAddress } from "../cluster/change/heldAddress";
 import { takeUpLeftOver } from "../cluster/change/leftOver";
 import { removeMember } from "../cluster/change/abandoned";
 import { hasPlace, returnToPlace } from "../cluster/change/waiting";
@@ -19,6 +20,7 @@ import { cloneSettles } from "../cluster/outcome/clone";
 import { startedOn, type Started } from "../cluster/outcome/start";
 import { memberSettles } from "../cluster/outcome/standby";
 import { expectLooks } from "../cluster/preview/ready";
+import type { Plan } from "../cluster/transaction/changes";
 import {
   observeRecent,
   observeShared,
@@ -126,8 +128,10 @@ export function primitiveLife<Inputs extends PrimitiveInputs>({
 
     async apply(inputs, previous) {
       const cluster = clusterOf(inputs.connection);
-      const { cib: now, status } = await awaitHandover(cluster, inputs);
-      const plan = (cib: Cib, coming: ReadonlySet<string>) => {
+      const seen = await awaitHandover(cluster, inputs);
+      const { status } = seen;
+      const plan: Plan = (observation, coming) => {
+        const { cib } = observation;
         refuse(cib, inputs, previous);
         const wanted = withAwaited(
           cluster,
@@ -136,18 +140,26 @@ export function primitiveLife<Inputs extends PrimitiveInputs>({
           declared(inputs),
           coming,
         );
-        return planPrimitive(cib, wanted, last(inputs, previous));
+        const commands = planPrimitive(cib, wanted, last(inputs, previous));
+        refuseHeldAddress(observation, wanted, previous && declared(previous));
+        return commands;
       };
       // Whatever forbids the change must be known before anything is stopped.
-      plan(now, new Set());
+      plan(seen, new Set());
       await prepareMember(cluster, inputs, previous);
       const { cib: before } = await transact(
         cluster,
         inputs.resourceId,
-        ({ cib }, coming) => [
-          ...plan(cib, coming),
-          ...returnToPlace(cluster, cib, inputs, coming, replacedId(inputs)),
-          ...returnToStandby(cluster, cib, inputs, coming),
+        (now, coming) => [
+          ...plan(now, coming),
+          ...returnToPlace(
+            cluster,
+            now.cib,
+            inputs,
+            coming,
+            replacedId(inputs),
+          ),
+          ...returnToStandby(cluster, now.cib, inputs, coming),
         ],
         { group: inputs.group, makes: inputs.resourceId },
       );
@@ -176,8 +188,13 @@ export function primitiveLife<Inputs extends PrimitiveInputs>({
         clusterOf(inputs.connection),
         previous.resourceId,
         isReplacement,
-        ({ cib }) => ({
-          commands: planPrimitive(
+        ({ cib, status }) => {
+          refuseHeldAddress(
+            { cib, status },
+            declared(inputs),
+            declared(previous),
+          );
+          const commands = planPrimitive(
             cib,
             withClone(
               clusterOf(inputs.connection),
@@ -189,8 +206,9 @@ export function primitiveLife<Inputs extends PrimitiveInputs>({
               ),
             ),
             last(inputs, previous),
-          ),
-        }),
+          );
+          return { commands };
+        },
       );
     },
 

@@ -1,7 +1,11 @@
 /** What a group of resources is while it stands by hot: its service in a clone, its addresses bound to that. */
 import { cleanUpFailures, freeLeftAlone } from "../cluster/change/change";
 import { warnOfReferences } from "../cluster/change/references";
-import { sayingWhatStays, stopResources } from "../cluster/change/stop";
+import {
+  refuseWhereHeld,
+  sayingWhatStays,
+  stopResources,
+} from "../cluster/change/stop";
 import type { Cluster } from "../cluster/nodes/members";
 import { runningOn, standsBy } from "../cluster/outcome/standby";
 import { runsTogether, type Started } from "../cluster/outcome/start";
@@ -52,17 +56,21 @@ import {
  */
 export async function changeStandby(
   cluster: Cluster,
-  { cib, status }: Observation,
+  observation: Observation,
   wanted: DeclaredGroup,
   last: PreviousGroup | undefined,
   replaced: string,
 ): Promise<{ existed: boolean }> {
+  const { cib, status } = observation;
   // Whatever forbids the change must be known before a failure is forgotten.
   planMembers(cib, wanted, last);
-  await cleanUpFailures(cluster, status, wanted.members);
   // Where it is cold from now on, there may be members after the service.
   const hot = wanted.standby === "hot" ? wanted : (last ?? wanted);
   const { service, clone } = partsOf(hot, cib);
+  // The change to cold standby stops the service on all nodes but one, and is finished only after that.
+  if (clone && wanted.standby !== "hot")
+    refuseWhereHeld(observation, wanted.id, [service]);
+  await cleanUpFailures(cluster, status, wanted.members);
   const gone = wanted.standby === "hot" ? cib.groups.get(wanted.id) : clone;
   if (gone) {
     const seen = withoutBindings(cib, hot.members);

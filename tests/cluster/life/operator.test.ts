@@ -98,7 +98,7 @@ onLab("bookworm", "what operators do", (lab) => {
     }
     assert.equal(await theirs(), hand);
 
-    // Unmanaged, and maintenance mode: what needs no restart works; what does is reported, not waited for.
+    // Unmanaged, and maintenance mode: what needs no restart works; another address is refused.
     for (const [begin, end, words, last] of [
       [
         "pcs resource unmanage web_ip web_service",
@@ -117,8 +117,10 @@ onLab("bookworm", "what operators do", (lab) => {
       const frozen = await theirs();
       write("23s", last - 1);
       succeeded(await project.up());
+      const written = await configuration(lab());
       write("23s", last);
       const hindered = failedWith(await project.up(), words);
+      assert.equal(await configuration(lab()), written);
       noWaitTimedOut(hindered);
       assert.equal(await theirs(), frozen);
       await pcs(end);

@@ -1,7 +1,11 @@
 import { PacemakerError } from "../../errors";
 import type { Cib } from "../../model/cib";
 import { boundFor } from "../outcome/bound";
-import { explainNotStopped, heldByOperator } from "../outcome/explain";
+import {
+  explainNotStopped,
+  heldByOperator,
+  type Held,
+} from "../outcome/explain";
 import { disabledBy } from "../outcome/start";
 import { freezingTickets } from "../outcome/reasons/dependencies";
 import { chainOf, parsePlacement } from "../../model/placement";
@@ -100,12 +104,19 @@ export function refuseWhereHeld(
     (id) => (status.resources.get(id)?.nodes ?? []).length > 0,
   );
   const held = running.length > 0 && heldByOperator(status, cib, running);
-  if (held)
-    throw new PacemakerError(
-      "conflict",
-      `${what}: ${running.join(", ")} cannot be stopped, because ${held.why}. Nothing was changed. ` +
-        `"${held.wayOut}" ends it; then run this again.`,
-    );
+  if (held) throw cannotStop(what, running, held);
+}
+
+export function cannotStop(
+  what: string,
+  running: readonly string[],
+  held: Held,
+): PacemakerError {
+  return new PacemakerError(
+    "conflict",
+    `${what}: ${running.join(", ")} cannot be stopped, because ${held.why}. Nothing was changed. ` +
+      `"${held.wayOut}" ends it; then run this again.`,
+  );
 }
 
 /**

@@ -2,6 +2,7 @@ import { userOf } from "../../connection";
 import { PacemakerError } from "../../errors";
 import { parseStatus, type ClusterStatus } from "../../model/status";
 import { asPacemakerError, noMember, type Cluster } from "../nodes/members";
+import { inMaintenance, unmanagedAmong, type Held } from "../outcome/explain";
 import { lookAt, type Looked, type LookRequest, type Who } from "./script";
 
 /** A node whose files can be worked on, and what was seen there. */
@@ -14,6 +15,8 @@ export interface FilesNode {
   readonly isActive: boolean;
   /** The nodes on which a resource runs. */
   readonly runs: (resource: string) => readonly string[];
+  /** What keeps Pacemaker from stopping and starting a resource. */
+  readonly held: (resource: string) => Held | undefined;
   /** The agents of all the cluster's resources, such as "systemd:postfix". */
   readonly agents: readonly string[];
 }
@@ -77,7 +80,8 @@ export async function lookEverywhere(
     const node = nameOf(looked, status);
     const runs = (id: string) => status?.resources.get(id)?.nodes ?? [];
     const isActive = runs(active ?? "").includes(node);
-    return { who, node, looked, isActive, runs, agents };
+    const held = (id: string) => status && heldIn(status, id);
+    return { who, node, looked, isActive, runs, held, agents };
   });
   refuseStrangers(resource, nodes, status);
   const missing = (status?.nodes ?? []).filter(
@@ -107,6 +111,18 @@ export async function lookEverywhere(
           : lost.map(({ address }) => address),
     status,
   };
+}
+
+/** The status alone does not tell which setting makes a resource unmanaged, so the usual command is named. */
+function heldIn(status: ClusterStatus, id: string): Held | undefined {
+  const [unmanaged] = unmanagedAmong(status, [id]);
+  return (
+    inMaintenance(status, [id]) ??
+    (unmanaged && {
+      why: `${id} is unmanaged`,
+      wayOut: `pcs resource manage ${id}`,
+    })
+  );
 }
 
 async function reachAll(

@@ -7,7 +7,8 @@ import { observeRecent } from "../transaction/observe";
 import type { Cluster } from "../nodes/members";
 import { warn } from "../report";
 import { lookForCauses } from "./causes";
-import { explainNotStarted, heldByOperator } from "./explain";
+import { explainNotStarted } from "./explain";
+import { waitsForOperator, warnIfHeld } from "./held";
 import { reportIfKeptStopped } from "./keptStopped";
 import { newStartFailures } from "./lost";
 import { startBound } from "./start";
@@ -59,12 +60,7 @@ export async function cloneSettles(
   const { cib, status } = await observeRecent(cluster);
   const clone = cib.clones.get(id);
   const content = contentOf(cib, clone?.content ?? "");
-  const held = heldByOperator(status, cib, content);
-  if (held)
-    warn(
-      id,
-      `${held.why}, so Pacemaker neither starts nor stops it; left so. "${held.wayOut}" ends it.`,
-    );
+  warnIfHeld(id, { status, cib }, content);
   const disabled = [
     clone,
     cib.groups.get(clone?.content ?? ""),
@@ -92,6 +88,8 @@ export async function cloneSettles(
     untilSettled: true,
     explain,
   }).catch(async (error: unknown) => {
+    const now = await waitsForOperator(cluster, id, content, error);
+    if (now) return { found: instancesOf(now, content), now };
     if (await reportIfKeptStopped(cluster, content, error)) return undefined;
     throw error;
   });

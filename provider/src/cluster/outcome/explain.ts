@@ -2,7 +2,11 @@ import { isDisabled } from "../../model/staging";
 import { isFencing, type Cib } from "../../model/cib";
 import { isTrue, parsePlacement } from "../../model/placement";
 import { findProperty } from "../../model/propertyNames";
-import type { ClusterStatus, FailureStatus } from "../../model/status";
+import type {
+  ClusterStatus,
+  FailureStatus,
+  ResourceStatus,
+} from "../../model/status";
 import {
   declaredAs,
   isInPassingStandby,
@@ -72,6 +76,37 @@ export interface Held {
   readonly wayOut: string;
 }
 
+/** The maintenance of the cluster, or of nodes on which these resources run. */
+export function inMaintenance(
+  status: ClusterStatus,
+  resources: readonly string[],
+): Held | undefined {
+  if (status.maintenance)
+    return {
+      why: "the cluster is in maintenance mode",
+      wayOut: "pcs property set maintenance-mode=false",
+    };
+  const unmanaged = unmanagedAmong(status, resources);
+  const nodes = status.nodes
+    .filter(
+      ({ name, maintenance }) =>
+        maintenance && unmanaged.some((found) => found.nodes.includes(name)),
+    )
+    .map(({ name }) => name);
+  return nodes.length > 0 ? nodesInMaintenance(nodes) : undefined;
+}
+
+/** A resource that is blocked after a failure is unmanaged too, but not by an operator's decision. */
+export function unmanagedAmong(
+  status: ClusterStatus,
+  resources: readonly string[],
+): ResourceStatus[] {
+  return resources.flatMap((id) => {
+    const found = status.resources.get(id);
+    return found && !found.managed && !found.blocked ? [found] : [];
+  });
+}
+
 /** Of maintenance of the cluster, of a node, and of single resources, each implies the next. */
 export function heldByOperator(
   status: ClusterStatus,
@@ -79,26 +114,9 @@ export function heldByOperator(
   resources: readonly string[],
   known?: Configured,
 ): Held | undefined {
-  if (status.maintenance)
-    return {
-      why: "the cluster is in maintenance mode",
-      wayOut: "pcs property set maintenance-mode=false",
-    };
-  const unmanaged = resources.flatMap((id) => {
-    const found = status.resources.get(id);
-    return found && !found.managed && !found.blocked ? [found] : [];
-  });
-  const nodes = status.nodes
-    .filter(
-      ({ name, maintenance }) =>
-        maintenance && unmanaged.some((found) => found.nodes.includes(name)),
-    )
-    .map(({ name }) => name);
-  if (nodes.length > 0)
-    return {
-      why: `${nodes.join(", ")} is in maintenance`,
-      wayOut: `pcs node unmaintenance ${nodes.join(" ")}`,
-    };
+  const maintenance = inMaintenance(status, resources);
+  if (maintenance) return maintenance;
+  const unmanaged = unmanagedAmong(status, resources);
   if (unmanaged.length === 0) return undefined;
   const evidence = known ?? {
     placement: parsePlacement(cib.text),
@@ -119,6 +137,13 @@ export function heldByOperator(
         why: `${ids.join(", ")} is unmanaged`,
         wayOut: managing(evidence, ids),
       };
+}
+
+export function nodesInMaintenance(nodes: readonly string[]): Held {
+  return {
+    why: `${nodes.join(", ")} is in maintenance`,
+    wayOut: `pcs node unmaintenance ${nodes.join(" ")}`,
+  };
 }
 
 /** Where one of them is a fencing device, "pcs resource manage" does nothing for all of them. */

@@ -8,7 +8,8 @@ import { observe, observeRecent } from "../transaction/observe";
 import type { Cluster } from "../nodes/members";
 import { warn } from "../report";
 import { lookForCauses } from "./causes";
-import { explainNotStarted, heldByOperator } from "./explain";
+import { explainNotStarted } from "./explain";
+import { waitsForOperator, warnIfHeld } from "./held";
 import { memberSettled, runsTogether, startBound, type Started } from "./start";
 import { waitFor } from "./wait";
 
@@ -23,7 +24,7 @@ export interface Standby {
  * operator's constraints keep free of it is named, and not waited for.
  *
  * @param what what a person knows them by
- * @returns what was found; undefined where an operator has disabled them
+ * @returns what was found; undefined where an operator has disabled them, or they wait for the end of maintenance
  * @throws PacemakerError when the cluster cannot start them, with its reasons.
  */
 export async function standsBy(
@@ -33,12 +34,7 @@ export async function standsBy(
 ): Promise<Started | undefined> {
   const { cib, status: before } = await observeRecent(cluster);
   const resources = [...addresses, service];
-  const held = heldByOperator(before, cib, resources);
-  if (held)
-    warn(
-      what,
-      `${held.why}, so Pacemaker neither starts nor stops it; left so. "${held.wayOut}" ends it.`,
-    );
+  warnIfHeld(what, { status: before, cib }, resources);
   const disabled = disabledIn(cib, { service, addresses });
   if (disabled !== undefined) {
     warn(
@@ -86,6 +82,8 @@ export async function standsBy(
     const isBroken = status.failures.some(
       ({ resource, node }) => resource === service && missing.includes(node),
     );
+    if (!reached && (await waitsForOperator(cluster, what, resources, error)))
+      return undefined;
     if (!reached || isBroken) throw error;
     warn(
       what,

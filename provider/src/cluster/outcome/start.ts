@@ -2,7 +2,8 @@ import { withFollowers, type Cib, type Primitive } from "../../model/cib";
 import { boundFor } from "./bound";
 import { dampeningFor } from "./dampening";
 import { lookForCauses } from "./causes";
-import { enabling, explainNotStarted, heldByOperator } from "./explain";
+import { enabling, explainNotStarted } from "./explain";
+import { waitsForOperator, warnIfHeld } from "./held";
 import { reportIfKeptStopped } from "./keptStopped";
 import { isDisabled, isStaged } from "../../model/staging";
 import type { ClusterStatus } from "../../model/status";
@@ -35,7 +36,8 @@ export interface Started {
  *
  * @param what what a person knows them by: the group, or the resource
  * @param which they are, in the order in which they start; where that changes, given the configuration
- * @returns what was found; undefined when nothing is to be expected, such as of what an operator has disabled.
+ * @returns what was found; undefined when nothing is to be expected, such as of what an operator has disabled, or of
+ *   what waits for the end of maintenance.
  * @throws PacemakerError when the cluster cannot start them, with its reasons.
  */
 export async function startedOn(
@@ -48,7 +50,7 @@ export async function startedOn(
   const seen = await observeRecent(cluster);
   const { cib: first, status: before } = seen;
   const resources = resourcesIn(first);
-  warnOfIdleness(what, seen, resources);
+  warnIfHeld(what, seen, resources);
   // Right after a change, what it restarts still looks as before; what is not up yet cannot be taken for its result.
   const untilSettled = resources.some((id) => isUp(before, id));
   let cib = first;
@@ -97,7 +99,9 @@ export async function startedOn(
         sameConfiguration(judged, cib) ||
         Date.now() - begun > timeoutSeconds * 1000;
       if (expected.length < waited.length || !isOver) continue;
-      if (await reportIfKeptStopped(cluster, waited, error)) break;
+      if (await waitsForOperator(cluster, what, waited, error))
+        return undefined;
+      if (await reportIfKeptStopped(cluster, waited, error)) return undefined;
       throw error;
     }
   }
@@ -131,20 +135,6 @@ function sameConfiguration(
   { version: other }: Pick<Cib, "version">,
 ): boolean {
   return one.adminEpoch === other.adminEpoch && one.epoch === other.epoch;
-}
-
-/** Where an operator keeps Pacemaker from acting, a change of the configuration changes nothing that runs. */
-function warnOfIdleness(
-  what: string,
-  { status, cib }: Observation,
-  resources: readonly string[],
-): void {
-  const held = heldByOperator(status, cib, resources);
-  if (held)
-    warn(
-      what,
-      `${held.why}, so Pacemaker neither starts nor stops it; left so. "${held.wayOut}" ends it.`,
-    );
 }
 
 /**

@@ -1,0 +1,185 @@
+/** A change while Pacemaker does not manage a resource is either refused before it is written, or succeeds and waits. */
+import { newCluster } from "./fakeSsh";
+import { listen } from "./person";
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { clusterOf } from "../../provider/src/cluster/nodes/members";
+import { forgetObservations } from "../../provider/src/cluster/transaction/observe";
+import {
+  floatingIp,
+  resourceGroup,
+  systemdResource,
+} from "../../provider/src/provider";
+
+const person = listen();
+
+const inMaintenanceMode = `the cluster is in maintenance mode, so Pacemaker neither starts nor stops it. The change is in the CIB, and waits until "pcs property set maintenance-mode=false" ends that.`;
+
+/** A cluster that runs the address `vip` on node-01. */
+async function running(more: object = {}) {
+  const { cluster, connection } = newCluster();
+  for (const { units } of cluster.nodes) units.set("nginx", {});
+  const common = { connection, monitorInterval: "30s" };
+  const inputs = { ...common, resourceId: "vip", ip: "192.0.2.31", ...more };
+  const { outs } = await floatingIp.create(inputs);
+  forgetObservations(clusterOf(connection));
+  person.said = "";
+  const update = (changes: object) =>
+    floatingIp.update("vip", outs!, { ...inputs, ...changes });
+  return { cluster, common, update };
+}
+
+type Fake = Awaited<ReturnType<typeof running>>["cluster"];
+
+for (const [why, wayOut, hold] of [
+  [
+    "the cluster is in maintenance mode",
+    "pcs property set maintenance-mode=false",
+    (cluster: Fake) => (cluster.maintenance = true),
+  ],
+  [
+    "node-01 is in maintenance",
+    "pcs node unmaintenance node-01",
+    (cluster: Fake) => cluster.maintained.add("node-01"),
+  ],
+  [
+    "vip is unmanaged",
+    "pcs resource manage vip",
+    (cluster: Fake) => cluster.unmanaged.add("vip"),
+  ],
+] as const)
+  describe(`while ${why}`, () => {
+    test("another address or prefix is refused, and not written", async () => {
+      const { cluster, update } = await running({ cidrNetmask: 24 });
+      hold(cluster);
+      const commits = cluster.commits.length;
+      for (const changes of [{ ip: "192.0.2.32" }, { cidrNetmask: 25 }])
+        await assert.rejects(update(changes), {
+          message:
+            `[conflict] vip: its address cannot be changed, because ${why}: the old address would stay on node-01. ` +
+            `Nothing was changed. "${wayOut}" ends it; then run this again.`,
+        });
+      assert.equal(cluster.commits.length, commits);
+    });
+
+    test("another option is written, and a warning says that it waits", async () => {
+      const { cluster, update } = await running();
+      hold(cluster);
+      const { outs } = await update({ options: { arp_count: 3 } });
+      assert.equal(cluster.primitive("vip")?.options.arp_count, "3");
+      assert.equal(outs!.activeNode, "node-01");
+      assert.ok(
+        person.said.includes(
+          `The change is in the CIB, and waits until "${wayOut}" ends that.`,
+        ),
+        person.said,
+      );
+    });
+  });
+
+test("an address changes together with the meta attribute that makes it managed again", async () => {
+  const { cluster, update } = await running({ meta: { "is-managed": false } });
+  cluster.unmanaged.add("vip");
+  await assert.rejects(update({ ip: "192.0.2.32" }), /cannot be changed/);
+  cluster.beforePatch = () => cluster.unmanaged.clear();
+  await update({ ip: "192.0.2.32", meta: {} });
+  assert.equal(cluster.primitive("vip")?.options.ip, "192.0.2.32");
+});
+
+describe("in maintenance mode", () => {
+  test("a new resource is created, waits, and may get another address", async () => {
+    const { cluster, common } = await running();
+    cluster.maintenance = true;
+    const inputs = {
+      ...common,
+      resourceId: "next",
+      ip: "192.0.2.41",
+      rollback: true,
+    };
+    const { outs } = await floatingIp.create(inputs);
+    assert.equal(outs!.activeNode, undefined);
+    assert.equal(outs!.incomplete, undefined);
+    assert.ok(person.said.includes(`next: ${inMaintenanceMode}`), person.said);
+    await floatingIp.update("next", outs!, { ...inputs, ip: "192.0.2.42" });
+    cluster.maintenance = false;
+    cluster.settle();
+    assert.ok(cluster.runsOn("next"));
+  });
+
+  for (const standby of [undefined, "hot"])
+    test(`a new group with ${standby ?? "cold"} standby is created, and waits`, async () => {
+      const { cluster, common } = await running();
+      cluster.maintenance = true;
+      const member = { ...common, group: "web" };
+      await floatingIp.create({ ...member, resourceId: "a", ip: "192.0.2.41" });
+      await systemdResource.create({
+        ...member,
+        resourceId: "s",
+        unit: "nginx",
+      });
+      await resourceGroup.create({
+        ...{
+          connection: common.connection,
+          resourceId: "web",
+          members: ["a", "s"],
+        },
+        ...(standby && { standby }),
+      });
+      assert.ok(person.said.includes(`web: ${inMaintenanceMode}`), person.said);
+      cluster.maintenance = false;
+      cluster.settle();
+      assert.ok(cluster.runsOn("a") && cluster.runsOn("s"));
+    });
+
+  test("a failed check of what runs is a warning", async () => {
+    const { cluster, update } = await running();
+    cluster.maintenance = true;
+    // The operator has taken the address off the node.
+    cluster.node("node-01").answer = (argv) =>
+      argv.join(" ").includes("ip -json address")
+        ? { code: 0, stdout: "[]\n", stderr: "" }
+        : undefined;
+    const { outs } = await update({ monitorInterval: "10s" });
+    assert.equal(outs!.activeNode, "node-01");
+    assert.match(
+      person.said,
+      /vip: is not yet as declared, and the cluster is in maintenance mode\. When that has ended, "pulumi refresh" checks this again:\n +vip is Started on node-01, but 192\.0\.2\.31 is not on any interface/,
+    );
+  });
+
+  test("the change from hot to cold standby is refused, and not written", async () => {
+    const { cluster, common } = await running();
+    const member = { ...common, group: "web" };
+    await floatingIp.create({ ...member, resourceId: "a", ip: "192.0.2.41" });
+    await systemdResource.create({ ...member, resourceId: "s", unit: "nginx" });
+    const cold = {
+      connection: common.connection,
+      resourceId: "web",
+      members: ["a", "s"],
+    };
+    const { outs } = await resourceGroup.create({ ...cold, standby: "hot" });
+    cluster.maintenance = true;
+    forgetObservations(clusterOf(common.connection));
+    const commits = cluster.commits.length;
+    await assert.rejects(
+      resourceGroup.update("web", outs!, cold),
+      /web: s cannot be stopped, because the cluster is in maintenance mode/,
+    );
+    assert.equal(cluster.commits.length, commits);
+  });
+});
+
+test("a failed start is an error, although another member of the group is unmanaged", async () => {
+  const { cluster, common } = await running();
+  const member = { ...common, group: "web" };
+  const web = { connection: common.connection, resourceId: "web" };
+  await floatingIp.create({ ...member, resourceId: "a", ip: "192.0.2.41" });
+  const { outs } = await resourceGroup.create({ ...web, members: ["a"] });
+  cluster.unmanaged.add("a");
+  cluster.startFails.add("b");
+  await floatingIp.create({ ...member, resourceId: "b", ip: "192.0.2.42" });
+  await assert.rejects(
+    resourceGroup.update("web", outs!, { ...web, members: ["a", "b"] }),
+    /b failed to start/,
+  );
+});
