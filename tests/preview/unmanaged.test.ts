@@ -1,10 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Paper } from "../../provider/src/cluster/rehearsal/paper";
-import {
-  hinderedIn,
-  lostFromSight,
-} from "../../provider/src/cluster/rehearsal/unmanaged";
+import { lostFromSight } from "../../provider/src/cluster/rehearsal/unmanaged";
 import { cibWith } from "../model/fixtures";
 
 const address = (ip: string, more = "") =>
@@ -59,12 +56,8 @@ test("an unmanaged address is lost from sight where the cluster looks for anothe
     paper(one, quiet),
     paper(one, other, { managed: true }),
   ])
-    assert.deepEqual(hinderedIn(same), []);
-  // In maintenance nobody looks for it, but the update fails as well.
+    assert.deepEqual(lostFromSight(same), []);
+  // In maintenance nobody looks for it.
   const idle = paper(one, other, { maintenance: true });
   assert.deepEqual(lostFromSight(idle), []);
-  assert.deepEqual(
-    hinderedIn(idle).map(({ held }) => held.wayOut),
-    ["pcs property set maintenance-mode=false"],
-  );
 });

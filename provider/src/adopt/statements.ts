@@ -1,4 +1,5 @@
 /** What a person would write for the declarations: one component in the place of its parts, and constraints beside their resource. */
+import { propertyNames } from "../model/propertyNames";
 import { isDeepStrictEqual } from "node:util";
 import type { Declaration, Inputs } from "./declaration";
 import { typedOptions } from "./typedOptions";
@@ -60,7 +61,9 @@ function afterDevices(statements: readonly Statement[]): Statement[] {
     .map(({ name }) => name);
   return statements.map((one) => {
     const { properties } = one.inputs as { properties?: Inputs };
-    return properties?.["stonith-enabled"] === true
+    return propertyNames("stonith-enabled").some(
+      (name) => properties?.[name] === true,
+    )
       ? { ...one, dependsOn: devices }
       : one;
   });

@@ -19,7 +19,7 @@ import { lossesOn } from "../cluster/rehearsal/losses";
 import { paperOf, type Moment, type Paper } from "../cluster/rehearsal/paper";
 import { withChoices } from "../cluster/rehearsal/choices";
 import { stoppedUnits } from "../cluster/rehearsal/units";
-import { hinderedIn, lostFromSight } from "../cluster/rehearsal/unmanaged";
+import { lostFromSight } from "../cluster/rehearsal/unmanaged";
 import { shareNode, type Connection } from "../connection";
 import { noteUrn } from "../engine";
 import { parseCib, type Cib } from "../model/cib";
@@ -188,25 +188,7 @@ export async function rehearseProgram(
     return result;
   };
   const results = await Promise.all(work.map((_, index) => rehearse(index)));
-  const held = new Map(
-    hinderedIn(paper).map((one) => [one.resource, one] as const),
-  );
-  return {
-    paper,
-    results: results.map((one): Rehearsed => {
-      const found = held.get(String(one.operation.inputs.resourceId));
-      // Of a Primitive, the update asks Pacemaker alone.
-      const isSeen = found?.isLost || one.operation.kind === "floatingIp";
-      return found && isSeen && one.outcome === "changed"
-        ? {
-            ...one,
-            outcome: "refused",
-            why: `${found.held.why}, so the old address stays on its node, and the update fails. "${found.held.wayOut}" ends it.`,
-          }
-        : one;
-    }),
-    stopped: await whyStopped(paper, results),
-  };
+  return { paper, results, stopped: await whyStopped(paper, results) };
 }
 
 /** All that a rehearsal makes the cluster do. */

@@ -40,7 +40,11 @@ import { warn } from "../cluster/report";
 import { nodeOf } from "../cluster/outcome/known";
 import { cloneSettles } from "../cluster/outcome/clone";
 import { runsTogether, startedOn } from "../cluster/outcome/start";
-import { sayingWhatStays, stopResources } from "../cluster/change/stop";
+import {
+  refuseWhereHeld,
+  sayingWhatStays,
+  stopResources,
+} from "../cluster/change/stop";
 import { untilItsTurn } from "../cluster/change/stopOrder";
 import { transact } from "../cluster/transaction/transact";
 import { isPartOnly, leavesAsIs } from "../engine";
@@ -190,10 +194,12 @@ export const resourceGroup = define<Known>()({
     }
     // Whatever forbids the change must be known before a member is stopped.
     sayingWhoWaits(cib, inputs, () => planGroup(cib, wanted, last));
+    const leaving = departures(cib, wanted, last?.members ?? []);
+    const moving = [...arrivals(cib, wanted)].flatMap(([, ids]) => ids);
+    refuseWhereHeld(seen, resourceId, [...moving, ...leaving]);
     await cleanUpFailures(cluster, status, members);
     for (const [group, arriving] of arrivals(cib, wanted))
       await leaveGroup(cluster, group, arriving, resourceId);
-    const leaving = departures(cib, wanted, last?.members ?? []);
     // The first of them leaves last, when others have joined: the group is never empty in between.
     const leave = (those: readonly string[]) =>
       leaveGroup(cluster, resourceId, those, undefined, wanted.clone);
