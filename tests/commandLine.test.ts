@@ -4,6 +4,7 @@ import {
   isPreviewCommand,
   includesGroup,
   targetsOnlyClones,
+  targetsOnlyConstraints,
   namesOthers,
   mayBePreview,
   namesPart,
@@ -166,4 +167,17 @@ test("what is left as it is: what others are named for, or what is excluded by i
   assert.equal(isLeft("--target-replace", "**::web"), true);
   assert.equal(isLeft("--exclude", "**::files"), false);
   assert.equal(isLeft("--exclude", "**::files", "--exclude-dependents"), true);
+});
+
+test("a constraint's resources are known to stay only if every target is a constraint", () => {
+  const type = "urn:pulumi:s::p::pulumi-nodejs:dynamic/pacemaker:";
+  const only = (...targets: string[]) =>
+    targetsOnlyConstraints(
+      ["destroy", ...targets.flatMap((one) => ["--target", one])],
+      "ban",
+    );
+  assert.equal(only(`${type}OrderConstraint::other`, "**::ban"), true);
+  assert.equal(only(`${type}OrderConstraint::other`, `${type}Clone::c`), false);
+  assert.equal(only("**"), false);
+  assert.equal(only(), false);
 });

@@ -122,6 +122,22 @@ export function targetsOnlyClones(
   );
 }
 
+/** Whether a command line has targets, and each of them is a constraint. No resource depends on a constraint. */
+export function targetsOnlyConstraints(
+  argv: readonly string[],
+  constraint: string,
+): boolean {
+  const targets = givenTo(argv, targetOptions);
+  return (
+    targets.length > 0 &&
+    targets.every(
+      (name) =>
+        /:(Colocation|Location|Order|Ticket)Constraint::/.test(name) ||
+        name.split(/::|\*/).at(-1) === constraint,
+    )
+  );
+}
+
 /** Whether a boolean option is on. The values are those of Go's `strconv.ParseBool`. */
 const hasFlag = (argv: readonly string[], option: string): boolean =>
   argv.some(

@@ -19,6 +19,7 @@ import {
   namesPart,
   namesReplacement,
   targetsOnlyClones,
+  targetsOnlyConstraints,
   withOptionsOf,
 } from "./commandLine";
 
@@ -251,6 +252,13 @@ export function leavesAsIs(id: string): boolean {
 /** Whether the targets of this run are known to leave out the resource that a clone holds. */
 export function leavesCloneContentOut(clone: string): boolean {
   return askCommandLine((argv) => targetsOnlyClones(argv, clone)) ?? false;
+}
+
+/** Whether the targets of this run are known to leave out the resources that a constraint names. */
+export function leavesConstrainedResourcesOut(constraint: string): boolean {
+  return (
+    askCommandLine((argv) => targetsOnlyConstraints(argv, constraint)) ?? false
+  );
 }
 
 function followsPreview(engine: string): boolean {

@@ -5,7 +5,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import type { Cluster } from "../cluster/nodes/members";
-import { isPartOnly, leavesAsIs, urnOf } from "../engine";
+import { isPartOnly, leavesConstrainedResourcesOut, urnOf } from "../engine";
 import { declaredAs, isDeclared, lifetimeOf, staysInProgram } from "./program";
 
 /** Outputs of a constraint that only the provider reads. */
@@ -70,12 +70,17 @@ export function isOwnershipOutdated(
  *
  * @param state the constraint's state, as the delete handler received it
  */
-export function fateOf(cluster: Cluster, state: Ownership, id: string): Fate {
+export function fateOf(
+  cluster: Cluster,
+  state: Ownership & { readonly resourceId: string },
+  id: string,
+): Fate {
   if (staysInProgram(cluster, id)) return "kept";
   const isOwn = state.ownResources?.includes(id) ?? isParentOf(state, id);
   if (isOwn === false) return "kept";
   if (isPartOnly())
-    return leavesAsIs(id) || state.protectedResources?.includes(id)
+    return leavesConstrainedResourcesOut(state.resourceId) ||
+      state.protectedResources?.includes(id)
       ? "kept"
       : "unknown";
   return isOwn ? "deleted" : "unknown";

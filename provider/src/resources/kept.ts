@@ -5,7 +5,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { warn } from "../cluster/report";
 import type { Properties } from "./boundary";
-import type { Kept } from "./classes/kept";
+import type { Kept } from "./classes/program";
 
 /** The record among some properties, to be spread into others. */
 export const keptIn = ({ __kept }: Properties): Properties =>

@@ -3,6 +3,7 @@
  * would stop that resource. It carries a mark, and it is removed together with its last resource.
  */
 import type { Cib, Clone, Group } from "../../model/cib";
+import { holdsIn, removeHolds } from "../../model/holds";
 import { isStaged, movingMark } from "../../model/staging";
 import { standbyOf } from "../../model/standby";
 import { setAttributes } from "../../model/writing";
@@ -63,6 +64,10 @@ export async function abandon(
   { staying, uncertain }: Survivors,
 ): Promise<void> {
   await setMark(cluster, `delete ${id}`, container, [id, ...uncertain].join());
+  // A hold would outlast the run. The constraints whose removal was deferred stay in force for the resources that remain.
+  await transact(cluster, `delete ${id}`, ({ cib }) =>
+    removeHolds(holdsIn(cib).filter(({ resource }) => resource === container)),
+  );
   warn(
     id,
     `stays in the cluster, because removing it would stop ${[...staying, ...uncertain].join(", ")}, which this run may not ` +

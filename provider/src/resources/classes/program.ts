@@ -17,9 +17,11 @@ interface Run {
   /** The ids of all that the program declares, where they are known at once, and the type of each. */
   readonly ids: Map<string, string>;
   /** The ids of the resources with the `protect` option. */
-  readonly protected: string[];
-  /** The ids of the resources that Pulumi never deletes. */
-  readonly retained: string[];
+  readonly protected: Set<string>;
+  /** The ids of the resources that Pulumi never deletes: they have `retainOnDelete`, or are only looked up. */
+  readonly retained: Set<string>;
+  /** By id: the members of a group, or the resource of a clone. */
+  readonly contents: Map<string, readonly string[]>;
   /** By type and name: how many the program has declared. */
   readonly named: Map<string, number>;
   /** The groups that the program declares; undefined where the id of one is not known at once. */
@@ -58,7 +60,7 @@ function currentRun(): Run {
   const found = runs.get(root) ?? {
     ...{ declared: [], written: new Map(), awaited: [], ids: new Map() },
     ...{ named: new Map(), groups: [], count: 0, limits: [], tagged: [] },
-    ...{ protected: [], retained: [] },
+    ...{ protected: new Set(), retained: new Set(), contents: new Map() },
   };
   runs.set(root, found);
   return found;
@@ -206,17 +208,61 @@ export function limitsInput(where: Whereabouts): pulumi.Output<string> {
   );
 }
 
-export function noteDeclared(
+export function noteDeclared(id: pulumi.Input<string>, type: string): void {
+  if (typeof id === "string") currentRun().ids.set(id, type);
+}
+
+/** The ids of resources, by the option that keeps them. */
+export interface Kept {
+  readonly retained: readonly string[];
+  readonly protected: readonly string[];
+}
+
+/**
+ * Records whether a resource outlives a destroy, if its id is a plain string. If several clusters have the id, an option
+ * on one counts for all.
+ *
+ * @param contents the members of a group, or the resource of a clone
+ */
+export function noteLifetime(
   id: pulumi.Input<string>,
-  type: string,
+  contents: readonly (string | undefined)[],
   options: pulumi.CustomResourceOptions = {},
 ): void {
   if (typeof id !== "string") return;
   const run = currentRun();
-  run.ids.set(id, type);
-  if (options.protect) run.protected.push(id);
-  if (options.retainOnDelete || options.id || options.urn)
-    run.retained.push(id);
+  if (options.protect) run.protected.add(id);
+  if (options.retainOnDelete || options.id || options.urn) run.retained.add(id);
+  const known = contents.filter((one) => one !== undefined);
+  if (known.length > 0) run.contents.set(id, known);
+}
+
+/**
+ * Tells a group or a clone which of its resources Pulumi does not delete with it. The value is computed in the next turn
+ * of the event loop, because members may be declared after their group.
+ *
+ * @param own the options of the group or the clone: if one keeps that too, nothing needs to be recorded for it
+ */
+export function keptInput(
+  contents: readonly (string | undefined)[],
+  own: pulumi.CustomResourceOptions = {},
+): Promise<Kept> {
+  const run = currentRun();
+  // A cloned group is kept if one of its members is.
+  const among = (kept: ReadonlySet<string>): string[] =>
+    contents
+      .filter((id) => id !== undefined)
+      .filter((id) =>
+        [id, ...(run.contents.get(id) ?? [])].some((one) => kept.has(one)),
+      );
+  return new Promise((resolve) =>
+    setImmediate(() =>
+      resolve({
+        retained: own.retainOnDelete ? [] : among(run.retained),
+        protected: own.protect ? [] : among(run.protected),
+      }),
+    ),
+  );
 }
 
 /**
@@ -230,8 +276,8 @@ export function inventoryInput(withAllIds: boolean): pulumi.Output<string> {
   return atEnd(() =>
     JSON.stringify({
       ...(withAllIds ? { all: [...run.ids.keys()] } : {}),
-      protected: run.protected,
-      retained: run.retained,
+      protected: [...run.protected],
+      retained: [...run.retained],
     }),
   );
 }

@@ -6,7 +6,6 @@ import {
   connectionSecrets,
   type ConnectionArgs,
 } from "./connection";
-import { keptInput, registerKept } from "./kept";
 import { replacedInOrder } from "./options";
 import {
   awaitedInput,
@@ -15,6 +14,8 @@ import {
   ignoredInput,
   inventoryInput,
   isOfFiles,
+  keptInput,
+  noteLifetime,
   promiseInput,
   noteAwaited,
   limitsInput,
@@ -179,9 +180,9 @@ export function resourceClass<Args extends CommonArgs, Own>({
       const where = whereaboutsOf(connection);
       const named = isOn?.(args).map(knownId);
       const members = isGroup ? membersIn(args) : [];
-      noteDeclared(resourceId, type, options);
+      noteDeclared(resourceId, type);
       const contents = type === "Clone" ? (named ?? []) : members;
-      if (!isOfFiles(type)) registerKept(resourceId, contents, options);
+      if (!isOfFiles(type)) noteLifetime(resourceId, contents, options);
       if ("maxDisruption" in args && !isOfFiles(type))
         noteLimit(resourceId, args.maxDisruption, where);
       const { token, told, aliases } = registrationOf(type, (token) => ({
