@@ -5,6 +5,7 @@ import {
   child,
   children,
   descendants,
+  maxXmlDepth,
   parseXml,
   renderXml,
 } from "../../provider/src/model/xml";
@@ -101,3 +102,19 @@ test("child, children and descendants", () => {
     ["b1", "c", "b2", "b3"],
   );
 });
+
+const nested = (depth: number): string =>
+  "<a>".repeat(depth) + "</a>".repeat(depth);
+
+test("a document that is nested as deep as the limit can be walked and written", () => {
+  const root = parseXml(nested(maxXmlDepth));
+  assert.equal([...descendants(root)].length, 255);
+  assert.deepEqual(parseXml(renderXml(root)), root);
+});
+
+for (const depth of [257, 5000])
+  test(`a document that is nested ${depth} deep is refused with the limit`, () => {
+    assert.throws(() => parseXml(nested(depth)), {
+      message: "the XML in <a> is nested deeper than the limit of 256 elements",
+    });
+  });

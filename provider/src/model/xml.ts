@@ -23,10 +23,19 @@ const recent: { readonly text: string; readonly root: XmlElement }[] = [];
 const kept = 4;
 const large = 4096;
 
+/** How deep elements may be nested, counting the root. Everything that reads a parsed document may recurse this far. */
+export const maxXmlDepth = 256;
+
+/** A document is well-formed, but nested deeper than `maxXmlDepth`. */
+export class XmlDepthError extends Error {
+  override readonly name = "XmlDepthError";
+}
+
 /**
  * Parses a whole document strictly.
  *
  * @throws Error when the text is not well-formed XML, truncated text included.
+ * @throws XmlDepthError when its elements are nested deeper than `maxXmlDepth`.
  */
 export function parseXml(text: string): XmlElement {
   if (text.length < large) return parsed(text);
@@ -46,6 +55,7 @@ function parsed(text: string): XmlElement {
     throw error;
   });
   parser.on("opentag", (tag) => {
+    if (open.length === maxXmlDepth) throw tooDeep(open);
     const element: MutableElement = {
       name: tag.name,
       attributes: { ...tag.attributes },
@@ -69,6 +79,17 @@ function parsed(text: string): XmlElement {
   parser.write(text).close();
   if (!root) throw new Error("the document holds no element");
   return root;
+}
+
+/** Names the outermost element that has an id, such as the constraint that holds a rule. */
+function tooDeep(open: readonly XmlElement[]): XmlDepthError {
+  const named = open.find(({ attributes }) => attributes.id !== undefined);
+  const place = named
+    ? `<${named.name} id="${named.attributes.id}">`
+    : `<${open[0]!.name}>`;
+  return new XmlDepthError(
+    `the XML in ${place} is nested deeper than the limit of ${maxXmlDepth} elements`,
+  );
 }
 
 /** The first child of that name. */
