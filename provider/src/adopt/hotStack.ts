@@ -1,6 +1,7 @@
 /** Postfix that stands by hot, as an SmtpStack makes it: a clone, and an address that follows it. */
 import { isDeepStrictEqual } from "node:util";
 import type { Cib } from "../model/cib";
+import { indexById } from "../model/lookup";
 import { bindingsOf, cloneOf, isBinding } from "../model/standby";
 import { utilizationOf } from "../plan/primitive";
 import { hotMeta } from "../postfix/hotStandby";
@@ -20,6 +21,7 @@ export interface HotStack {
 }
 
 export function hotStacksIn(cib: Cib, agents: AgentActions): HotStack[] {
+  const constraints = indexById(cib.constraints);
   return [...cib.clones.values()].flatMap((found) => {
     const { id: clone, content, meta } = found;
     const [, name] = /^(.+)_service$/.exec(content) ?? [];
@@ -34,9 +36,7 @@ export function hotStacksIn(cib: Cib, agents: AgentActions): HotStack[] {
       isDeepStrictEqual(plainValues(service.meta), hotMeta) &&
       Object.keys(address.meta).length === 0 &&
       bindings.every((binding) =>
-        cib.constraints.some(
-          (one) => one.id === binding.id && isBinding(one, binding),
-        ),
+        constraints([binding.id]).some((one) => isBinding(one, binding)),
       );
     const [ofAddress, ofService] = [address, service].map((one) => {
       const special = specialOf(one, agents);

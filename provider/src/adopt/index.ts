@@ -1,5 +1,6 @@
 /** From a cluster's configuration to what a program declares of it. */
 import type { Cib } from "../model/cib";
+import { indexBy } from "../model/lookup";
 import { constraintsIn } from "./constraints";
 import {
   isDeclaration,
@@ -48,10 +49,10 @@ export function objectsIn(cib: Cib, agents: AgentActions) {
 
 /** The same as a person would declare it: Postfix with its address as one. */
 export function adopted(cib: Cib, agents: AgentActions): Adopted {
-  const hot = hotStacksIn(cib, agents);
+  const hotStacksWith = indexBy(hotStacksIn(cib, agents), ({ ids }) => ids);
   const withHot = (found: readonly Found[]): Found[] =>
     found.flatMap((one) => {
-      const stack = hot.find(({ ids }) => ids.includes(one.id));
+      const [stack] = hotStacksWith([one.id]);
       if (!stack) return [one];
       return one.id === stack.clone ? stack.found : [];
     });

@@ -51,9 +51,8 @@ export function programText(
   const secrets: Secret[] = [];
   const write = writerOf(statements, secrets);
   const parts = sections.flatMap(({ title, declarations }) => {
-    const own = statements.filter(({ parts: [first] }) =>
-      declarations.includes(first!),
-    );
+    const inSection = new Set(declarations);
+    const own = statements.filter(({ parts }) => inSection.has(parts[0]!));
     const blocks = blocksOf(own).map((block) => block.map(write).join("\n"));
     return blocks.length === 0 ? [] : [`// ${title}\n${blocks.join("\n\n")}`];
   });
@@ -82,16 +81,21 @@ function blocksOf(statements: readonly Statement[]): Statement[][] {
   const blocks: Statement[][] = [];
   const wholeOf = ({ className, name, inputs }: Statement) =>
     inputs.group ?? (className === "Clone" ? inputs.resource : name);
-  const isLoose = (block: readonly Statement[]) =>
-    new Set(block.map(wholeOf)).size === block.length;
+  const sizes = new Map<unknown, number>();
+  for (const whole of statements.map(wholeOf))
+    sizes.set(whole, (sizes.get(whole) ?? 0) + 1);
+  /** The groups, clones and single resources of the last block. */
+  const inLast = new Set<unknown>();
   for (const one of statements) {
     const last = blocks.at(-1);
-    const isSame = last?.some((other) => wholeOf(other) === wholeOf(one));
-    const isNext = statements.some(
-      (other) => other !== one && wholeOf(other) === wholeOf(one),
-    );
-    if (last && (isSame || (isLoose(last) && !isNext))) last.push(one);
-    else blocks.push([one]);
+    const whole = wholeOf(one);
+    const isLoose = inLast.size === last?.length && sizes.get(whole) === 1;
+    if (last && (inLast.has(whole) || isLoose)) last.push(one);
+    else {
+      blocks.push([one]);
+      inLast.clear();
+    }
+    inLast.add(whole);
   }
   return blocks;
 }

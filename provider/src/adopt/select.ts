@@ -1,5 +1,11 @@
 /** What of a cluster a person names, and what belongs to it. */
-import { contentOf, type Cib } from "../model/cib";
+import {
+  contentOf,
+  type Cib,
+  type Constraint,
+  type Reference,
+} from "../model/cib";
+import { indexBy, indexById } from "../model/lookup";
 import { cloneOf } from "../model/standby";
 import type { Adopted } from "./index";
 import type { Declaration, Undeclared } from "./declaration";
@@ -45,10 +51,9 @@ export function selected(
     .flatMap(({ declarations }) => declarations)
     .filter(({ kind, inputs }) => kind === "resourceGroup" && inputs.standby)
     .map((one) => [...namesOf(one), ...(one.inputs.members as string[])]);
+  const hotStacksWith = indexBy(hot, (all) => all);
   const whole = new Set(
-    ids.flatMap(
-      (id) => hot.find((all) => all.includes(id)) ?? wholeOf(cib, id),
-    ),
+    ids.flatMap((id) => hotStacksWith([id])[0] ?? wholeOf(cib, id)),
   );
   const isWithin = (id: string) => whole.has(id);
   const isChosen = (one: Declaration): boolean => {
@@ -88,11 +93,11 @@ function namedBy(
 
 /** The resources that a constraint is about; none where the id is of something else. */
 function constrainedBy(cib: Cib, id: string): readonly string[] {
-  const found = cib.constraints.find((one) => one.id === id);
+  const [found] = cib.memo(indexById<Constraint>, cib.constraints)([id]);
   if (!found) return [];
   const pattern = found.attributes["rsc-pattern"];
   return pattern === undefined
-    ? (cib.references.find((one) => one.id === id)?.resources ?? [])
+    ? (cib.memo(indexById<Reference>, cib.references)([id])[0]?.resources ?? [])
     : matching(cib, pattern);
 }
 

@@ -1,5 +1,6 @@
 /** Postfix and its address, as an SmtpStack declares them. */
 import { isDeepStrictEqual } from "node:util";
+import { indexById } from "../model/lookup";
 import { hotMeta } from "../postfix/hotStandby";
 import { usualInterval } from "../resources/common";
 import type { Declaration, Inputs } from "./declaration";
@@ -26,7 +27,7 @@ const isPostfix = ({ inputs }: Declaration) =>
 export function asStacks(declarations: readonly Declaration[]): Declaration[] {
   const isOnly = declarations.filter(isPostfix).length === 1;
   const changed = new Map(
-    partsIn(declarations).flatMap(({ service, group }) => {
+    partsIn(declarations).flatMap(({ address, service, group }) => {
       // Of several instances, which one it is must be said.
       const isUsual =
         isOnly &&
@@ -34,11 +35,8 @@ export function asStacks(declarations: readonly Declaration[]): Declaration[] {
       const parts = [
         withInputs(service, isUsual ? usualService : { followWrapper: false }),
         withInputs(group, { listeningPorts: usualPorts }),
-      ];
-      const all = declarations.map(
-        (one) => parts.find(({ id }) => id === one.id) ?? one,
-      );
-      return stacksIn(all).some((stack) => stack.group.id === group.id)
+      ] as const;
+      return inputsOf(address, ...parts)
         ? parts.map((one) => [one.id, one] as const)
         : [];
     }),
@@ -55,12 +53,12 @@ const withInputs = (one: Declaration, inputs: Inputs): Declaration => ({
 function partsIn(
   declarations: readonly Declaration[],
 ): Pick<Stack, "address" | "service" | "group">[] {
+  const withId = indexById(declarations);
   return declarations.flatMap((group) => {
     if (group.kind !== "resourceGroup") return [];
     const members = (group.inputs.members as string[]).map((member) =>
-      declarations.find(
-        ({ kind, id }) =>
-          id === member && ["floatingIp", "systemdResource"].includes(kind),
+      withId([member]).find(({ kind }) =>
+        ["floatingIp", "systemdResource"].includes(kind),
       ),
     );
     const [address] = members;
@@ -73,12 +71,16 @@ function partsIn(
 
 /** The groups that are declared as an SmtpStack declares its own. */
 export function stacksIn(declarations: readonly Declaration[]): Stack[] {
-  const groups = declarations.filter(({ kind }) => kind === "resourceGroup");
+  const groups = new Set(
+    declarations
+      .filter(({ kind }) => kind === "resourceGroup")
+      .map(({ id }) => id),
+  );
   return partsIn(declarations).flatMap(({ address, service, group }) => {
     const inputs = inputsOf(address, service, group);
     if (!inputs) return [];
     const short = group.id.replace(/(?<=.)-stack$/, "");
-    const name = groups.some(({ id }) => id === short) ? group.id : short;
+    const name = groups.has(short) ? group.id : short;
     const ids = {
       ...(address.id === `${name}_ip` ? {} : { ip: address.id }),
       ...(service.id === `${name}_service` ? {} : { service: service.id }),

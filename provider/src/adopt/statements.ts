@@ -3,6 +3,7 @@ import { propertyNames } from "../model/propertyNames";
 import { isDeepStrictEqual } from "node:util";
 import type { Declaration, Inputs } from "./declaration";
 import { typedOptions } from "./typedOptions";
+import { indexBy } from "../model/lookup";
 import { cloneOf } from "../model/standby";
 import { stacksIn, type Stack } from "./stack";
 
@@ -92,9 +93,11 @@ function single(one: Declaration): Statement {
 
 /** Where a group is what an SmtpStack makes, that stands in the place of its parts. */
 function withStacks(declarations: readonly Declaration[]): Statement[] {
-  const stacks = stacksIn(declarations);
+  const stacksWith = indexBy(stacksIn(declarations), ({ parts }) =>
+    parts.map(({ id }) => id),
+  );
   return declarations.flatMap((one) => {
-    const stack = stacks.find(({ parts }) => parts.includes(one));
+    const stack = stacksWith([one.id]).find(({ parts }) => parts.includes(one));
     if (!stack) return [single(one)];
     return one === stack.group ? [component(stack)] : [];
   });
@@ -137,22 +140,26 @@ interface Placement {
 /** What stands under the id that a resource's own input gives it is said with the resource. */
 function withPlacement(statements: readonly Statement[]): Statement[] {
   const said = new Set<Statement>();
-  const placed = statements.map((one, index): Statement => {
+  const cloned = new Set(
+    statements
+      .filter(({ className }) => className === "Clone")
+      .map(({ inputs }) => inputs.resource),
+  );
+  const constraintsOn = indexBy(statements, ({ inputs }) =>
+    [inputs.resource, inputs.then].filter((id) => typeof id === "string"),
+  );
+  /** The ids of the objects that the statements before the current one declare. */
+  const declared = new Set<string>();
+  const withConstraints = (one: Statement): Statement => {
     if (!placeable.includes(one.className) || "group" in one.inputs) return one;
-    const isCloned = statements.some(
-      ({ className, inputs }) =>
-        className === "Clone" && inputs.resource === one.name,
-    );
-    if (isCloned) return one;
-    const earlier = statements.slice(0, index);
+    if (cloned.has(one.name)) return one;
     const inputs: Record<string, unknown[]> = {};
     /** Pulumi calls each constraint by its input and whom it names: a second one of these is a statement of its own. */
     const names = new Set<string>();
-    for (const constraint of statements) {
+    for (const constraint of constraintsOn([one.name])) {
       const found = placementOf(one.name, constraint);
       const other = otherOf(found);
-      const isKnown =
-        other === undefined || earlier.some(({ objects }) => other in objects);
+      const isKnown = other === undefined || declared.has(other);
       const name = `${found?.input} ${found?.whom}`;
       if (!found || !isKnown || names.has(name)) continue;
       names.add(name);
@@ -163,6 +170,11 @@ function withPlacement(statements: readonly Statement[]): Statement[] {
       ([name, all]) => [name, all.length === 1 ? all[0] : all] as const,
     );
     return { ...one, inputs: { ...one.inputs, ...Object.fromEntries(given) } };
+  };
+  const placed = statements.map((one) => {
+    const statement = withConstraints(one);
+    for (const id of Object.keys(one.objects)) declared.add(id);
+    return statement;
   });
   return placed.filter((_, index) => !said.has(statements[index]!));
 }

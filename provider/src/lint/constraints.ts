@@ -9,7 +9,13 @@ import { holds } from "../model/rule";
 import { infinity, parseScore } from "../model/score";
 import { descendants } from "../model/xml";
 import { perEvidence, type Evidence, type Remark, type Rule } from "./evidence";
-import { isBefore, areLinked, attractedTogether, unitOf } from "./links";
+import {
+  isBefore,
+  areLinked,
+  attractedTogether,
+  isColocated,
+  unitOf,
+} from "./links";
 
 export const constraintRules = {
   "leftover-move": (evidence) =>
@@ -100,19 +106,12 @@ export const constraintRules = {
       if (!pair || isClone(evidence.placement.objects.get(pair.service)!))
         return [];
       const { address, service } = pair;
-      const [together = [address]] = attractedTogether(evidence).filter(
-        (units) => units.includes(address),
-      );
-      if (together.some((unit) => runsService(evidence, unit))) return [];
+      if (evidence.cib.memo(unitsWithService, evidence).has(address)) return [];
       // Whatever else is with the address may be what is reached there: a clone, or an agent that is not known here.
       const isAlone = primitivesIn(evidence.placement, address).every((id) =>
         heldAddress(evidence.cib.primitives.get(id)!),
       );
-      const isBound = [...evidence.placement.objects.keys()].some(
-        (id) =>
-          id !== address && areLinked(evidence, "colocation", address, id),
-      );
-      if (!isAlone || isBound) return [];
+      if (!isAlone || isColocated(evidence, address)) return [];
       return {
         object: constraint.id,
         why: `${service} starts after ${address}, but on any node: an order does not keep them together, and no other service is with that address.`,
@@ -161,20 +160,35 @@ function isOver({ now }: Evidence, { element }: Constraint): boolean {
 }
 
 /** Whether there is such a node, or may be: remote ones and those of containers are known to Pacemaker alone while they are off. */
-function isNode({ cib, placement }: Evidence, name: string): boolean {
-  const same = (other: string | undefined): boolean =>
-    other?.toLowerCase() === name.toLowerCase();
+function isNode(evidence: Evidence, name: string): boolean {
+  const { nodes, bundles } = evidence.cib.memo(possibleNodes, evidence);
   return (
-    placement.nodes.some((node) => same(node.name)) ||
-    [...cib.primitives.values()].some(
-      ({ id, agent, meta }) =>
-        same(meta["remote-node"]) ||
-        (agent === "ocf:pacemaker:remote" && same(id)),
-    ) ||
-    [...placement.objects.values()].some(
-      ({ kind, id }) => kind === "bundle" && name.startsWith(`${id}-`),
+    nodes.has(name.toLowerCase()) ||
+    [...name.matchAll(/-/g)].some(({ index }) =>
+      bundles.has(name.slice(0, index)),
     )
   );
+}
+
+/** The names of all nodes in lower case, and the ids of the bundles, with which the names of their nodes begin. */
+function possibleNodes({
+  cib,
+  placement,
+}: Evidence): Record<"nodes" | "bundles", ReadonlySet<string>> {
+  const names = [
+    ...placement.nodes.map(({ name }) => name),
+    ...[...cib.primitives.values()].flatMap(({ id, agent, meta }) => [
+      ...(meta["remote-node"] === undefined ? [] : [meta["remote-node"]]),
+      ...(agent === "ocf:pacemaker:remote" ? [id] : []),
+    ]),
+  ];
+  const bundles = [...placement.objects.values()].filter(
+    ({ kind }) => kind === "bundle",
+  );
+  return {
+    nodes: new Set(names.map((name) => name.toLowerCase())),
+    bundles: new Set(bundles.map(({ id }) => id)),
+  };
 }
 
 const isInstances = (kind: string): boolean =>
@@ -194,6 +208,15 @@ const running = perEvidence(
 function runsService(evidence: Evidence, unit: string): boolean {
   return primitivesIn(evidence.placement, unit).some((id) =>
     running(evidence).has(id),
+  );
+}
+
+/** The resources that run a service, and those that colocations keep on one node with them. */
+function unitsWithService(evidence: Evidence): Set<string> {
+  return new Set(
+    attractedTogether(evidence)
+      .filter((units) => units.some((unit) => runsService(evidence, unit)))
+      .flat(),
   );
 }
 

@@ -1,12 +1,14 @@
 /** What constraints bind together, whatever way they say it. */
-import { orders } from "../cluster/outcome/reasons/dependencies";
+import { orders, type Order } from "../cluster/outcome/reasons/dependencies";
 import { isFencing } from "../model/cib";
 import { temporary, type Constraint } from "../model/constraints";
 import { isClone } from "../model/inherited";
+import { indexBy, type Lookup } from "../model/lookup";
 import { chainOf, resolve } from "../model/placement";
 import { parseScore } from "../model/score";
 import { children, descendants } from "../model/xml";
 import { perEvidence, type Evidence } from "./evidence";
+import { Partition } from "./partition";
 
 /** By constraint: the ids that it names, in sets too. */
 const references = perEvidence(
@@ -34,17 +36,37 @@ export function unitOf(
   return found === undefined ? undefined : chainOf(placement, found).at(-1)?.id;
 }
 
-/** Each constraint's kind, and the outermost objects around all that it names. */
-const ends = perEvidence((evidence) =>
-  evidence.cib.constraints.map((constraint) => ({
-    kind: constraint.kind,
-    units: new Set(
-      referencedBy(evidence, constraint)
-        .flatMap((id) => resolve(evidence.placement, id))
-        .map((id) => unitOf(evidence, id)),
-    ),
-  })),
-);
+/** For each outermost object: the constraints of one kind that name it or what it holds, each as the set of its objects. */
+type Links = Map<string, Set<ReadonlySet<string>>>;
+
+function indexLinks(evidence: Evidence): Record<Constraint["kind"], Links> {
+  const links: Record<Constraint["kind"], Links> = {
+    colocation: new Map(),
+    order: new Map(),
+    location: new Map(),
+    ticket: new Map(),
+  };
+  for (const constraint of evidence.cib.constraints) {
+    const byUnit = links[constraint.kind];
+    const units = new Set(
+      referencedBy(evidence, constraint).flatMap((id) => unitsOf(evidence, id)),
+    );
+    for (const unit of units)
+      byUnit.set(
+        unit,
+        (byUnit.get(unit) ?? new Set<ReadonlySet<string>>()).add(units),
+      );
+  }
+  return links;
+}
+
+function linksOf(
+  evidence: Evidence,
+  kind: Constraint["kind"],
+  unit: string,
+): ReadonlySet<ReadonlySet<string>> {
+  return evidence.cib.memo(indexLinks, evidence)[kind].get(unit) ?? new Set();
+}
 
 /** Whether any constraint of that kind names both, or what they hold. */
 export function areLinked(
@@ -53,9 +75,17 @@ export function areLinked(
   one: string,
   other: string,
 ): boolean {
-  return ends(evidence).some(
-    ({ kind, units }) => kind === wanted && units.has(one) && units.has(other),
-  );
+  const ofOne = linksOf(evidence, wanted, one);
+  const ofOther = linksOf(evidence, wanted, other);
+  const fewer = ofOne.size < ofOther.size ? ofOne : ofOther;
+  return [...fewer].some((units) => units.has(one) && units.has(other));
+}
+
+/** Whether a colocation names it together with anything else. */
+export function isColocated(evidence: Evidence, unit: string): boolean {
+  for (const units of linksOf(evidence, "colocation", unit))
+    if (units.size > 1) return true;
+  return false;
 }
 
 /** Whether orders lead from one to the other, over whatever lies between. */
@@ -64,12 +94,20 @@ export function isBefore(
   one: string,
   other: string,
 ): boolean {
+  const ordersAfter = evidence.cib.memo(indexOrders, evidence);
   const seen = new Set([one]);
-  for (const unit of seen)
-    for (const { first, then } of orders(evidence.placement))
-      if (unitsOf(evidence, first).includes(unit))
-        for (const next of unitsOf(evidence, then)) seen.add(next);
-  return seen.has(other);
+  for (const unit of seen) {
+    if (unit === other) return true;
+    for (const { then } of ordersAfter([unit]))
+      for (const next of unitsOf(evidence, then)) seen.add(next);
+  }
+  return false;
+}
+
+function indexOrders(evidence: Evidence): Lookup<Order> {
+  return indexBy(orders(evidence.placement), ({ first }) =>
+    unitsOf(evidence, first),
+  );
 }
 
 const unitsOf = (evidence: Evidence, id: string): string[] =>
@@ -86,7 +124,8 @@ export const attractedTogether = perEvidence((evidence): string[][] => {
     .map(({ id }) => id)
     .filter((id) => !isFencing(cib.primitives.get(id)));
   const followers = new Set<string>();
-  const together = new Map(single.map((id) => [id, new Set([id])]));
+  const movable = new Set(single);
+  const together = new Partition();
   for (const constraint of cib.constraints) {
     const { kind, attributes, element } = constraint;
     const scores = [element, ...children(element, "resource_set")].map((one) =>
@@ -95,33 +134,45 @@ export const attractedTogether = perEvidence((evidence): string[][] => {
     if (kind !== "colocation" || scores.some((score) => score <= 0)) continue;
     const units = referencedBy(evidence, constraint)
       .map((id) => unitOf(evidence, id) ?? "")
-      .filter((id) => together.has(id));
+      .filter((id) => movable.has(id));
     if (units.length < 2) continue;
     const follower = unitOf(evidence, attributes.rsc ?? "");
     if (follower !== undefined) followers.add(follower);
-    const all = new Set(units.flatMap((id) => [...together.get(id)!]));
-    for (const id of all) together.set(id, all);
+    for (const id of units) together.join(units[0]!, id);
   }
-  return [...new Set(together.values())].map((units) =>
-    [...units].sort(
-      (a, b) => Number(followers.has(a)) - Number(followers.has(b)),
-    ),
-  );
+  return together
+    .listsOf(single)
+    .map((units) =>
+      units.sort((a, b) => Number(followers.has(a)) - Number(followers.has(b))),
+    );
 });
 
 /** Whether somebody wishes it on some nodes rather than on others: then it is to go back. */
 export function isPreferred(evidence: Evidence, unit: string): boolean {
-  return evidence.cib.constraints.some((constraint) => {
-    const { kind, attributes, element } = constraint;
+  const { byPattern, units } = evidence.cib.memo(preferredUnits, evidence);
+  return byPattern || units.has(unit);
+}
+
+/** The objects that a lasting location constraint draws to a node. A constraint with a pattern may mean any object. */
+function preferredUnits(evidence: Evidence): {
+  byPattern: boolean;
+  units: ReadonlySet<string | undefined>;
+} {
+  const preferences = evidence.cib.constraints.filter((constraint) => {
+    const { kind, element } = constraint;
     if (kind !== "location" || temporary(constraint)) return false;
-    const scores = [element, ...descendants(element)].map((one) =>
-      parseScore(one.attributes.score),
+    return [element, ...descendants(element)].some(
+      (one) => parseScore(one.attributes.score) > 0,
     );
-    const isMeant =
-      attributes["rsc-pattern"] !== undefined ||
-      referencedBy(evidence, constraint).some(
-        (id) => unitOf(evidence, id) === unit,
-      );
-    return isMeant && scores.some((score) => score > 0);
   });
+  return {
+    byPattern: preferences.some(
+      ({ attributes }) => attributes["rsc-pattern"] !== undefined,
+    ),
+    units: new Set(
+      preferences
+        .flatMap((constraint) => referencedBy(evidence, constraint))
+        .map((id) => unitOf(evidence, id)),
+    ),
+  };
 }

@@ -3,11 +3,18 @@ import { isIPv6 } from "node:net";
 import { heldAddress } from "../model/addresses";
 import type { Primitive } from "../model/cib";
 import { parseDuration } from "../model/duration";
-import { isNamedBy, managersIn } from "../model/managers";
+import { indexBy, type Lookup } from "../model/lookup";
 import {
+  anyUnit,
+  isNamedBy,
+  managersIn,
+  managersOf,
+  unitKeys,
+} from "../model/managers";
+import {
+  canonicalAddress,
   isLinkLocal,
   networkOf,
-  sameAddress,
   type NodeAddress,
 } from "../model/network";
 import { standbyOf } from "../model/standby";
@@ -35,24 +42,24 @@ export const nodeRules = {
     );
     /** A wrapper starts instances at boot that are none of the cluster's. */
     const disabling = (unit: UnitLook): string => {
-      const others = instancesBehind(unit).filter(
-        (one) =>
-          !managers.some((other) =>
-            isNamedBy(other, new Set([`${one}.service`])),
-          ),
+      const others = instancesBehind(unit).filter((one) =>
+        managersOf(evidence.cib, new Set([`${one}.service`])).every(
+          ({ kind }) => kind === "perhaps",
+        ),
       );
       const first =
         others.length > 0 ? `systemctl enable ${others.join(" ")} && ` : "";
       return `${first}systemctl disable ${unit.name}`;
     };
     return managers.flatMap((manager) => {
-      const starters = ({ units }: NodeLook): string[] =>
-        units
+      const starters = (look: NodeLook): string[] =>
+        evidence.cib
+          .memo(
+            indexUnits,
+            look,
+          )(unitKeys(manager))
           .filter(({ isEnabled }) => isEnabled)
-          .filter((unit) => {
-            const behind = instancesBehind(unit).map((one) => `${one}.service`);
-            return isNamedBy(manager, new Set([...unit.names, ...behind]));
-          })
+          .filter((unit) => isNamedBy(manager, new Set(namesStarted(unit))))
           .map((unit) => JSON.stringify([unit.name, disabling(unit)]));
       return byValue(evidence, starters).map(([value, on]) => {
         const [name, command] = JSON.parse(value) as [string, string];
@@ -72,10 +79,15 @@ export const nodeRules = {
       const milliseconds = parseDuration(timeout ?? "");
       const [, name] = /^systemd:(.+)$/.exec(found.agent) ?? [];
       if (name === undefined || !milliseconds) return [];
+      const unit = `${shortName(name)}.service`;
       const longest = Math.max(
-        ...[...evidence.nodes.values()].flatMap(({ units }) =>
-          units
-            .filter(({ names }) => names.includes(`${shortName(name)}.service`))
+        ...[...evidence.nodes.values()].flatMap((look) =>
+          evidence.cib
+            .memo(
+              indexUnits,
+              look,
+            )([unit])
+            .filter(({ names }) => names.includes(unit))
             .map(({ stopMilliseconds }) => stopMilliseconds),
         ),
       );
@@ -98,24 +110,25 @@ export const nodeRules = {
       ];
     }),
 
-  "no-network": (evidence) =>
-    addressesIn(evidence).flatMap(({ found, ip }): Remark[] => {
+  "no-network": (evidence) => {
+    const all = addressesIn(evidence);
+    const held = new Set(all.map(({ ip }) => canonicalAddress(ip)));
+    const nodes = [...evidence.nodes].map(([node, look]) => ({
+      node,
+      look,
+      isInNetwork: networkTest(
+        look.addresses.filter(({ ip }) => !held.has(canonicalAddress(ip))),
+      ),
+    }));
+    return all.flatMap(({ found, ip }): Remark[] => {
       // With an interface given, it may be the only address of its network there.
       if (found.options.nic !== undefined || isHostRoute(found, ip)) return [];
-      const held = addressesIn(evidence).map((one) => one.ip);
-      const missing = [...evidence.nodes].filter(
-        ([, { addresses, routed }]) =>
-          addresses.length > 0 &&
-          !routed.has(ip) &&
-          !addresses.some(
-            (own) =>
-              !held.some((one) => sameAddress(one, own.ip)) &&
-              isIPv6(own.ip) === isIPv6(ip) &&
-              networkOf(own.ip, own.prefix) === networkOf(ip, own.prefix),
-          ),
+      const missing = nodes.filter(
+        ({ look, isInNetwork }) =>
+          look.addresses.length > 0 && !look.routed.has(ip) && !isInNetwork(ip),
       );
       if (missing.length === 0) return [];
-      const names = missing.map(([node]) => node).sort();
+      const names = missing.map(({ node }) => node).sort();
       return [
         {
           object: found.id,
@@ -123,18 +136,22 @@ export const nodeRules = {
           otherwise: `Correct the address ("ip"), or give its interface and prefix ("nic", "cidrNetmask").`,
         },
       ];
-    }),
+    });
+  },
 
   "address-elsewhere": (evidence) =>
     addressesIn(evidence).flatMap(({ found, ip }): Remark[] => {
       const status = evidence.status.resources.get(found.id);
       if (!status || isUnderWay(status)) return [];
-      const holders = [...evidence.nodes].flatMap(([node, { addresses }]) =>
-        addresses
+      const holders = [...evidence.nodes].flatMap(([node, look]) =>
+        evidence.cib
+          .memo(
+            indexAddresses,
+            look,
+          )([canonicalAddress(ip)])
           // A server behind a balancer holds the address on its loopback, and does not announce it.
           .filter(
-            ({ ip: own, nic }) =>
-              sameAddress(own, ip) &&
+            ({ nic }) =>
               !/^(lo|dummy)/.test(nic) &&
               (!isLinkLocal(ip) || nic === found.options.nic?.split(":")[0]),
           )
@@ -151,14 +168,13 @@ export const nodeRules = {
     }),
 
   "address-twice": (evidence) => {
-    const all = addressesIn(evidence);
-    return all.flatMap(({ found, ip }, index): Remark[] => {
-      const other = all.slice(0, index).find(
-        (one) =>
-          sameAddress(one.ip, ip) &&
-          // A link-local address is one on each interface.
-          (!isLinkLocal(ip) || one.found.options.nic === found.options.nic),
-      )?.found;
+    const firstHolders = new Map<string, Primitive>();
+    return addressesIn(evidence).flatMap(({ found, ip }): Remark[] => {
+      // A link-local address is one on each interface.
+      const nic = isLinkLocal(ip) ? found.options.nic : undefined;
+      const key = JSON.stringify([canonicalAddress(ip), nic]);
+      const other = firstHolders.get(key);
+      firstHolders.set(key, other ?? found);
       // Servers behind a balancer hold its address on their loopback.
       const isQuiet = [found, other].some((one) =>
         /^(lo|dummy)/.test(one?.options.nic ?? ""),
@@ -225,6 +241,35 @@ function byValue(
     for (const value of new Set(valuesOf(look)))
       found.set(value, [...(found.get(value) ?? []), node].sort());
   return [...found];
+}
+
+/** The names of a unit, and of the instances that it starts as a wrapper. */
+function namesStarted(unit: UnitLook): string[] {
+  return [
+    ...unit.names,
+    ...instancesBehind(unit).map((one) => `${one}.service`),
+  ];
+}
+
+function indexUnits({ units }: NodeLook): Lookup<UnitLook> {
+  return indexBy(units, (unit) => [anyUnit, ...namesStarted(unit)]);
+}
+
+function indexAddresses({ addresses }: NodeLook): Lookup<NodeAddress> {
+  return indexBy(addresses, ({ ip }) => [canonicalAddress(ip)]);
+}
+
+/** Returns a function that tells whether an address is in the network of any of these. */
+function networkTest(
+  addresses: readonly NodeAddress[],
+): (ip: string) => boolean {
+  const keyOf = (ip: string, prefix: number): string =>
+    `${prefix} ${networkOf(ip, prefix)}`;
+  const prefixes = [...new Set(addresses.map(({ prefix }) => prefix))];
+  const networks = new Set(
+    addresses.map(({ ip, prefix }) => keyOf(ip, prefix)),
+  );
+  return (ip) => prefixes.some((prefix) => networks.has(keyOf(ip, prefix)));
 }
 
 /** The timeout of its stop, where it is sure. */
@@ -305,17 +350,17 @@ function differentPostfix({ cib, nodes }: Evidence): Remark[] {
   const instances = [...nodes.values()].flatMap(({ postfix }) => [
     ...postfix.keys(),
   ]);
+  const servicesOf = indexBy([...cib.primitives.values()], ({ agent }) => {
+    const instance = instanceOf(/^systemd:(.+)$/.exec(agent)?.[1] ?? "");
+    return instance === undefined ? [] : [instance];
+  });
   return [...new Set(instances)].flatMap((instance) => {
     const setups = [...nodes].flatMap(([node, { postfix }]) => {
       const look = postfix.get(instance);
       return look ? [[node, look.setup] as const] : [];
     });
     const lines = differences(new Map(setups));
-    const service = [...cib.primitives.values()].find(
-      ({ agent }) =>
-        instanceOf(agent.replace(/^systemd:/, "")) === instance &&
-        agent.startsWith("systemd:"),
-    );
+    const [service] = servicesOf([instance]);
     return lines.length === 0
       ? []
       : {

@@ -42,8 +42,11 @@ export function shelfOf(configuration: XmlElement): Shelf {
     const { id, "id-ref": reference } = element.attributes;
     if (id !== undefined && !naming.has(element.name))
       elements.set(id, element);
-    if (reference !== undefined)
-      referrers.set(reference, [...(referrers.get(reference) ?? []), owner]);
+    if (reference !== undefined) {
+      const owners = referrers.get(reference) ?? [];
+      owners.push(owner);
+      referrers.set(reference, owners);
+    }
     // A resource that refers is what a person knows, not the set or the operation in it.
     const isKnown = ["primitive", "group", "clone", "master", "bundle"];
     const next =

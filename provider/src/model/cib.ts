@@ -9,6 +9,7 @@ import {
   type Shelf,
 } from "./attributes";
 import { constraintsIn, type Constraint } from "./constraints";
+import { createMemo, type Memo } from "./lookup";
 import { referencesIn, type Reference } from "./references";
 import { roleOf } from "./values";
 import { child, children, descendants, parseXml, type XmlElement } from "./xml";
@@ -110,6 +111,8 @@ export interface Cib {
   readonly hasTemplates?: boolean;
   /** What kind of object holds each id of the configuration: ids are unique across all of them. */
   readonly ids: ReadonlyMap<string, string>;
+  /** Keeps the indexes of this CIB's parts. */
+  readonly memo: Memo;
 }
 
 /** What the configuration calls it: old schemas have a name of its own for a promotable clone. */
@@ -157,6 +160,7 @@ export function parseCib(printed: string): Cib {
       ({ template }) => template !== undefined,
     ),
     ids,
+    memo: createMemo(),
   };
 }
 

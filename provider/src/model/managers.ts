@@ -1,4 +1,5 @@
 import type { Cib, Parent, Primitive } from "./cib";
+import { indexBy, type Lookup } from "./lookup";
 import { fullName } from "./unit";
 
 /** A resource of the cluster that runs units of the nodes, or a program that is a unit there as well. */
@@ -71,6 +72,28 @@ export function managersIn(
     const manager = primitive.id === except ? undefined : asManager(primitive);
     return manager ? [manager] : [];
   });
+}
+
+/** The managers that one of the names belongs to, in the order of the configuration. */
+export function managersOf(
+  { primitives, memo }: Pick<Cib, "primitives" | "memo">,
+  names: ReadonlySet<string>,
+): Manager[] {
+  return memo(
+    indexManagers,
+    primitives,
+  )([...names, anyUnit]).filter((manager) => isNamedBy(manager, names));
+}
+
+/** The index key of all unit names that are a pattern. */
+export const anyUnit = "*";
+
+export function unitKeys({ units }: Manager): string[] {
+  return units.map((unit) => (unit.includes("*") ? anyUnit : unit));
+}
+
+function indexManagers(primitives: Cib["primitives"]): Lookup<Manager> {
+  return indexBy(managersIn({ primitives }, ""), unitKeys);
 }
 
 function asManager(primitive: Primitive): Manager | undefined {

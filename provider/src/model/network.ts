@@ -28,11 +28,11 @@ export function parseAddresses(json: string): NodeAddress[] {
 
 /** Whether two spellings are one address. */
 export function sameAddress(a: string, b: string): boolean {
-  return canonical(a) === canonical(b);
+  return canonicalAddress(a) === canonicalAddress(b);
 }
 
 /** The one spelling of an IPv6 address that URLs have; others stay as they are. */
-function canonical(ip: string): string {
+export function canonicalAddress(ip: string): string {
   if (!isIPv6(ip)) return ip;
   // A URL has no zone.
   const [address, ...zone] = ip.split("%");
@@ -111,7 +111,7 @@ function bytesOf(ip: string): number[] {
 }
 
 function bytesOfIpv6(ip: string): number[] {
-  const [head = "", tail] = canonical(ip).split("::");
+  const [head = "", tail] = canonicalAddress(ip).split("::");
   const left = head.split(":").filter((part) => part !== "");
   const right = (tail ?? "").split(":").filter((part) => part !== "");
   const parts = [

@@ -3,6 +3,7 @@
  * Cold, service and addresses are a group, and run on one node alone.
  */
 import type { Cib, Constraint } from "./cib";
+import { indexBy, type Lookup } from "./lookup";
 import { infinity, parseScore } from "./score";
 import { parseBoolean } from "./values";
 
@@ -86,6 +87,19 @@ export function isBinding(
   );
 }
 
+/** The constraints that name one of the resources in an attribute. Resource sets are not searched. */
+function constraintsNaming(cib: Cib, ids: readonly string[]): Constraint[] {
+  return cib.memo(indexConstraints, cib.constraints)(ids);
+}
+
+function indexConstraints(constraints: Cib["constraints"]): Lookup<Constraint> {
+  return indexBy(constraints, ({ attributes }) =>
+    ["rsc", "with-rsc", "first", "then"].flatMap(
+      (name) => attributes[name] ?? [],
+    ),
+  );
+}
+
 /** The constraints between the clone and the addresses, and among these, whatever they say. */
 export function bindingsBetween(
   cib: Cib,
@@ -93,20 +107,22 @@ export function bindingsBetween(
   clone: string,
 ): Constraint[] {
   const ends = [...addresses, clone];
-  return cib.constraints.filter(({ kind, attributes, isPlain }) => {
-    const [one, other] =
-      kind === "order"
-        ? [attributes.then, attributes.first]
-        : [attributes.rsc, attributes["with-rsc"]];
-    return (
-      isPlain &&
-      (kind === "order" || kind === "colocation") &&
-      one !== undefined &&
-      addresses.includes(one) &&
-      other !== undefined &&
-      ends.includes(other)
-    );
-  });
+  return constraintsNaming(cib, addresses).filter(
+    ({ kind, attributes, isPlain }) => {
+      const [one, other] =
+        kind === "order"
+          ? [attributes.then, attributes.first]
+          : [attributes.rsc, attributes["with-rsc"]];
+      return (
+        isPlain &&
+        (kind === "order" || kind === "colocation") &&
+        one !== undefined &&
+        addresses.includes(one) &&
+        other !== undefined &&
+        ends.includes(other)
+      );
+    },
+  );
 }
 
 /** The clone that the address follows; undefined where it follows none. */
@@ -114,7 +130,7 @@ export function followed(cib: Cib, address: string): string | undefined {
   // Anything else may run beside the service, by a constraint of its own.
   const agent = cib.primitives.get(address)?.agent ?? "";
   if (!["", "ocf:heartbeat:IPaddr2"].includes(agent)) return undefined;
-  return cib.constraints.find(
+  return constraintsNaming(cib, [address]).find(
     ({ kind, attributes, isPlain }) =>
       kind === "colocation" &&
       isPlain &&
@@ -135,7 +151,7 @@ export function standbyOf(
   const clone = cib.primitives.get(id)?.parent?.id ?? followed(cib, id);
   const service = cib.clones.get(clone ?? "")?.content;
   if (clone === undefined || service === undefined) return undefined;
-  const following = cib.constraints.flatMap(({ attributes }) =>
+  const following = constraintsNaming(cib, [clone]).flatMap(({ attributes }) =>
     attributes["with-rsc"] === clone &&
     cib.primitives.has(attributes.rsc ?? "") &&
     followed(cib, attributes.rsc ?? "") === clone
@@ -144,7 +160,7 @@ export function standbyOf(
   );
   const addresses = [...new Set(following)];
   const isLed = (address: string): boolean =>
-    cib.constraints.some(
+    constraintsNaming(cib, [address]).some(
       ({ kind, attributes }) =>
         kind === "colocation" &&
         attributes.rsc === address &&

@@ -17,6 +17,7 @@ import { chainOf, resolve } from "../model/placement";
 import { isUnderWay } from "../model/status";
 import { adviceIn, type Advice } from "./advice";
 import { causesIn, causesNotPromoted, causesOf } from "./causes";
+import { listedFailuresOf, pastOperationsOf } from "./history";
 import { isUnknown, missingOn } from "./missing";
 import { isUp, lostWith, placesOf } from "./places";
 import { atTime } from "./time";
@@ -90,10 +91,11 @@ export function answersTo(
   ];
   return {
     answers,
-    remarks: remarks.filter(
-      ({ why }, at) =>
-        !told.has(why) && remarks.findIndex((one) => one.why === why) === at,
-    ),
+    remarks: remarks.filter(({ why }) => {
+      const isNew = !told.has(why);
+      told.add(why);
+      return isNew;
+    }),
   };
 }
 
@@ -165,42 +167,38 @@ function leftOvers({ status, evidence }: Situation): Advice[] {
 
 /** What had failed, and runs again: until it is forgotten, it may be kept from a node. */
 function pastFailures(
-  { status, cib, history, evidence }: Situation,
+  situation: Situation,
   running: readonly string[],
 ): Advice[] {
-  return status.failures
-    .filter(({ resource }) => running.includes(resource))
-    .map((failure) => {
-      const { resource, node } = failure;
-      const runsInstead = (node: string): boolean =>
-        !chainOf(evidence.placement, resource).some(isClone) ||
-        status.resources.get(resource)!.nodes.includes(node);
-      const when = history.findLast(
-        (one) =>
-          one.isFailure && one.resource === resource && one.node === node,
+  const { status, cib, evidence } = situation;
+  return listedFailuresOf(situation, running).map((failure) => {
+    const { resource, node } = failure;
+    const runsInstead = (node: string): boolean =>
+      !chainOf(evidence.placement, resource).some(isClone) ||
+      status.resources.get(resource)!.nodes.includes(node);
+    const when = pastOperationsOf(situation, [resource]).findLast(
+      (one) => one.isFailure && one.node === node,
+    );
+    // Its failures there may be all that keeps it where it runs.
+    const isKeptOff =
+      usableNodes(evidence).includes(node) &&
+      !status.resources.get(resource)!.nodes.includes(node) &&
+      failureCauses(evidence, [resource]).some(({ nodes }) =>
+        nodes.includes(node),
       );
-      // Its failures there may be all that keeps it where it runs.
-      const isKeptOff =
-        usableNodes(evidence).includes(node) &&
-        !status.resources.get(resource)!.nodes.includes(node) &&
-        failureCauses(evidence, [resource]).some(({ nodes }) =>
-          nodes.includes(node),
-        );
-      const [liked] =
-        isKeptOff && runsInstead(node)
-          ? preferencesFor(evidence, subjectsOf(evidence, resource), node)
-          : [];
-      const back = liked
-        ? `, and may move back to ${node} at once when that is forgotten (${liked.id} prefers it)`
-        : "";
-      const time = when ? `at ${atTime(when.began, evidence.now)} ` : "";
-      return {
-        why: `${time}${describeFailure(failure, cib)}; ${runsInstead(node) ? `it runs again${back}` : "it does not run there now"}`,
-        commands: [
-          `${pcsFor(evidence.placement, resource)} cleanup ${resource}`,
-        ],
-      };
-    });
+    const [liked] =
+      isKeptOff && runsInstead(node)
+        ? preferencesFor(evidence, subjectsOf(evidence, resource), node)
+        : [];
+    const back = liked
+      ? `, and may move back to ${node} at once when that is forgotten (${liked.id} prefers it)`
+      : "";
+    const time = when ? `at ${atTime(when.began, evidence.now)} ` : "";
+    return {
+      why: `${time}${describeFailure(failure, cib)}; ${runsInstead(node) ? `it runs again${back}` : "it does not run there now"}`,
+      commands: [`${pcsFor(evidence.placement, resource)} cleanup ${resource}`],
+    };
+  });
 }
 
 /** @param isAsked whether it was asked about by name: then all that bears on it is told */
@@ -276,11 +274,12 @@ const eventsTold = 3;
 
 /** When each failed, or else when it was stopped, as far as the nodes remember it. */
 function lastEvents(
-  { history, evidence }: Situation,
+  situation: Situation,
   resources: readonly string[],
 ): string[] {
+  const { evidence } = situation;
   return resources.flatMap((id) => {
-    const own = history.filter(({ resource }) => resource === id);
+    const own = pastOperationsOf(situation, [id]);
     const failures = own.filter(({ isFailure }) => isFailure);
     const events = failures.length
       ? failures

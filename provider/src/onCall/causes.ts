@@ -7,8 +7,8 @@ import {
 } from "../cluster/outcome/explain";
 import { isByFailures } from "../cluster/outcome/reasons/capacity";
 import {
-  isMadeFor,
   listed,
+  madeFor,
   pcsFor,
   usableNodes,
   type Evidence,
@@ -21,6 +21,7 @@ import { blockedBy } from "../cluster/outcome/reasons/settings";
 import type { Situation } from "../cluster/outcome/situation";
 import { chainOf } from "../model/placement";
 import { adviceIn, type Advice } from "./advice";
+import { listedFailuresOf } from "./history";
 import { isUnknown, missingOn } from "./missing";
 import { isDoubled, lostWith, placesOf } from "./places";
 
@@ -96,10 +97,10 @@ export function causesNotPromoted(
   id: string,
   primitives: readonly string[],
 ): string[] {
-  const { status, cib, evidence } = situation;
+  const { cib, evidence } = situation;
   const { held, cluster, unclean } = findingsFor(situation, primitives);
-  const failed = status.failures.filter(
-    ({ resource, task }) => task === "promote" && primitives.includes(resource),
+  const failed = listedFailuresOf(situation, primitives).filter(
+    ({ task }) => task === "promote",
   );
   return [
     ...[...held, ...cluster, ...unclean],
@@ -118,12 +119,10 @@ export function causesIn(lines: readonly string[]): Advice[] {
   });
 }
 
-function tryAgain(
-  { status, evidence }: Situation,
-  wrong: readonly string[],
-): string[] {
+function tryAgain(situation: Situation, wrong: readonly string[]): string[] {
+  const { evidence } = situation;
   const hasFailed = (id: string): boolean =>
-    status.failures.some(({ resource }) => resource === id);
+    listedFailuresOf(situation, [id]).length > 0;
   const bundles = wrong.flatMap((id) =>
     impliedBy(evidence, id).some(hasFailed) ? bundleOf(evidence, id)! : [],
   );
@@ -140,13 +139,10 @@ function bundleOf({ placement }: Evidence, id: string): string | undefined {
 
 /** What Pacemaker adds to the bundle around a resource. */
 function impliedBy(evidence: Evidence, id: string): string[] {
-  const { placement, simulated } = evidence;
   const bundle = bundleOf(evidence, id);
-  return [...simulated.instances.keys()].filter(
-    (one) =>
-      bundle !== undefined &&
-      isMadeFor(bundle, one) &&
-      !placement.objects.has(one),
+  if (bundle === undefined) return [];
+  return madeFor(evidence, bundle).filter(
+    (one) => !evidence.placement.objects.has(one),
   );
 }
 

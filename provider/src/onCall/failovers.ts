@@ -7,6 +7,7 @@ import type { PastOperation } from "../model/history";
 import { isClone } from "../model/inherited";
 import { chainOf, primitivesIn } from "../model/placement";
 import { adviceIn } from "./advice";
+import { listedFailuresOf, pastOperationsOf } from "./history";
 import { lostBefore, reaction } from "./lost";
 
 export interface Failover {
@@ -40,9 +41,9 @@ export function failoversIn(situation: Situation): Failover[] {
 }
 
 function movesOf(situation: Situation, id: string): Failover[] {
-  const { evidence, history } = situation;
+  const { evidence } = situation;
   const members = primitivesIn(evidence.placement, id);
-  const own = history.filter(({ resource }) => members.includes(resource));
+  const own = pastOperationsOf(situation, members);
   const done = own.filter(
     ({ exitCode, isFailure }) => exitCode === 0 && !isFailure,
   );
@@ -130,11 +131,11 @@ function timeOf(
 }
 
 function wordsOf(
-  { status }: Situation,
+  situation: Situation,
   { resource, node, task, exitCode, exitReason }: PastOperation,
 ): string {
-  const said = status.failures.find(
-    (one) => one.resource === resource && one.node === node,
+  const said = listedFailuresOf(situation, [resource]).find(
+    (one) => one.node === node,
   );
   const why =
     exitReason || said?.exitStatus.toLowerCase() || `exit code ${exitCode}`;

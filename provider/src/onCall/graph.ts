@@ -2,6 +2,7 @@
 import { box, picture, shortened, text, type Box } from "../drawing";
 import { colocations, orders } from "../cluster/outcome/reasons/dependencies";
 import type { Situation } from "../cluster/outcome/situation";
+import { indexById, type Lookup } from "../model/lookup";
 import { resolve } from "../model/placement";
 import { escapeXml } from "../model/xml";
 import {
@@ -40,6 +41,7 @@ export function graphOf(situation: Situation): string {
   const layout = layoutOf(situation);
   const { status, evidence } = situation;
   const drawn = arrowsOf(situation);
+  const boxes = indexBoxes(layout);
   const kinds = Object.keys(arrows) as (keyof typeof arrows)[];
   const used = kinds.filter((kind) => drawn.some((one) => one.kind === kind));
   const width = Math.max(layout.width, 20 + used.length * legendWidth);
@@ -67,7 +69,7 @@ export function graphOf(situation: Situation): string {
       }),
     ]),
     ...layout.units.flatMap(unit),
-    ...drawn.flatMap((arrow, at) => line(layout, arrow, at)),
+    ...drawn.flatMap((arrow, at) => line(boxes, arrow, at)),
     ...used.flatMap((kind, at) =>
       legend(kind, 20 + at * legendWidth, layout.height - 12),
     ),
@@ -150,20 +152,24 @@ function arrowsOf({ evidence: { placement } }: Situation): Arrow[] {
   ];
 }
 
-/** The boxes that an id has: its line, its frame, or one in each column where a clone runs. */
-function boxesOf({ units }: Layout, id: string): (Box & { column: number })[] {
-  return units.flatMap((one): (Box & { column: number })[] => {
-    if (one.id === id) return [one];
-    return one.lines
-      .filter((line) => line.id === id)
-      .map((line) => ({ ...line, column: one.column }));
-  });
+type PlacedBox = Box & { readonly id: string; readonly column: number };
+
+/** Finds the boxes that an id has: its line, its frame, or one in each column where a clone runs. */
+function indexBoxes({ units }: Layout): Lookup<PlacedBox> {
+  return indexById(
+    units.flatMap((one): PlacedBox[] => [
+      one,
+      ...one.lines
+        .filter((line) => line.id !== one.id)
+        .map((line) => ({ ...line, column: one.column })),
+    ]),
+  );
 }
 
 /** From side to side; within a column, around what lies between. Each is bent a little more than the one before. */
-function line(layout: Layout, arrow: Arrow, at: number): string[] {
-  const starts = boxesOf(layout, arrow.from);
-  const ends = boxesOf(layout, arrow.to);
+function line(boxes: Lookup<PlacedBox>, arrow: Arrow, at: number): string[] {
+  const starts = boxes([arrow.from]);
+  const ends = boxes([arrow.to]);
   const pairs = starts.flatMap((start) => ends.map((end) => ({ start, end })));
   const [nearest] = pairs.sort(
     (one, other) =>

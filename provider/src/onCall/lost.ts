@@ -3,6 +3,7 @@ import { whyIdle } from "../cluster/outcome/reasons/places";
 import type { Situation } from "../cluster/outcome/situation";
 import type { PastOperation } from "../model/history";
 import { adviceIn } from "./advice";
+import { firstOperationOn } from "./history";
 
 export interface Lost {
   readonly node: string;
@@ -22,11 +23,12 @@ export const reaction = 60_000;
  * @param here where it is now
  */
 export function lostBefore(
-  { evidence, status, history }: Situation,
+  situation: Situation,
   own: readonly PastOperation[],
   moved: readonly PastOperation[],
   here: string,
 ): Lost | undefined {
+  const { evidence, status } = situation;
   const arrival = moved.find(
     ({ node, task }) => node === here && task === "start",
   );
@@ -57,9 +59,7 @@ export function lostBefore(
   if (hasFailedHere || (last && last.ended >= began - reaction))
     return undefined;
   // Right after the start of the whole cluster, nobody knows where it ran.
-  const wasUp = history.some(
-    (one) => one.node === here && one.ended < began - reaction,
-  );
+  const wasUp = firstOperationOn(situation, here) < began - reaction;
   if (!wasUp) return undefined;
   const fenced = (status.fencings ?? [])
     .filter((one) => one.node !== here && isJustBefore(one.at))

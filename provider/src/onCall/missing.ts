@@ -1,17 +1,19 @@
 /** What is not installed on a node: the first look there says so, and Pacemaker lists no failure for it. */
 import { listed, pcsFor } from "../cluster/outcome/reasons/evidence";
 import type { Situation } from "../cluster/outcome/situation";
+import { pastOperationsOf } from "./history";
 
 /** The exit code of an agent that lacks what it is to run. */
 const notInstalled = 5;
 
 /** @param nodes where it counts (everywhere) */
 export function missingOn(
-  { history, evidence }: Situation,
+  situation: Situation,
   id: string,
   nodes?: readonly string[],
 ): string | undefined {
-  const own = history.filter(({ resource }) => resource === id);
+  const { evidence } = situation;
+  const own = pastOperationsOf(situation, [id]);
   const found = own.filter(
     ({ node, task, interval, exitCode }, at) =>
       task === "monitor" &&

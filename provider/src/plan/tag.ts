@@ -1,7 +1,8 @@
 import { PacemakerError } from "../errors";
 import type { Cib } from "../model/cib";
+import { indexBy, type Lookup } from "../model/lookup";
 import { configurationOf } from "../model/settings";
-import { child, children } from "../model/xml";
+import { child, children, type XmlElement } from "../model/xml";
 import { deleteByXPath, writeTag, type PcsCommand } from "../pcs/commands";
 import { refuseDifferent, refuseTaken } from "./refusals";
 
@@ -17,12 +18,17 @@ const taggable = ["primitive", "group", "clone", "master", "bundle"];
 
 /** The ids that a tag names; undefined where there is no such tag. */
 export function tagIn(cib: Cib, id: string): readonly string[] | undefined {
-  const found = children(child(configurationOf(cib), "tags"), "tag").find(
-    ({ attributes }) => attributes.id === id,
-  );
+  const [found] = cib.memo(indexTags, configurationOf(cib))([id]);
   return (
     found &&
     children(found, "obj_ref").flatMap(({ attributes }) => attributes.id ?? [])
+  );
+}
+
+function indexTags(configuration: XmlElement): Lookup<XmlElement> {
+  return indexBy(
+    children(child(configuration, "tags"), "tag"),
+    ({ attributes }) => [attributes.id ?? ""],
   );
 }
 
@@ -48,7 +54,8 @@ export function planTag(
   const { id, resources } = declared;
   refuse(cib, declared);
   const found = tagIn(cib, id);
-  const lacking = resources.filter((one) => !found?.includes(one));
+  const named = new Set(found);
+  const lacking = resources.filter((one) => !named.has(one));
   if (found && !previous && !adopts && lacking.length > 0)
     refuseDifferent(id, [
       `it names ${found.join(", ")}, declared is ${resources.join(", ")}`,

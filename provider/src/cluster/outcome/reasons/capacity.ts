@@ -72,7 +72,7 @@ export function failureCauses(
       const threshold = set === undefined ? infinity : parseScore(set);
       if (threshold <= 0) return [];
       return placement.nodes.flatMap((node) => {
-        const count = failCount(node, id);
+        const count = failCount(placement, node, id);
         if (count < threshold) return [];
         return {
           key: `${id} fail-count`,
@@ -87,7 +87,7 @@ export function failureCauses(
 
 /** The nodes that have too little left of something that it needs, where the cluster reckons with that. */
 export function utilizationCauses(evidence: Evidence, id: string): NodeCause[] {
-  const { placement, simulated } = evidence;
+  const { placement } = evidence;
   const strategy = placement.properties["placement-strategy"] ?? "default";
   if (strategy === "default") return [];
   const unit = unitOf(evidence, id);
@@ -95,16 +95,11 @@ export function utilizationCauses(evidence: Evidence, id: string): NodeCause[] {
   const needed = sumOf(own.map((one) => needOf(evidence, one)));
   return [...needed].flatMap(([name, need]) =>
     placement.nodes.flatMap((node) => {
-      const running = [...placement.objects.keys()].filter(
-        (other) =>
-          !own.includes(other) &&
-          simulated.instances
-            .get(other)
-            ?.some(({ nodes }) => nodes.includes(node.name)),
-      );
-      const used = sumOf(running.map((one) => needOf(evidence, one)));
+      const used = placement.memo(usageByNode, evidence).get(node.name);
+      const usedByItself = usageOn(evidence, node.name, own);
       const capacity = Number(node.utilization[name] ?? "0");
-      const left = capacity - (used.get(name) ?? 0);
+      const left =
+        capacity - (used?.get(name) ?? 0) + (usedByItself.get(name) ?? 0);
       if (left >= need) return [];
       return {
         key: `utilization ${name} ${left} ${capacity}`,
@@ -115,6 +110,31 @@ export function utilizationCauses(evidence: Evidence, id: string): NodeCause[] {
       };
     }),
   );
+}
+
+/** By node: the utilization of all resources that are active there. */
+function usageByNode(evidence: Evidence): Map<string, Map<string, number>> {
+  const { nodes, objects } = evidence.placement;
+  return new Map(
+    nodes.map(({ name }) => [
+      name,
+      usageOn(evidence, name, [...objects.keys()]),
+    ]),
+  );
+}
+
+/** The utilization of those of the resources that are active on the node. */
+function usageOn(
+  evidence: Evidence,
+  node: string,
+  resources: readonly string[],
+): Map<string, number> {
+  const active = resources.filter((id) =>
+    evidence.simulated.instances
+      .get(id)
+      ?.some(({ nodes }) => nodes.includes(node)),
+  );
+  return sumOf(active.map((id) => needOf(evidence, id)));
 }
 
 function needOf(

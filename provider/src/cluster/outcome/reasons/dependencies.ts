@@ -1,7 +1,13 @@
-import { children, type XmlElement } from "../../../model/xml";
+import type { XmlElement } from "../../../model/xml";
+import { indexBy, type Lookup } from "../../../model/lookup";
 import { infinity, parseScore } from "../../../model/score";
 import { isFalse, resolve, type Placement } from "../../../model/placement";
-import { setsOf } from "./location";
+import {
+  constraintsOn,
+  membersOf,
+  setsOf,
+  type SetMember,
+} from "./constraintIndex";
 import {
   listed,
   meant,
@@ -31,6 +37,24 @@ export interface Colocation {
   readonly score: number;
 }
 
+/** Finds colocations and orders by the resource that depends on the other one. */
+interface DependencyIndex {
+  readonly colocations: Lookup<Colocation>;
+  readonly orders: Lookup<Order>;
+}
+
+function indexDependencies(placement: Placement): Record<Aim, DependencyIndex> {
+  const indexFor = (aim: Aim): DependencyIndex => ({
+    colocations: indexBy(colocations(placement, aim), ({ dependent }) =>
+      resolve(placement, dependent),
+    ),
+    orders: indexBy(orders(placement, aim), ({ then }) =>
+      resolve(placement, then),
+    ),
+  });
+  return { start: indexFor("start"), promote: indexFor("promote") };
+}
+
 /** Colocations with what runs nowhere, and orders after it: nothing of the subjects can start, or be promoted, before it. */
 export function dependencies(
   evidence: Evidence,
@@ -39,7 +63,9 @@ export function dependencies(
 ): Dependency[] {
   const { placement } = evidence;
   const isStart = aim === "start";
-  const beside = colocations(placement, aim)
+  const index = placement.memo(indexDependencies, placement)[aim];
+  const beside = index
+    .colocations(subjects)
     .filter(({ score }) => score >= infinity)
     .flatMap(({ id, dependent, primary, primaryRole }) =>
       meant(evidence, dependent, subjects).flatMap((subject) =>
@@ -55,7 +81,7 @@ export function dependencies(
         }),
       ),
     );
-  const after = orders(placement, aim).flatMap(({ id, first, then, role }) =>
+  const after = index.orders(subjects).flatMap(({ id, first, then, role }) =>
     meant(evidence, then, subjects).flatMap((subject) =>
       outside(placement, first, subjects).flatMap((on) => {
         const lack = lacking(evidence, on, role);
@@ -83,8 +109,10 @@ export function colocationCauses(
     aim === "start"
       ? ["kept from", "runs only where", "run"]
       : ["not promoted on", "is promoted only where", "be promoted"];
-  return colocations(placement, aim).flatMap(
-    ({ id, dependent, primary, primaryRole, score }) =>
+  const index = placement.memo(indexDependencies, placement)[aim];
+  return index
+    .colocations(subjects)
+    .flatMap(({ id, dependent, primary, primaryRole, score }) =>
       meant(evidence, dependent, subjects).flatMap((subject) =>
         outside(placement, primary, subjects).flatMap((other) => {
           const nodes = nodesOf(evidence, other, primaryRole);
@@ -103,7 +131,7 @@ export function colocationCauses(
           };
         }),
       ),
-  );
+    );
 }
 
 /** Tickets that this cluster does not hold. */
@@ -149,18 +177,18 @@ function missingTickets(
   subjects: readonly string[],
   aim: Aim = "start",
 ): MissingTicket[] {
-  return placement.constraints
-    .filter(({ name }) => name === "rsc_ticket")
-    .flatMap((constraint) => {
+  return constraintsOn(placement, "rsc_ticket", subjects).flatMap(
+    ({ constraint, members }) => {
       const { id = "", ticket = "", rsc } = constraint.attributes;
       const lossPolicy = constraint.attributes["loss-policy"];
       // Without a ticket that only promotion needs, Pacemaker starts nothing either where the policy is to stop.
       const isHeld = (role: string | undefined): boolean =>
         isAbout(aim, role) || (aim === "start" && lossPolicy === "stop");
-      const members = setsOf(placement, constraint).flatMap(membersOf);
       const named = [
         ...(isHeld(constraint.attributes["rsc-role"]) ? [rsc] : []),
-        ...members.filter(({ role }) => isHeld(role)).map((one) => one.id),
+        ...members(subjects)
+          .filter(({ role }) => isHeld(role))
+          .map((one) => one.id),
       ].flatMap((one) => meant({ placement }, one, subjects));
       const state = placement.tickets.get(ticket);
       const isGranted = state?.granted === true;
@@ -171,7 +199,8 @@ function missingTickets(
           `has it, and only then "crm_ticket --ticket ${ticket} --grant --force"`;
       const missing = { id, ticket, isGranted, lossPolicy, why };
       return [...new Set(named)].map((subject) => ({ subject, ...missing }));
-    });
+    },
+  );
 }
 
 /** How it is not there, in words; undefined where it is. */
@@ -273,19 +302,6 @@ function colocationsInSets(
     );
   });
   return [...within, ...between];
-}
-
-interface SetMember {
-  readonly id: string;
-  readonly role?: string;
-}
-
-function membersOf(set: XmlElement): SetMember[] {
-  const { role } = set.attributes;
-  return children(set, "resource_ref").map(({ attributes }) => ({
-    id: attributes.id ?? "",
-    ...(role === undefined ? {} : { role }),
-  }));
 }
 
 function isSequential({ attributes }: XmlElement): boolean {

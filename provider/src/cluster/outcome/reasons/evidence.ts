@@ -1,4 +1,5 @@
 import { isClone } from "../../../model/inherited";
+import { indexBy, type Lookup } from "../../../model/lookup";
 import {
   chainOf,
   primitivesIn,
@@ -90,8 +91,21 @@ export function meant(
   subjects: readonly string[],
 ): string[] {
   if (reference === undefined) return [];
-  const resolved = resolve(placement, reference);
-  return subjects.filter((id) => resolved.includes(id));
+  const resolved = placement.memo(cachedResolver, placement)(reference);
+  return subjects.filter((id) => resolved.has(id));
+}
+
+/** Resolves each id once: a tag or a template may stand for most resources of the cluster. */
+function cachedResolver(
+  placement: Placement,
+): (reference: string) => ReadonlySet<string> {
+  const known = new Map<string, ReadonlySet<string>>();
+  return (reference) => {
+    const resolved =
+      known.get(reference) ?? new Set(resolve(placement, reference));
+    known.set(reference, resolved);
+    return resolved;
+  };
 }
 
 /**
@@ -115,7 +129,31 @@ export function partsOf(
   const primitives = primitivesIn(placement, id);
   if (primitives.length > 0 || placement.objects.get(id)?.kind !== "bundle")
     return primitives;
-  return [...simulated.instances.keys()].filter((one) => isContainer(id, one));
+  return madeFor({ placement, simulated }, id).filter((one) =>
+    isContainer(id, one),
+  );
+}
+
+/** The resources that Pacemaker makes for a bundle. */
+export function madeFor(
+  { placement, simulated }: Pick<Evidence, "placement" | "simulated">,
+  bundle: string,
+): string[] {
+  return placement
+    .memo(
+      indexByPrefix,
+      simulated.instances,
+    )([bundle])
+    .filter((id) => isMadeFor(bundle, id));
+}
+
+function indexByPrefix(instances: Simulated["instances"]): Lookup<string> {
+  return indexBy([...instances.keys()], prefixesOf);
+}
+
+/** The parts of an id that end before a hyphen. One of them is the id of the bundle, if the resource is made for one. */
+function prefixesOf(id: string): string[] {
+  return [...id.matchAll(/-/g)].map(({ index }) => id.slice(0, index));
 }
 
 function isContainer(bundle: string, id: string): boolean {
@@ -137,10 +175,11 @@ export function isMadeFor(bundle: string, id: string): boolean {
 /** The object of the configuration that an id of the status belongs to: of a container, its bundle. */
 export function declaredAs({ objects }: Placement, id: string): string {
   if (objects.has(id)) return id;
-  const bundle = [...objects.values()].find(
-    (one) => one.kind === "bundle" && isContainer(one.id, id),
+  const bundle = prefixesOf(id).find(
+    (prefix) =>
+      objects.get(prefix)?.kind === "bundle" && isContainer(prefix, id),
   );
-  return bundle?.id ?? id;
+  return bundle ?? id;
 }
 
 /** Where it is active: of a group, where all its members are; of a clone, wherever an instance is. */

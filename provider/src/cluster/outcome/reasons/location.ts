@@ -4,6 +4,7 @@ import { spellRule } from "../../../model/ruleText";
 import { infinity, formatScore, parseScore } from "../../../model/score";
 import { isFalse, type Placement } from "../../../model/placement";
 import { child, children, type XmlElement } from "../../../model/xml";
+import { constraintsOn, type IndexedConstraint } from "./constraintIndex";
 import {
   listed,
   meant,
@@ -17,11 +18,12 @@ export function locationCauses(
   evidence: Evidence,
   subjects: readonly string[],
 ): NodeCause[] {
-  return locations(evidence.placement).flatMap((constraint) =>
-    concerned(evidence, constraint, subjects).flatMap((subject) => [
-      ...bansOf(evidence, constraint, subject),
-      ...exclusion(evidence, constraint, subject),
-    ]),
+  return constraintsOn(evidence.placement, "rsc_location", subjects).flatMap(
+    (found) =>
+      concerned(evidence, found, subjects).flatMap((subject) => [
+        ...bansOf(evidence, found.constraint, subject),
+        ...exclusion(evidence, found.constraint, subject),
+      ]),
   );
 }
 
@@ -30,9 +32,7 @@ export function bannedNodes(
   evidence: Configured,
   subjects: readonly string[],
 ): Set<string> {
-  const named = locations(evidence.placement).filter(
-    (constraint) => concerned(evidence, constraint, subjects).length > 0,
-  );
+  const named = locationsOf(evidence, subjects);
   const isBanned = (node: string): boolean =>
     named.some((constraint) =>
       scoresOn(evidence, constraint, node).some(
@@ -56,10 +56,7 @@ export function preferencesFor(
   subjects: readonly string[],
   node: string,
 ): Preference[] {
-  return locations(evidence.placement)
-    .filter(
-      (constraint) => concerned(evidence, constraint, subjects).length > 0,
-    )
+  return locationsOf(evidence, subjects)
     .flatMap((constraint) =>
       scoresOn(evidence, constraint, node).map(({ score }) => ({
         id: constraint.attributes.id ?? "",
@@ -75,7 +72,8 @@ export function promotionBans(
   clone: string,
   nodes: readonly string[],
 ): string[] {
-  return locations(evidence.placement).flatMap((constraint) => {
+  const found = constraintsOn(evidence.placement, "rsc_location", [clone]);
+  return found.flatMap(({ constraint }) => {
     const { id = "", rsc, role, node: named } = constraint.attributes;
     if (meant(evidence, rsc, [clone]).length === 0) return [];
     if (named !== undefined && !isPromoted(role)) return [];
@@ -103,9 +101,7 @@ export function optInCauses(
 ): NodeCause[] {
   const { placement } = evidence;
   if (!isFalse(placement.properties["symmetric-cluster"])) return [];
-  const own = locations(placement).filter(
-    (constraint) => concerned(evidence, constraint, subjects).length > 0,
-  );
+  const own = locationsOf(evidence, subjects);
   const nodes = placement.nodes.filter(
     ({ name }) =>
       !own.some(
@@ -123,23 +119,28 @@ export function optInCauses(
   ];
 }
 
-function locations({ constraints }: Placement): XmlElement[] {
-  return constraints.filter(({ name }) => name === "rsc_location");
+/** The location constraints that apply to the start of any of the subjects. */
+function locationsOf(
+  evidence: Configured,
+  subjects: readonly string[],
+): XmlElement[] {
+  return constraintsOn(evidence.placement, "rsc_location", subjects)
+    .filter((found) => concerned(evidence, found, subjects).length > 0)
+    .map(({ constraint }) => constraint);
 }
 
 /** Those of the subjects that it names. A constraint on a role of a promotable clone forbids no start. */
 function concerned(
   evidence: Configured,
-  constraint: XmlElement,
+  { constraint, members }: IndexedConstraint,
   subjects: readonly string[],
 ): string[] {
   const { rsc, role } = constraint.attributes;
   if (isPromoted(role)) return [];
   const pattern = constraint.attributes["rsc-pattern"];
-  const referenced = setsOf(evidence.placement, constraint)
-    .filter(({ attributes }) => !isPromoted(attributes.role))
-    .flatMap((set) => children(set, "resource_ref"))
-    .flatMap(({ attributes }) => meant(evidence, attributes.id, subjects));
+  const referenced = members(subjects)
+    .filter((member) => !isPromoted(member.role))
+    .flatMap(({ id }) => meant(evidence, id, subjects));
   return [
     ...meant(evidence, rsc, subjects),
     ...(pattern === undefined
@@ -151,16 +152,6 @@ function concerned(
 
 function isPromoted(role: string | undefined): boolean {
   return /^(promoted|master)$/i.test(role ?? "");
-}
-
-export function setsOf(
-  { byId }: Placement,
-  constraint: XmlElement,
-): XmlElement[] {
-  return children(constraint, "resource_set").flatMap((set) => {
-    const reference = set.attributes["id-ref"];
-    return reference === undefined ? [set] : (byId.get(reference) ?? []);
-  });
 }
 
 /** Pacemaker compares a pattern with what stands by itself only, not with the members of a group or clone. */
@@ -255,9 +246,7 @@ function exclusion(
   const isExclusive = (one: XmlElement) =>
     one.attributes["resource-discovery"] === "exclusive";
   if (!isExclusive(constraint)) return [];
-  const allowed = locations(evidence.placement).filter(
-    (one) => isExclusive(one) && concerned(evidence, one, [subject]).length > 0,
-  );
+  const allowed = locationsOf(evidence, [subject]).filter(isExclusive);
   // All of them say it together: told once.
   if (allowed[0] !== constraint) return [];
   const ids = allowed.map(({ attributes }) => attributes.id ?? "");

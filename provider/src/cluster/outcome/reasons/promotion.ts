@@ -1,6 +1,6 @@
 /** Why a clone that runs is promoted nowhere. */
 import { metaOf, metaWayOut } from "../../../model/inherited";
-import { isTrue, primitivesIn } from "../../../model/placement";
+import { isTrue, primitivesIn, type NodeFacts } from "../../../model/placement";
 import { parseScore } from "../../../model/score";
 import { colocationCauses, ticketCauses } from "./dependencies";
 import { listed, nodesOf, subjectsOf, type Evidence } from "./evidence";
@@ -29,6 +29,15 @@ export function lacksPromotion(evidence: Evidence, id: string): boolean {
   );
 }
 
+/** The primitives whose promotion score on the node is above 0. */
+function promotionCandidates({ attributes }: NodeFacts): Set<string> {
+  return new Set(
+    [...attributes]
+      .filter(([, { value }]) => parseScore(value) > 0)
+      .flatMap(([name]) => /^master-([^:]+)/.exec(name)?.slice(1) ?? []),
+  );
+}
+
 /** Sentences, each with the next step; but for what has to run first. */
 export function whyNotPromoted(evidence: Evidence, id: string): string[] {
   const { placement, now } = evidence;
@@ -42,13 +51,8 @@ export function whyNotPromoted(evidence: Evidence, id: string): string[] {
       : [];
   });
   const bans = promotionBans(evidence, id, nodes);
-  const asks = placement.nodes.filter(({ attributes }) =>
-    [...attributes].some(
-      ([name, { value }]) =>
-        (name === `master-${primitive}` ||
-          name.startsWith(`master-${primitive}:`)) &&
-        parseScore(value) > 0,
-    ),
+  const asks = placement.nodes.filter((node) =>
+    placement.memo(promotionCandidates, node).has(primitive),
   );
   const subjects = subjectsOf(evidence, primitive);
   const proposed = asks

@@ -1,0 +1,55 @@
+/** Indexes that replace a scan of a whole list for each resource. */
+
+/** Returns the items that have any of the keys: each item once, in the order of the list. */
+export type Lookup<Item> = (keys: readonly string[]) => Item[];
+
+export function indexBy<Item>(
+  items: readonly Item[],
+  keysOf: (item: Item) => readonly string[],
+): Lookup<Item> {
+  const positions = new Map<string, number[]>();
+  items.forEach((item, position) => {
+    for (const key of keysOf(item)) {
+      const known = positions.get(key);
+      if (known) known.push(position);
+      else positions.set(key, [position]);
+    }
+  });
+  return (keys) =>
+    [...new Set(keys.flatMap((key) => positions.get(key) ?? []))]
+      .sort((a, b) => a - b)
+      .map((position) => items[position]!);
+}
+
+/**
+ * Returns `compute(source)`, and computes it only once for each function and source. The source must not change, and
+ * `compute` must be a named function: an inline one is a new function at every call.
+ */
+export type Memo = <Source extends object, Value>(
+  compute: (source: Source) => Value,
+  source: Source,
+) => Value;
+
+/** Each parsed CIB has a memo of its own, so its indexes are built on first use and are freed with it. */
+export function createMemo(): Memo {
+  const bySource = new WeakMap<object, Map<unknown, unknown>>();
+  return (compute, source) => {
+    const values = bySource.get(source) ?? new Map<unknown, unknown>();
+    bySource.set(source, values);
+    if (!values.has(compute)) values.set(compute, compute(source));
+    return values.get(compute) as ReturnType<typeof compute>;
+  };
+}
+
+/** For failures and past operations. */
+export function indexByResource<Item extends { readonly resource: string }>(
+  items: readonly Item[],
+): Lookup<Item> {
+  return indexBy(items, ({ resource }) => [resource]);
+}
+
+export function indexById<Item extends { readonly id: string }>(
+  items: readonly Item[],
+): Lookup<Item> {
+  return indexBy(items, ({ id }) => [id]);
+}
