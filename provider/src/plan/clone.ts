@@ -7,8 +7,9 @@ import { parentProblem } from "../model/understood";
 import { released } from "../model/waiting";
 import { setAttributes } from "../model/writing";
 import { sameValue } from "../model/values";
+import { indexBy, type Lookup } from "../model/lookup";
 import { renamed } from "../model/references";
-import { renderXml } from "../model/xml";
+import { descendants, renderXml } from "../model/xml";
 import {
   cloneResource,
   replaceConstraint,
@@ -92,12 +93,15 @@ export function planNoClone(
 
 /** Has constraints name something else. */
 export function renaming(
-  { constraints }: Pick<Cib, "constraints">,
+  { constraints, memo }: Pick<Cib, "constraints" | "memo">,
   isMeant: (constraint: string) => boolean,
   from: string,
   to: string,
 ): PcsCommand[] {
-  return constraints
+  return memo(
+    indexByValue,
+    constraints,
+  )([from])
     .filter(({ id }) => isMeant(id))
     .flatMap(({ id, element }) => {
       const text = renderXml(
@@ -105,6 +109,17 @@ export function renaming(
       );
       return text === renderXml(element) ? [] : [replaceConstraint(id, text)];
     });
+}
+
+/** Finds constraints by the value of any attribute in them. */
+function indexByValue(
+  constraints: Cib["constraints"],
+): Lookup<Cib["constraints"][number]> {
+  return indexBy(constraints, ({ element }) =>
+    [element, ...descendants(element)].flatMap(({ attributes }) =>
+      Object.values(attributes),
+    ),
+  );
 }
 
 /** What holds of a clone that does not say it. */

@@ -191,7 +191,7 @@ export function takeApart(
       ...(clone && clone.content === service
         ? [
             ...leaveTags(cib, clone.id),
-            ...renaming({ constraints }, isOwn, clone.id, service),
+            ...renaming({ ...cib, constraints }, isOwn, clone.id, service),
             ...forget(clone.id),
             ...takeOutOfClone(cib, clone),
           ]

@@ -2,7 +2,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { PacemakerError } from "../../errors";
 import type { Cib, Primitive } from "../../model/cib";
-import { sameAddress } from "../../model/network";
+import { indexBy, type Lookup } from "../../model/lookup";
+import { canonicalAddress, sameAddress } from "../../model/network";
 import { shortName } from "../../model/unit";
 import type { Cluster } from "../nodes/members";
 import { boundFor } from "../outcome/bound";
@@ -130,20 +131,18 @@ function holdersLeaving(cluster: Cluster, cib: Cib, taking: Taking): string[] {
   /** Whether what it is to have comes, perhaps by way of others, from the one that waits for it: nobody would begin. */
   const isCircle = (id: string, seen: readonly string[]): boolean =>
     (declared[id] ?? []).some((value) =>
-      [...cib.primitives.values()].some(
+      holdersOf(cib, value).some(
         (holder) =>
           !seen.includes(holder.id) &&
-          holds(holder, value) &&
           (holder.id === resourceId ||
             isCircle(holder.id, [...seen, holder.id])),
       ),
     );
-  return [...cib.primitives.values()]
+  return holdersOf(cib, unit ?? ip ?? "")
     .filter((other) => {
       const wanted = declared[other.id];
       return (
         other.id !== resourceId &&
-        holds(other, unit ?? ip ?? "") &&
         wanted !== undefined &&
         !isIdle(cluster, other.id) &&
         wanted.every((value) => !holds(other, value)) &&
@@ -151,6 +150,32 @@ function holdersLeaving(cluster: Cluster, cib: Cib, taking: Taking): string[] {
       );
     })
     .map(({ id }) => id);
+}
+
+/** The resources for which `holds` is true, in the order of the configuration. */
+function holdersOf(cib: Cib, value: string): Primitive[] {
+  const unit = shortName(value);
+  const template = templateOf(unit);
+  const keys = [
+    canonicalAddress(value),
+    unit,
+    unit.includes("@") ? template : `${template}@*`,
+  ];
+  return cib
+    .memo(
+      indexHolders,
+      cib.primitives,
+    )(keys)
+    .filter((one) => holds(one, value));
+}
+
+function indexHolders(primitives: Cib["primitives"]): Lookup<Primitive> {
+  return indexBy([...primitives.values()], ({ agent, options }) => {
+    if (!agent.startsWith("systemd:"))
+      return options.ip === undefined ? [] : [canonicalAddress(options.ip)];
+    const unit = shortName(agent.slice("systemd:".length));
+    return [unit, `${templateOf(unit)}@*`];
+  });
 }
 
 /** Whether a resource has the address, or manages the unit; a wrapper counts as each of its instances. */

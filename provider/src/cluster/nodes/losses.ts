@@ -24,7 +24,7 @@ export async function withLosses(
   member: Member,
   unit: Unit,
   ours: ReadonlySet<string>,
-  managed: ReadonlySet<string>,
+  managed: Iterable<string>,
 ): Promise<Starter> {
   const [ends, strands] = await Promise.all([
     unit.isActive ? endedBy(member, unit, ours) : [],

@@ -1,7 +1,7 @@
 import { PacemakerError } from "../../errors";
 import type { Cib } from "../../model/cib";
 import type { Tell } from "../report";
-import { isNamedBy, managersIn } from "../../model/managers";
+import { managersOf } from "../../model/managers";
 import { shortName } from "../../model/unit";
 
 /** A unit, and all the names, with their suffix, of what is started and stopped with it. */
@@ -16,12 +16,12 @@ export interface KnownUnit {
  * @throws PacemakerError (conflict) with the id of the other resource
  */
 export function refuseSecondManager(
-  cib: Pick<Cib, "primitives">,
+  cib: Pick<Cib, "primitives" | "memo">,
   id: string,
   { unit, names }: KnownUnit,
 ): void {
-  const other = managersIn(cib, id).find(
-    (manager) => manager.kind !== "perhaps" && isNamedBy(manager, names),
+  const other = managersOf(cib, names).find(
+    (manager) => manager.kind !== "perhaps" && manager.id !== id,
   );
   if (!other) return;
   if (other.kind === "daemon")
@@ -48,13 +48,13 @@ export function refuseSecondManager(
 
 /** Names the resources that may run the same program: only a person knows. */
 export function warnOfLikelyManagers(
-  cib: Pick<Cib, "primitives">,
+  cib: Pick<Cib, "primitives" | "memo">,
   id: string,
   { unit, names }: KnownUnit,
   tell: Tell,
 ): void {
-  for (const other of managersIn(cib, id))
-    if (other.kind === "perhaps" && isNamedBy(other, names))
+  for (const other of managersOf(cib, names))
+    if (other.kind === "perhaps" && other.id !== id)
       tell(
         id,
         `the cluster's resource ${other.id} (${other.agent}) may run the service of ${unit} as well. Then each stops the ` +

@@ -2,6 +2,7 @@
 import { fullName, type Unit } from "../../model/unit";
 import type { Tell } from "../report";
 import { inspect } from "./inspect";
+import type { UnitNames } from "./managedUnits";
 import type { Member } from "./members";
 
 /**
@@ -14,7 +15,7 @@ import type { Member } from "./members";
 export async function tellStoppedWith(
   resource: string,
   found: readonly { readonly member: Member; readonly unit: Unit }[],
-  { ours, managed }: Record<"ours" | "managed", ReadonlySet<string>>,
+  { ours, managed }: Record<"ours" | "managed", UnitNames>,
   tell: Tell,
 ): Promise<void> {
   const nodesOf = new Map<string, string[]>();

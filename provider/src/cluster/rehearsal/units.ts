@@ -14,9 +14,9 @@ export function endedOn(
   now: ClusterStatus,
   node: string,
 ): Aside[] {
-  const runsNow = unitsOn(now, node);
+  const runsNow = new Set(unitsOn(now, node));
   return unitsOn(first, node)
-    .filter((unit) => !runsNow.includes(unit))
+    .filter((unit) => !runsNow.has(unit))
     .map((unit) => ({ node, argv: ["/usr/bin/systemctl", "stop", unit] }));
 }
 

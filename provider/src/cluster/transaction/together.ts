@@ -53,9 +53,8 @@ export function planTogether(
     const able = ableAmong([...open], observation.cib);
     const coming = new Set(able.flatMap(({ makes }) => makes ?? []));
     const planned = able.flatMap((change) => plan(change, observation, coming));
-    const answered = able.filter(
-      (change) => !planned.some((one) => one.change === change),
-    );
+    const withCommands = new Set(planned.map(({ change }) => change));
+    const answered = able.filter((change) => !withCommands.has(change));
     for (const change of answered) {
       open.delete(change);
       letGo(change);
@@ -79,17 +78,18 @@ function ableAmong(changes: readonly Change[], cib: Cib): Change[] {
       change.isDue ? [] : (change.needs?.(cib) ?? []),
     ]),
   );
-  const able: Change[] = [];
+  const able = new Set<Change>();
   const made = new Set<string>();
   for (;;) {
     const more = changes.filter(
       (change) =>
-        !able.includes(change) &&
-        needs.get(change)!.every((id) => made.has(id)),
+        !able.has(change) && needs.get(change)!.every((id) => made.has(id)),
     );
-    if (more.length === 0) return able;
-    able.push(...more);
-    for (const { makes } of more) if (makes !== undefined) made.add(makes);
+    if (more.length === 0) return [...able];
+    for (const change of more) {
+      able.add(change);
+      if (change.makes !== undefined) made.add(change.makes);
+    }
   }
 }
 
