@@ -1,5 +1,6 @@
-import type { Cib } from "./cib";
+import type { Cib, Primitive } from "./cib";
 import { clearMeta, type PcsCommand } from "../pcs/commands";
+import { indexBy, type Lookup } from "./lookup";
 import { setMarks } from "./writing";
 
 /**
@@ -127,9 +128,21 @@ export function stopCommand(
 
 /** The members that wait for this one, and for nobody else, to start: it was stopped for a moment to be changed. */
 export function waitingFor(cib: Cib, id: string): string[] {
-  return [...cib.primitives.values()]
+  return markedFor(cib, id)
     .filter(({ meta }) => meta[stagedMark] === id)
     .map((one) => one.id);
+}
+
+/** The primitives whose mark names this object, alone or among others. */
+export function markedFor(cib: Cib, id: string): Primitive[] {
+  return cib.memo(indexByMark, cib.primitives)([id]);
+}
+
+function indexByMark(primitives: Cib["primitives"]): Lookup<Primitive> {
+  return indexBy(
+    [...primitives.values()],
+    ({ meta }) => meta[stagedMark]?.split(",") ?? [],
+  );
 }
 
 /** Whether the state should say that something is left to do, though the inputs are the same. */

@@ -1,6 +1,6 @@
 import type { Cib } from "../../model/cib";
 import { parseDuration } from "../../model/duration";
-import { chainOf, parsePlacement } from "../../model/placement";
+import { chainOf, parsePlacement, type Placement } from "../../model/placement";
 import { descendants } from "../../model/xml";
 
 /** Agents that write what they find as an attribute of their node, which others' rules look at. */
@@ -17,13 +17,9 @@ const afterwards = 3000;
  * finds, Pacemaker is told of that only after the agent's `dampen`.
  */
 export function dampeningFor(cib: Cib, resources: readonly string[]): number {
-  const waits = [...cib.primitives.values()]
-    .filter(({ agent }) => lookouts.test(agent))
-    .map(
-      ({ options }) => parseDuration(options.dampen ?? "") ?? usualDampening,
-    );
+  const waits = cib.memo(dampeningTimes, cib.primitives);
   if (waits.length === 0) return 0;
-  const placement = parsePlacement(cib.text);
+  const placement = cib.memo(placementOf, cib);
   const subjects = resources.flatMap((id) => [
     id,
     ...chainOf(placement, id).map((one) => one.id),
@@ -40,3 +36,13 @@ export function dampeningFor(cib: Cib, resources: readonly string[]): number {
   );
   return isAsked ? Math.max(...waits) + afterwards : 0;
 }
+
+function dampeningTimes(primitives: Cib["primitives"]): number[] {
+  return [...primitives.values()]
+    .filter(({ agent }) => lookouts.test(agent))
+    .map(
+      ({ options }) => parseDuration(options.dampen ?? "") ?? usualDampening,
+    );
+}
+
+const placementOf = ({ text }: Cib): Placement => parsePlacement(text);
