@@ -13,6 +13,7 @@ export const parts = [
   "writers",
   "preview",
   "preview-changes",
+  "size",
 ] as const;
 export type Part = (typeof parts)[number];
 
@@ -51,6 +52,7 @@ results.svg and the tables of docs/measurements.md.
                      writers          whether concurrent writers lose changes (slow)
                      preview          a preview of new addresses
                      preview-changes  a preview of changed addresses (slow)
+                     size             lint, status, graph and adopt of 300 and 3000 primitives (needs no lab)
   --rounds N       how often each is measured (5)
   --sizes LIST     numbers of addresses, in groups of five (10,100,300). The previews take the largest. Above 100,
                    "scale" creates them once, and with Pulumi alone

@@ -1,5 +1,6 @@
 /** The ratios and the goals. Both sides of a ratio were measured in the same run. */
 import type { Figures } from "./measure";
+import { largeSize, sizeCommands, sizeFigure, smallSize } from "./size/measure";
 
 /** A value that is computed from the figures; undefined where these were not measured. */
 export interface Derived {
@@ -97,6 +98,14 @@ export const ratios = {
   ),
 } as const;
 
+export const sizeRatios: readonly Derived[] = sizeCommands.map((command) =>
+  ratio(
+    `CPU time of \`${command}\`, ${largeSize} primitives over ${smallSize}`,
+    sizeFigure(command, largeSize),
+    sizeFigure(command, smallSize),
+  ),
+);
+
 export const goals: readonly Goal[] = [
   {
     ...median(
@@ -157,6 +166,7 @@ export const goals: readonly Goal[] = [
     ...highest("changes of concurrent writers that were lost", "lost changes"),
     atMost: 0,
   },
+  ...sizeRatios.map((growth) => ({ ...growth, atMost: 15 })),
 ];
 
 /** The ratios that have no goal. */

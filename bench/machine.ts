@@ -2,7 +2,8 @@
 import { cpus } from "node:os";
 
 export interface Machine {
-  suite: string;
+  /** The Debian release of the lab. A part that needs no lab has none. */
+  suite?: string | undefined;
   /** The versions of Pacemaker and pcs. */
   versions: Record<string, string>;
   cpus: number;
@@ -12,7 +13,7 @@ export interface Machine {
 }
 
 export function thisMachine(
-  suite: string,
+  suite: string | undefined,
   versions: Record<string, string>,
 ): Machine {
   const all = cpus();
@@ -30,7 +31,7 @@ export function describeMachine(machine: Machine): string {
   const { suite, versions, cpus, processor, node } = machine;
   return [
     `${cpus} cores${processor ? ` (${processor})` : ""}`,
-    `Debian ${suite}`,
+    ...(suite === undefined ? [] : [`Debian ${suite}`]),
     ...Object.entries(versions).map((pair) => pair.join(" ")),
     `Node.js ${node}`,
   ].join(", ");

@@ -27,6 +27,7 @@ import { publish } from "./publish";
 import { tables } from "./report";
 import { readResults } from "./results";
 import { mostCompared, scaleWays, standingWay } from "./scale";
+import { sizeWays } from "./size/measure";
 import { smtpWays } from "./smtp";
 import { measureWriters } from "./writers";
 
@@ -46,7 +47,7 @@ interface Bench {
 
 /** What is measured on the lab of three nodes. Each returns what could not be measured, and why. */
 const work: Record<
-  Exclude<Part, "clusters">,
+  Exclude<Part, "clusters" | "size">,
   (bench: Bench) => Promise<string[]>
 > = {
   smtp: async ({ options, lab, figures, cleanUp }) =>
@@ -96,7 +97,7 @@ async function measure(
   const { suite, rounds, clusters } = options;
   mkdirSync(options.out, { recursive: true });
   const figures = readResults(options.out);
-  let machine = thisMachine(suite, {});
+  let machine = thisMachine(undefined, {});
   const part = async (
     name: Part,
     measuring: () => Promise<string[]>,
@@ -118,13 +119,16 @@ async function measure(
     });
     await publish(options.out, figures);
   };
+  if (options.only.includes("size"))
+    await part("size", () => inTurns(sizeWays(), rounds, figures, say));
+  if (!needsLab(options)) return print(figures);
   const name = `bench-${suite}`;
   // Where only clusters are measured, it tells the versions.
   const lab = await labUp({ suite, name, nodes: 3 }, say);
   try {
     machine = thisMachine(suite, lab.versions);
     for (const wanted of options.only)
-      if (wanted !== "clusters")
+      if (wanted !== "clusters" && wanted !== "size")
         await part(
           wanted,
           () => work[wanted]({ options, lab, figures, cleanUp }),
@@ -141,6 +145,10 @@ async function measure(
       ),
     );
   print(figures);
+}
+
+function needsLab({ only }: BenchOptions): boolean {
+  return only.some((part) => part !== "size");
 }
 
 function print(figures: Figures): void {
@@ -189,13 +197,13 @@ async function main(): Promise<number> {
     print(figures);
     return 0;
   }
-  const obstacles = labObstacles();
+  const obstacles = needsLab(options) ? labObstacles() : [];
   if (obstacles.length > 0) {
     console.error(obstaclesMessage(obstacles));
     return 2;
   }
   const cleanUp: (() => void)[] = [];
-  takeDownOnSignals(options, cleanUp);
+  if (needsLab(options)) takeDownOnSignals(options, cleanUp);
   try {
     await measure(options, cleanUp);
     return 0;

@@ -3,9 +3,10 @@ import { join } from "node:path";
 import { format, resolveConfig } from "prettier";
 import type { Suite } from "../lab";
 import { parts, type Part } from "./arguments";
-import { goals, ratios, type Derived } from "./goals";
+import { goals, ratios, sizeRatios, type Derived } from "./goals";
 import { describeMachine } from "./machine";
 import { shown, type Figures } from "./measure";
+import { largeSize, sizeCommands, sizeFigure, smallSize } from "./size/measure";
 
 export const pageFile = join(__dirname, "../docs/measurements.md");
 
@@ -47,6 +48,7 @@ function tablesOf(all: FiguresBySuite): Record<string, string> {
     clusters: clustersTables(figures),
     safety: safetyTable(figures),
     preview: previewTables(figures),
+    size: sizeTables(figures),
     goals: goalsTable(figures),
     runs: runsTables(all),
   };
@@ -212,6 +214,21 @@ function previewTables(figures: Figures): string {
       ],
     ),
     ratiosTable(figures, [ratios.preview, ratios.previewChanges]),
+  ].join("\n\n");
+}
+
+function sizeTables(figures: Figures): string {
+  const sizes = [smallSize, largeSize];
+  return [
+    mediansTable(
+      figures,
+      ["CPU time, seconds", ...sizes.map((size) => `${size} primitives`)],
+      sizeCommands.map((command) => [
+        `\`${command}\``,
+        ...sizes.map((size) => sizeFigure(command, size)),
+      ]),
+    ),
+    ratiosTable(figures, sizeRatios),
   ].join("\n\n");
 }
 

@@ -12,8 +12,11 @@ import { formatResults, readResults } from "./results";
 
 /** The content of a folder's files, by name. */
 export function filesOf(figures: Figures): Record<string, string> {
+  // The chart shows only what was measured on a lab.
   const machines = new Set(
-    [...figures.parts.values()].map(({ machine }) => describeMachine(machine)),
+    [...figures.parts.values()]
+      .filter(({ machine }) => machine.suite !== undefined)
+      .map(({ machine }) => describeMachine(machine)),
   );
   const footer = `Medians of the rounds, on one machine that also runs the three nodes: ${[...machines].join("; ")}.`;
   return {
