@@ -1,5 +1,4 @@
 /** What must hold when a round is over. Each look gives, in words, what does not. */
-import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { execOnNode, type Lab } from "../../lab";
 import {
   addresses,
@@ -43,7 +42,7 @@ export function wordsOfChange(outcome: Outcome): string[] {
 }
 
 /** Looks again until nothing is wrong, or for so long. */
-async function settles(
+export async function settles(
   look: () => Promise<string[]>,
   seconds: number,
 ): Promise<string[]> {
@@ -169,20 +168,4 @@ export async function clearLeftovers(lab: Lab): Promise<void> {
      done
      rm -rf /tmp/tmp.* /tmp/pacemaker-*`,
   );
-}
-
-/** The processes of the package that still run in a folder on this machine. */
-export function providersIn(folder: string): number[] {
-  return readdirSync("/proc").flatMap((name) => {
-    if (!/^\d+$/.test(name)) return [];
-    try {
-      const argv = readFileSync(`/proc/${name}/cmdline`, "utf8");
-      const isOurs =
-        argv.includes("dynamic-provider") &&
-        readlinkSync(`/proc/${name}/cwd`).startsWith(folder);
-      return isOurs ? [Number(name)] : [];
-    } catch {
-      return []; // it has ended since
-    }
-  });
 }

@@ -1,5 +1,4 @@
 /** The rounds themselves. */
-import { dirname } from "node:path";
 import type { TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { execOnNode, labReset, type Lab } from "../../lab";
@@ -18,7 +17,6 @@ import {
   leftovers,
   marks,
   placement,
-  providersIn,
   verify,
   wordsOfChange,
   wordsOfFailure,
@@ -38,6 +36,7 @@ import {
   type Round,
   type Verb,
 } from "./plan";
+import { leftProviders, notingProviders } from "./providers";
 import { allUnits, programFor, stackNames, type StackName } from "./stacks";
 
 export interface ChaosOptions extends PlanOptions {
@@ -86,6 +85,7 @@ async function setUp(
       const project = await makeProject(cleanup.context, lab, {
         program: programFor(programs[stack]),
         name: `chaos-${stack}`,
+        env: notingProviders,
       });
       const outcome = await project.up();
       if (outcome.code !== 0)
@@ -178,14 +178,6 @@ async function upAgain(project: Project, before: string): Promise<Outcome> {
     : outcome;
 }
 
-/**
- * Whether the provider's process was asked anything. Until then Pulumi alone runs in it, and it outlives a killed CLI: our
- * code is loaded with the first call. What is refreshed before an update has a process of its own, which has ended by then.
- */
-const wasAsked = ({ output }: Outcome, verb: Verb): boolean =>
-  /(creating|updating|replacing|deleting) \(\d/.test(output) ||
-  (verb !== "refreshed up" && /(refreshing|reading) \(\d/.test(output));
-
 async function play(
   lab: Lab,
   projects: Projects,
@@ -248,14 +240,9 @@ async function play(
   const now = await foreignConfiguration(lab);
   if (now !== foreign)
     wrong.push(`what is foreign has changed:\n${differenceOf(foreign, now)}`);
-  for (const stack of stackNames) {
-    const pids = providersIn(dirname(projects[stack].dir));
-    if (pids.length > 0 && wasAsked(outcomes[stack], round.stacks[stack].verb))
-      wrong.push(
-        `${stack}: processes of the provider are left: ${pids.join(", ")}`,
-      );
-    for (const pid of pids) process.kill(pid, "SIGKILL");
-  }
+  for (const stack of stackNames)
+    for (const line of await leftProviders(projects[stack]))
+      wrong.push(`${stack}: ${line}`);
   const seconds = (Date.now() - started) / 1000;
   const codes = { a: outcomes.a.code, b: outcomes.b.code };
   return { round, seconds, struck, codes, wrong, outputs };
