@@ -25,7 +25,7 @@ import {
   standbys,
 } from "./mail/run";
 import { tally } from "./preview/judge";
-import { previews, type PreviewReport } from "./preview/run";
+import { holds, previews, type PreviewReport } from "./preview/run";
 import { properties } from "./properties/run";
 
 const started = Date.now();
@@ -57,6 +57,7 @@ async function chaosRounds(lab: Lab, options: SoakOptions): Promise<number> {
       return;
     }
     failed.push(round.number);
+    say(`  seed ${seed}, round ${round.number}:`);
     for (const line of [...wrong, ...outputs]) console.log(line);
     const only = (kinds ?? []).map((kind) => ` --fault "${kind}"`).join("");
     say(
@@ -110,7 +111,9 @@ async function previewRounds(lab: Lab, options: SoakOptions): Promise<number> {
     all.push(one);
     appendFileSync(log, `${JSON.stringify({ seed, suite, ...one })}\n`);
     say(`  ${one.verdict}: ${one.happened.join("; ") || "nothing happened"}`);
-    if (one.verdict !== "differs") return;
+    if (holds(one)) return;
+    say(`  DOES NOT HOLD: seed ${seed}, round ${one.round.number}`);
+    for (const text of [...one.wrong, one.programs ?? ""]) console.log(text);
     for (const [what, lines] of Object.entries({
       foreseen: one.foreseen.map((lines) => lines.join(", or ")),
       warned: one.warned,
@@ -124,7 +127,7 @@ async function previewRounds(lab: Lab, options: SoakOptions): Promise<number> {
   try {
     await previews(lab, options, say, report);
   } finally {
-    const count = all.filter(({ verdict }) => verdict !== "differs").length;
+    const count = all.filter(({ verdict }) => verdict === "agrees").length;
     console.log(table(["kind of change", "foreseen"], tally(all)));
     console.log(
       `${count} of ${all.length} were foreseen (seed ${seed}, ${suite})`,
@@ -138,8 +141,17 @@ async function previewRounds(lab: Lab, options: SoakOptions): Promise<number> {
     console.log(
       `${others.length} of them went as the preview named second: another node, or back to the same`,
     );
+    const blind = all.filter(({ verdict }) => verdict === "blind spot");
+    console.log(
+      `${blind.length} others depended on a promotion, which the preview cannot foresee`,
+    );
+    const failed = all.filter((one) => !holds(one));
+    const numbers = failed.map(({ round }) => round.number).join(", ");
+    console.log(
+      `${all.length - failed.length} rounds hold, ${failed.length} do not${numbers && `: ${numbers}`}`,
+    );
   }
-  return all.some(({ verdict }) => verdict === "differs") ? 1 : 0;
+  return all.every(holds) ? 0 : 1;
 }
 
 /** The table so far is printed after each stack: a run that is ended early has not been for nothing. */

@@ -1,6 +1,7 @@
 /** Whether a preview was right, and the tally of many. */
 
-export type Verdict = "agrees" | "differs";
+/** "blind spot": it differs in a round whose outcome the preview is documented not to know. */
+export type Verdict = "agrees" | "differs" | "blind spot";
 
 export interface Told {
   /**
@@ -45,7 +46,7 @@ export function tally(all: readonly Judged[]): string[][] {
     ])) {
       const row = rows.get(kind) ?? { all: 0, right: 0 };
       row.all += 1;
-      if (verdict !== "differs") row.right += 1;
+      if (verdict === "agrees") row.right += 1;
       rows.set(kind, row);
     }
   return [...rows]

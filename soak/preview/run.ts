@@ -1,31 +1,23 @@
 /** Random programs and changes: what the preview foresees, held against what Pacemaker then does. */
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { labReset, type Lab } from "../../lab";
-import {
-  labConnection,
-  makeProject,
-  type Project,
-} from "../../tests/cluster/harness/project";
+import type { Project } from "../../tests/cluster/harness/project";
 import {
   choices,
   happenedSince,
   momentOf,
-  type Effects,
 } from "../../tests/cluster/life/happened";
 import { makeUnit } from "../../tests/cluster/life/programs";
-import { oursIn } from "../../tests/cluster/postfix/command";
 import { makeResources } from "../chaos/handmade";
 import { Cleanup } from "../chaos/run";
-import {
-  allUnits,
-  initial,
-  programFor,
-  type StackState,
-} from "../chaos/stacks";
+import { allUnits, initial, programFor } from "../chaos/stacks";
+import { setTickets } from "../constraints/cluster";
+import { sourceOf } from "../constraints/source";
+import { constraintRounds, hasConstraints } from "./constraintPlan";
+import { playWithConstraints } from "./constraintRun";
 import { byHand, settled, undone } from "./hands";
 import { judge, type Verdict } from "./judge";
 import { describe, planRound, type PreviewRound } from "./plan";
+import { deploy, preview, warningsIn } from "./scene";
 
 export interface PreviewOptions {
   readonly seed: number;
@@ -34,57 +26,70 @@ export interface PreviewOptions {
 }
 
 export interface PreviewReport {
-  readonly round: PreviewRound;
+  readonly round: Pick<PreviewRound, "number" | "operations" | "hands">;
   readonly verdict: Verdict;
   /** In the same words: "web moves from node-01 to node-02"; by resource, with the other nodes that the preview names. */
   readonly foreseen: readonly (readonly string[])[];
   readonly happened: readonly string[];
   /** What the preview said would be refused, or would not run. */
   readonly warned: readonly string[];
+  /** What Pacemaker did although the programs forbid it, and how the cluster differs from the new program. */
+  readonly wrong: readonly string[];
+  /** Whether the next round has to begin on an empty cluster. */
+  readonly isBroken: boolean;
+  /** In a round with constraints: the old and the new program, and the relevant lines of each node's log. */
+  readonly programs?: string;
+  readonly log?: readonly string[];
   /** Of an update that failed. */
   readonly output?: string;
 }
 
-interface Printed extends Effects {
-  readonly results: readonly {
-    readonly resourceId: string;
-    readonly outcome: string;
-    readonly why?: string;
-  }[];
-  readonly stopped: Readonly<Record<string, readonly string[]>>;
+export const holds = ({ verdict, wrong }: PreviewReport): boolean =>
+  verdict !== "differs" && wrong.length === 0;
+
+interface PlannedRound {
+  readonly number: number;
+  readonly description: string;
+  /** Brings an empty cluster to the state before the round. */
+  setUp(cleanup: Cleanup): Promise<Project>;
+  play(project: Project): Promise<PreviewReport>;
 }
 
-interface Scene {
-  readonly project: Project;
-  readonly cleanup: Cleanup;
+function withConstraints(lab: Lab, seed: number, last: number): PlannedRound[] {
+  return constraintRounds(seed, last, lab.nodes.length).map((round) => ({
+    number: round.number,
+    description: round.operations.join(", "),
+    async setUp(cleanup) {
+      const { program, tickets } = round.before;
+      await setTickets(lab, tickets);
+      const project = await deploy(lab, cleanup, sourceOf(program));
+      await settled(lab);
+      return project;
+    },
+    play: (project) => playWithConstraints(lab, project, round),
+  }));
 }
 
-async function setUp(lab: Lab, state: StackState): Promise<Scene> {
-  await labReset(lab);
-  const cleanup = new Cleanup();
-  for (const unit of allUnits()) await makeUnit(cleanup.context, lab, unit);
-  const project = await makeProject(cleanup.context, lab, {
-    program: programFor(state),
-    name: "foreseen",
-  });
-  writeFileSync(
-    join(project.dir, "connection.json"),
-    JSON.stringify(labConnection(lab)),
-  );
-  const { code, output } = await project.up();
-  if (code !== 0) throw new Error(`the stack cannot be made:\n${output}`);
-  return { project, cleanup };
-}
-
-async function preview(project: Project): Promise<Printed> {
-  const { code, stdout, stderr } = await oursIn(project, [
-    ...["preview", "--json", "--connection", "connection.json"],
-  ]);
-  try {
-    return JSON.parse(stdout) as Printed;
-  } catch {
-    throw new Error(`the preview ended with code ${code}:\n${stdout}${stderr}`);
+function withOperator(lab: Lab, seed: number, last: number): PlannedRound[] {
+  const rounds: PlannedRound[] = [];
+  let state = initial("a");
+  for (let number = 1; number <= last; number += 1) {
+    if (hasConstraints(number)) continue;
+    const source = programFor(state);
+    const round = planRound(seed, number, state, lab.nodes.length);
+    ({ state } = round);
+    rounds.push({
+      number,
+      description: describe(round),
+      async setUp(cleanup) {
+        for (const unit of allUnits())
+          await makeUnit(cleanup.context, lab, unit);
+        return deploy(lab, cleanup, source);
+      },
+      play: (project) => play(lab, project, round),
+    });
   }
+  return rounds;
 }
 
 async function play(
@@ -103,29 +108,25 @@ async function play(
   const { code, output } = await project.up();
   await settled(lab);
   const happened = await happenedSince(lab, before);
-  const warned = [
-    ...printed.results.flatMap(({ resourceId, outcome, why }) =>
-      outcome === "refused" ? [`${resourceId} is refused: ${why ?? ""}`] : [],
-    ),
-    ...Object.entries(printed.stopped).map(
-      ([id, why]) => `${id} would not run: ${why.join("; ")}`,
-    ),
-  ];
+  const warned = warningsIn(printed);
   const told = choices(printed);
   const failed = code !== 0;
   await undone(lab, round.hands);
+  const verdict = judge({ foreseen: told, happened, warned, failed });
   return {
     ...{ round, foreseen: told, happened, warned },
-    verdict: judge({ foreseen: told, happened, warned, failed }),
+    verdict,
+    wrong: [],
+    isBroken: failed || verdict === "differs",
     ...(failed ? { output } : {}),
   };
 }
 
 /**
- * Runs the rounds. After one that does not agree, or whose update fails, the next begins on an empty cluster.
+ * Plays the rounds with constraints, and then the others, so that each kind of program is set up once.
  *
- * @param enough the time in seconds after which no further round begins
- * @param fewest how many are played in any case
+ * @param enough the time in seconds after which no further round begins; each kind has its share of it
+ * @param fewest the first so many rounds are played in any case
  */
 export async function previews(
   lab: Lab,
@@ -136,28 +137,30 @@ export async function previews(
   fewest = 0,
 ): Promise<void> {
   const started = Date.now();
-  const nodes = lab.nodes.length;
-  let state = initial("a");
-  for (let number = 1; number < from; number += 1)
-    state = planRound(seed, number, state, nodes).state;
-  let scene: Scene | undefined;
+  const cleanup = new Cleanup();
+  const reset = async (): Promise<void> => {
+    await labReset(lab);
+    await cleanup.run();
+  };
   try {
-    for (let number = from; number < from + rounds; number += 1) {
-      if (number - from >= fewest && Date.now() - started > enough * 1000)
-        return;
-      scene ??= await setUp(lab, state);
-      const round = planRound(seed, number, state, nodes);
-      say(`round ${number}: ${describe(round)}`);
-      const done = await play(lab, scene.project, round);
-      report(done);
-      ({ state } = round);
-      if (done.verdict === "differs" || done.output !== undefined) {
-        await scene.cleanup.run();
-        scene = undefined;
+    for (const [plan, share] of [
+      [withConstraints, 0.6],
+      [withOperator, 1],
+    ] as const) {
+      let project: Project | undefined;
+      for (const round of plan(lab, seed, from + rounds - 1)) {
+        if (round.number < from) continue;
+        const isLate = Date.now() - started > enough * share * 1000;
+        if (isLate && round.number - from >= fewest) break;
+        say(`round ${round.number}: ${round.description}`);
+        if (!project) await reset();
+        project ??= await round.setUp(cleanup);
+        const done = await round.play(project);
+        report(done);
+        if (done.isBroken) project = undefined;
       }
     }
   } finally {
-    await labReset(lab);
-    await scene?.cleanup.run();
+    await reset();
   }
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { previews, type PreviewReport } from "../../../soak/preview/run";
+import { holds, previews, type PreviewReport } from "../../../soak/preview/run";
 import { onLab } from "../harness";
 
 /** PACEMAKER_PREVIEW_SEED=N plays other rounds; `npm run soak -- preview` plays a hundred. */
@@ -10,8 +10,8 @@ const rounds = 12;
 const enough = 240;
 const fewest = 4;
 
-onLab("trixie", "random changes after an operator's hand", (lab) => {
-  test("the preview says what Pacemaker then does", async (t) => {
+onLab("trixie", "random changes of random programs", (lab) => {
+  test("the preview says what Pacemaker then does, and nothing starts where it is forbidden", async (t) => {
     t.diagnostic(`seed ${seed}`);
     const reports: PreviewReport[] = [];
     await previews(
@@ -20,11 +20,10 @@ onLab("trixie", "random changes after an operator's hand", (lab) => {
       (report) => reports.push(report),
       ...([enough, fewest] as const),
     );
-    for (const { round, verdict, ...told } of reports)
-      assert.notEqual(
-        verdict,
-        "differs",
-        `round ${round.number}: ${JSON.stringify(told, undefined, 2)}`,
+    for (const report of reports)
+      assert.ok(
+        holds(report),
+        `seed ${seed}: ${JSON.stringify({ ...report, log: undefined }, undefined, 2)}`,
       );
     t.diagnostic(`${reports.length} rounds`);
     assert.ok(reports.length >= fewest, `${reports.length} rounds`);
