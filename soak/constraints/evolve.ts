@@ -112,6 +112,19 @@ function changeId(editor: Editor, object: Wrapper): void {
   object.id = `${object.name}-${(editor.serial += 1)}`;
 }
 
+/** A random service. One that others depend on is more likely, because its replacement affects them. */
+function serviceToReplace({ program, random }: Editor): Service {
+  const needed = program.constraints.flatMap(({ kind, services }) =>
+    kind === "ticket" ? [] : services.slice(0, -1),
+  );
+  const names = [
+    ...program.services.map(({ name }) => name),
+    ...needed,
+    ...needed,
+  ];
+  return serviceNamed(program, random.pick(names));
+}
+
 const edits = {
   "add-service"(editor: Editor): string | undefined {
     const { program, random } = editor;
@@ -157,16 +170,16 @@ const edits = {
     return name;
   },
 
-  "replace-agent"({ program, random }: Editor): string {
-    const primitive = random.pick(random.pick(program.services).primitives);
+  "replace-agent"(editor: Editor): string {
+    const primitive = editor.random.pick(serviceToReplace(editor).primitives);
     const [, provider, type] = primitive.agent.split(":");
     primitive.agent = `ocf:${provider === "pacemaker" ? "heartbeat" : "pacemaker"}:${type}`;
     return primitive.id;
   },
 
   "replace-id"(editor: Editor): string {
-    const { program, random } = editor;
-    const { primitives, group, clone } = random.pick(program.services);
+    const { random } = editor;
+    const { primitives, group, clone } = serviceToReplace(editor);
     const wrappers = [group, clone].filter((one) => one !== undefined);
     const object = random.pick([random.pick(primitives), ...wrappers]);
     const { id } = object;

@@ -21,7 +21,7 @@ export interface Run {
   readonly runningBefore: readonly Instance[];
   /** Whether the run creates and changes nothing. */
   readonly onlyDeletes: boolean;
-  /** Whether a fault was injected, which may cause failovers. */
+  /** Whether a fault was injected that may cause failovers. */
   readonly hasFault: boolean;
 }
 

@@ -126,7 +126,8 @@ function transitionOf(lines: string[]): Transition {
     const instance = {
       id: withoutInstance(name),
       node,
-      isPromoted: to.includes("Promoted"),
+      // A move that keeps the role names it only on the left.
+      isPromoted: (to.length > 1 ? to : from).includes("Promoted"),
     };
     found.placed.push(instance);
     if (["Leave", "Reload"].includes(verb)) found.running.push(instance);
