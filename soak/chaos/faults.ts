@@ -32,6 +32,10 @@ export const faultKinds = [
 ] as const;
 export type FaultKind = (typeof faultKinds)[number];
 
+/** Whether a fault can make Pacemaker stop a resource and start it elsewhere. The others only disturb a run. */
+export const mayCauseFailover = (kind: FaultKind): boolean =>
+  !/CLI|provider|ssh|by hand/.test(kind);
+
 export interface Scene {
   readonly lab: Lab;
   /** The node that is struck. */

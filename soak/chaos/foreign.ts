@@ -2,6 +2,7 @@
 import type { Lab } from "../../lab";
 import { cib, onNode } from "../../tests/cluster/harness/cluster";
 import { one, type Element } from "../../tests/cluster/harness/xml";
+import { generatedId } from "../constraints/program";
 import { ownId } from "./stacks";
 
 const dummy = (id: string, meta = ""): string =>
@@ -63,6 +64,11 @@ const unordered = [
 function render(element: Element, margin: string): string[] {
   const { id, name } = element.attributes;
   if (["primitive", "group"].includes(element.name) && ownId.test(id ?? ""))
+    return [];
+  if (
+    /^(primitive|group|clone|rsc_\w+)$/.test(element.name) &&
+    generatedId.test(id ?? "")
+  )
     return [];
   // Pacemaker's own note that a failure was forgotten.
   if (name === "last-lrm-refresh") return [];

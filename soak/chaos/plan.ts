@@ -1,9 +1,19 @@
 /** What a round does, from the seed and its number alone. */
+import {
+  evolve as evolveConstraints,
+  randomDeployment,
+  someTickets,
+  type Change,
+  type Deployment,
+} from "../constraints/evolve";
+import { nodeNames } from "../constraints/generate";
+import { sourceOf } from "../constraints/source";
 import { Random } from "../random";
 import { faultKinds, type FaultKind } from "./faults";
 import {
   evolve,
   initial,
+  programFor,
   stackNames,
   type Evolution,
   type StackName,
@@ -25,15 +35,28 @@ export interface PlannedFault {
   readonly seconds?: number;
 }
 
+/** What a round does to the resources with constraints. The stack "a" declares them beside its addresses and units. */
+export interface ConstrainedChange extends Change {
+  readonly before: Deployment;
+}
+
 export interface Round {
   readonly number: number;
   readonly stacks: Record<StackName, Evolution & { readonly verb: Verb }>;
+  readonly constrained: ConstrainedChange;
   readonly faults: PlannedFault[];
   /** Whether units that nobody manages are enabled and running when the round begins, as an installation leaves them. */
   readonly unitsAsInstalled: boolean;
 }
 
-export type Programs = Record<StackName, StackState>;
+export type Programs = Record<StackName, StackState> & {
+  readonly constrained: Deployment;
+};
+
+export function sourceFor(stack: StackName, programs: Programs): string {
+  const more = stack === "a" ? sourceOf(programs.constrained.program) : "";
+  return programFor(programs[stack]) + more;
+}
 
 export interface PlanOptions {
   readonly seed: number;
@@ -84,26 +107,56 @@ export function planRound(
       ...(lasting === undefined ? {} : { seconds: lasting }),
     };
   });
-  return { number, stacks, faults, unitsAsInstalled: random.chance(0.3) };
+  const constrained = planConstrained(
+    before.constrained,
+    stacks.a.verb,
+    nodeNames(options.nodes),
+    new Random(options.seed, number, "constraints"),
+  );
+  const unitsAsInstalled = random.chance(0.3);
+  return { number, stacks, constrained, faults, unitsAsInstalled };
+}
+
+function planConstrained(
+  before: Deployment,
+  verb: Verb,
+  nodes: readonly string[],
+  random: Random,
+): ConstrainedChange {
+  if (verb === "up" || verb === "refreshed up")
+    return { before, ...evolveConstraints(before, nodes, random) };
+  const deployment = { ...before, tickets: someTickets(random) };
+  return { before, deployment, operations: [] };
 }
 
 /** What is declared before a round. */
 export function programsBefore(number: number, options: PlanOptions): Programs {
-  let programs: Programs = { a: initial("a"), b: initial("b") };
+  const random = new Random(options.seed, "constraints");
+  const constrained = randomDeployment(nodeNames(options.nodes), random);
+  let programs: Programs = { a: initial("a"), b: initial("b"), constrained };
   for (let round = 1; round < number; round += 1)
     programs = programsAfter(planRound(round, programs, options));
   return programs;
 }
 
-export function programsAfter({ stacks }: Round): Programs {
-  return { a: stacks.a.state, b: stacks.b.state };
+export function programsAfter({ stacks, constrained }: Round): Programs {
+  return {
+    a: stacks.a.state,
+    b: stacks.b.state,
+    constrained: constrained.deployment,
+  };
 }
 
 /** In a line. */
-export function describe({ stacks, faults, unitsAsInstalled }: Round): string {
+export function describe(round: Round): string {
+  const { stacks, constrained, faults, unitsAsInstalled } = round;
   const parts = [
     ...stackNames.map((stack) => {
-      const { verb, operations } = stacks[stack];
+      const { verb } = stacks[stack];
+      const operations = [
+        ...stacks[stack].operations,
+        ...(stack === "a" ? constrained.operations : []),
+      ];
       return `${stack}: ${verb}${operations.length > 0 ? ` (${operations.join(", ")})` : ""}`;
     }),
     ...faults.map(({ kind, node, stack, moment, seconds }) => {

@@ -11,6 +11,8 @@ import {
   watched,
   type Step,
 } from "../../tests/cluster/life/interrupt";
+import { setTickets } from "../constraints/cluster";
+import { settled } from "../preview/hands";
 import {
   clearLeftovers,
   enabledUnits,
@@ -21,7 +23,8 @@ import {
   wordsOfChange,
   wordsOfFailure,
 } from "./check";
-import { faults } from "./faults";
+import { watchConstraints } from "./constraints";
+import { faults, mayCauseFailover } from "./faults";
 import { foreignConfiguration, makeForeign } from "./foreign";
 import { makeResources } from "./handmade";
 import { heal, sceneOf } from "./heal";
@@ -30,6 +33,7 @@ import {
   planRound,
   programsAfter,
   programsBefore,
+  sourceFor,
   type PlannedFault,
   type PlanOptions,
   type Programs,
@@ -37,7 +41,7 @@ import {
   type Verb,
 } from "./plan";
 import { leftProviders, notingProviders } from "./providers";
-import { allUnits, programFor, stackNames, type StackName } from "./stacks";
+import { allUnits, stackNames, type StackName } from "./stacks";
 
 export interface ChaosOptions extends PlanOptions {
   readonly from: number;
@@ -80,10 +84,11 @@ async function setUp(
   for (const unit of allUnits()) await makeUnit(cleanup.context, lab, unit);
   await clearLeftovers(lab);
   await makeForeign(lab);
+  await setTickets(lab, programs.constrained.tickets);
   const made = await Promise.all(
     stackNames.map(async (stack) => {
       const project = await makeProject(cleanup.context, lab, {
-        program: programFor(programs[stack]),
+        program: sourceFor(stack, programs),
         name: `chaos-${stack}`,
         env: notingProviders,
       });
@@ -93,6 +98,7 @@ async function setUp(
       return [stack, project] as const;
     }),
   );
+  await settled(lab);
   return Object.fromEntries(made) as Projects;
 }
 
@@ -190,8 +196,9 @@ async function play(
   const outputs: string[] = [];
   await makeByHand(lab, round);
   for (const stack of stackNames)
-    projects[stack].writeProgram(programFor(after[stack]));
+    projects[stack].writeProgram(sourceFor(stack, after));
   const foreign = await foreignConfiguration(lab);
+  const constraints = await watchConstraints(lab, round);
 
   const { outcomes, struck } = await underFaults(lab, projects, round, say);
   const killed = (stack: StackName): boolean =>
@@ -206,6 +213,12 @@ async function play(
     wrong.push(...wordsOfFailure(outcomes[stack], killed(stack)));
   }
   await heal(lab, round.faults);
+  await constraints.healed(
+    round.faults.some(
+      ({ kind }, index) =>
+        struck[index] !== undefined && mayCauseFailover(kind),
+    ),
+  );
   // A CLI that was killed leaves its lock.
   for (const stack of stackNames)
     if (killed(stack))
@@ -232,6 +245,7 @@ async function play(
   }
   wrong.push(
     ...(await placement(lab, after)),
+    ...(await constraints.finish()),
     ...(await enabledUnits(lab, after)),
     ...(await verify(lab)),
     ...(await marks(lab)),
