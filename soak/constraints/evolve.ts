@@ -170,8 +170,11 @@ const edits = {
     return name;
   },
 
-  "replace-agent"(editor: Editor): string {
-    const primitive = editor.random.pick(serviceToReplace(editor).primitives);
+  "replace-agent"(editor: Editor): string | undefined {
+    const { primitives, group, clone } = serviceToReplace(editor);
+    // The provider refuses to replace the only primitive of a clone.
+    if (clone && !group) return undefined;
+    const primitive = editor.random.pick(primitives);
     const [, provider, type] = primitive.agent.split(":");
     primitive.agent = `ocf:${provider === "pacemaker" ? "heartbeat" : "pacemaker"}:${type}`;
     return primitive.id;

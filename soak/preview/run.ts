@@ -122,6 +122,16 @@ async function play(
   };
 }
 
+function abortedRound(number: number, error: Error): PreviewReport {
+  return {
+    round: { number, operations: [], hands: [] },
+    verdict: "differs",
+    ...{ foreseen: [], happened: [], warned: [] },
+    wrong: [`the round was aborted: ${error.stack ?? error.message}`],
+    isBroken: true,
+  };
+}
+
 /**
  * Plays the rounds with constraints, and then the others, so that each kind of program is set up once.
  *
@@ -154,8 +164,13 @@ export async function previews(
         if (isLate && round.number - from >= fewest) break;
         say(`round ${round.number}: ${round.description}`);
         if (!project) await reset();
-        project ??= await round.setUp(cleanup);
-        const done = await round.play(project);
+        let done: PreviewReport;
+        try {
+          project ??= await round.setUp(cleanup);
+          done = await round.play(project);
+        } catch (error) {
+          done = abortedRound(round.number, error as Error);
+        }
         report(done);
         if (done.isBroken) project = undefined;
       }

@@ -45,11 +45,10 @@ export async function preview(project: Project): Promise<Printed> {
   const { code, stdout, stderr } = await oursIn(project, [
     ...["preview", "--json", "--connection", "connection.json"],
   ]);
-  try {
-    return JSON.parse(stdout) as Printed;
-  } catch {
+  // Where no preview can be made, the output has only the errors.
+  if (!stdout.includes('"effects"'))
     throw new Error(`the preview ended with code ${code}:\n${stdout}${stderr}`);
-  }
+  return JSON.parse(stdout) as Printed;
 }
 
 /** What the preview says would be refused, or would not run. */
