@@ -12,6 +12,7 @@ import {
   type Step,
 } from "../../tests/cluster/life/interrupt";
 import { setTickets } from "../constraints/cluster";
+import { ticketNames } from "../constraints/generate";
 import { settled } from "../preview/hands";
 import {
   clearLeftovers,
@@ -84,7 +85,7 @@ async function setUp(
   for (const unit of allUnits()) await makeUnit(cleanup.context, lab, unit);
   await clearLeftovers(lab);
   await makeForeign(lab);
-  await setTickets(lab, programs.constrained.tickets);
+  await setTickets(lab, ticketNames);
   const made = await Promise.all(
     stackNames.map(async (stack) => {
       const project = await makeProject(cleanup.context, lab, {
@@ -98,6 +99,7 @@ async function setUp(
       return [stack, project] as const;
     }),
   );
+  await setTickets(lab, programs.constrained.tickets);
   await settled(lab);
   return Object.fromEntries(made) as Projects;
 }

@@ -11,6 +11,7 @@ import { makeResources } from "../chaos/handmade";
 import { Cleanup } from "../chaos/run";
 import { allUnits, initial, programFor } from "../chaos/stacks";
 import { setTickets } from "../constraints/cluster";
+import { ticketNames } from "../constraints/generate";
 import { sourceOf } from "../constraints/source";
 import { constraintRounds, hasConstraints } from "./constraintPlan";
 import { playWithConstraints } from "./constraintRun";
@@ -61,8 +62,10 @@ function withConstraints(lab: Lab, seed: number, last: number): PlannedRound[] {
     description: round.operations.join(", "),
     async setUp(cleanup) {
       const { program, tickets } = round.before;
-      await setTickets(lab, tickets);
+      // The round's own change is under test, so nothing is held back while its starting point is made.
+      await setTickets(lab, ticketNames);
       const project = await deploy(lab, cleanup, sourceOf(program));
+      await setTickets(lab, tickets);
       await settled(lab);
       return project;
     },
