@@ -1,24 +1,62 @@
 import { PacemakerError } from "../errors";
 import type { Cib, Operation, Primitive } from "../model/cib";
-import { parseDuration, sameDuration } from "../model/duration";
-import { roleOf, sameValue } from "../model/values";
+import { sameDuration } from "../model/duration";
+import { sameValue } from "../model/values";
 import { freeId, wordsFor } from "../model/writing";
 import { renderXml, type XmlElement } from "../model/xml";
 import {
   addOperation,
   changeOperation,
+  deleteByXPath,
   replaceOperation,
   setOperation,
   type PcsCommand,
 } from "../pcs/commands";
+import {
+  monitorOf,
+  monitorRole,
+  monitorsFor,
+  recurringMonitors,
+  refuseMonitorWithoutRole,
+  refuseSharedInterval,
+  sameRole,
+  withIntervals,
+} from "./monitors";
+
+export { monitorOf };
 
 type Values = Readonly<Record<string, string>>;
 
 /** As a program gives them. */
 type Given = Readonly<Record<string, string | number | boolean>>;
 
+/** The attributes of one operation, or a list with one monitor per role. */
+type OneOrList<Attributes> = Attributes | readonly Attributes[];
+
 /** By name, such as `monitor`: what is declared of a resource's operations. */
-export type Operations = Readonly<Record<string, Values>>;
+export type Operations = Readonly<Record<string, OneOrList<Values>>>;
+
+function isList<Attributes>(
+  declared: OneOrList<Attributes> | undefined,
+): declared is readonly Attributes[] {
+  return Array.isArray(declared);
+}
+
+function entriesOf<Attributes>(
+  declared: OneOrList<Attributes> | undefined,
+): readonly Attributes[] {
+  return isList(declared) ? declared : declared === undefined ? [] : [declared];
+}
+
+/** Returns the operations to create a resource with. pcs would give the same default interval to all monitors of a list. */
+export function operationsToCreate(declared: Operations): Operations {
+  return Object.fromEntries(
+    Object.entries(declared).map(([name, one]) => [
+      name,
+      isList(one) ? withIntervals(one) : one,
+    ]),
+  );
+}
 
 /** How long the operations may take before they count as failed. Each default is the agent's own. */
 export interface Timeouts {
@@ -66,23 +104,58 @@ export function usualTimeout(agent: string, operation: string): string {
 const defaultInterval = (name: string): string =>
   name === "monitor" ? "60s" : "0s";
 
-/** The differences that matter between what is there and what is declared, in words. */
+/** Returns the operation in the CIB for each declared entry of one name. */
+function matching(
+  found: Primitive,
+  name: string,
+  declared: OneOrList<Given> | undefined,
+): (Operation | undefined)[] {
+  const roles = entriesOf(declared).map(({ role }) =>
+    role === undefined ? undefined : String(role),
+  );
+  // A single monitor without a role never stands for one that has a role.
+  return name === "monitor" && (isList(declared) || roles[0] !== undefined)
+    ? monitorsFor(found, roles)
+    : roles.map(() => operationOf(found, name));
+}
+
+/**
+ * The differences that matter between what is there and what is declared, in words.
+ *
+ * @throws PacemakerError (conflict) if a monitor needs a role
+ */
 export function operationDifferences(
   found: Primitive,
   declared: Operations,
 ): string[] {
-  return Object.entries(declared).flatMap(([name, values]) => {
-    const operation = operationOf(found, name, values.role);
-    return Object.entries(values)
-      .filter(([key, value]) => !sameValue(key, valueOf(operation, key), value))
-      .map(
-        ([key, value]) =>
-          `its ${name} ${key} is ${valueOf(operation, key) ?? "not set"}, declared is ${value}`,
-      );
+  return Object.entries(declared).flatMap(([name, given]) => {
+    if (name === "monitor" && !isList(given))
+      refuseMonitorWithoutRole(found, given);
+    const operations = matching(found, name, given);
+    return entriesOf(given).flatMap((values, index) => {
+      const operation = operations[index];
+      const label =
+        isList(given) && values.role !== undefined
+          ? `${values.role} ${name}`
+          : name;
+      if (isList(given) && !operation) return [`it has no ${label}`];
+      return Object.entries(values)
+        .filter(
+          ([key, value]) => !sameValue(key, valueOf(operation, key), value),
+        )
+        .map(
+          ([key, value]) =>
+            `its ${label} ${key} is ${valueOf(operation, key) ?? "not set"}, declared is ${value}`,
+        );
+    });
   });
 }
 
-/** What is to be done so that the operations are as declared; what was never declared stays. */
+/**
+ * What is to be done so that the operations are as declared; what was never declared stays.
+ *
+ * @throws PacemakerError (conflict) if a monitor needs a role, or another interval
+ */
 export function operationChanges(
   cib: Cib,
   found: Primitive,
@@ -92,15 +165,107 @@ export function operationChanges(
   const names = new Set([...Object.keys(declared), ...Object.keys(previous)]);
   return [...names].flatMap((name) => {
     const [now, before] = [declared[name], previous[name]];
-    // What had another role before is the same operation still.
-    const operation =
-      (before && operationOf(found, name, before.role)) ??
-      operationOf(found, name, now?.role);
-    const values = changedValues(found, name, operation, now, before);
-    return Object.keys(values).length === 0
-      ? []
-      : [change(cib, found, name, operation, values)];
+    if (name === "monitor") return monitorChanges(cib, found, now, before);
+    const operation = operationOf(found, name);
+    const values = changedValues(
+      found,
+      name,
+      operation,
+      entriesOf(now)[0],
+      entriesOf(before)[0],
+    );
+    return isEmpty(values) ? [] : [change(cib, found, name, operation, values)];
   });
+}
+
+const isEmpty = (values: Values): boolean => Object.keys(values).length === 0;
+
+/** Changes, adds and deletes recurring monitors. */
+function monitorChanges(
+  cib: Cib,
+  found: Primitive,
+  declared: OneOrList<Values> | undefined,
+  previous: OneOrList<Values> | undefined,
+): PcsCommand[] {
+  const before = matching(found, "monitor", previous);
+  const current = matching(found, "monitor", declared);
+  const hasList = isList(declared) || isList(previous);
+  if (declared !== undefined && !isList(declared)) {
+    refuseMonitorWithoutRole(found, declared, hasList ? undefined : before[0]);
+    // If the role of a single monitor changes, it is still the same monitor.
+    if (!hasList) current[0] ??= before[0];
+  }
+  const previousOf = (operation: Operation | undefined): Values | undefined =>
+    operation && entriesOf(previous)[before.indexOf(operation)];
+  const dropped = before.filter(
+    (one): one is Operation => one !== undefined && !current.includes(one),
+  );
+  // A monitor that is removed from a list is deleted. If the program declares no monitor at all, they stay.
+  const deleted = dropped.filter(
+    (one) => hasList && declared !== undefined && !one.isForeign,
+  );
+
+  const updates = [
+    ...entriesOf(declared).flatMap((values, index) => {
+      const operation = current[index];
+      const last = previousOf(operation);
+      return operation
+        ? [
+            {
+              operation,
+              values: changedValues(found, "monitor", operation, values, last),
+            },
+          ]
+        : [];
+    }),
+    ...dropped
+      .filter((operation) => !deleted.includes(operation))
+      .map((operation) => {
+        // It keeps its role, because it would otherwise stop checking the instances in that role.
+        const { role } = operation.attributes;
+        const kept: Values = role === undefined ? {} : { role };
+        return {
+          operation,
+          values: changedValues(
+            found,
+            "monitor",
+            operation,
+            kept,
+            previousOf(operation),
+          ),
+        };
+      }),
+  ].filter(({ values }) => !isEmpty(values));
+  const missing = entriesOf(declared).filter(
+    (values, index) =>
+      !current[index] && (isList(declared) || !isEmpty(values)),
+  );
+
+  const retimed = updates.filter(({ values }) => "interval" in values);
+  const unchangedIntervals = recurringMonitors(found)
+    .filter(
+      (one) =>
+        !deleted.includes(one) &&
+        !retimed.some(({ operation }) => operation === one),
+    )
+    .map(({ interval }) => interval);
+  const newIntervals = [
+    ...retimed.map(({ values }) => values),
+    ...missing,
+  ].flatMap(({ interval }) => interval ?? []);
+  for (const interval of newIntervals)
+    refuseSharedInterval(found, interval, unchangedIntervals);
+  return [
+    ...deleted.map(({ id }) =>
+      deleteByXPath(`/cib/configuration/resources//op[@id="${id}"]`),
+    ),
+    ...updates.map(({ operation, values }) =>
+      change(cib, found, "monitor", operation, values),
+    ),
+    ...withIntervals(missing, [...unchangedIntervals, ...newIntervals]).map(
+      (values) => change(cib, found, "monitor", undefined, values),
+    ),
+  ];
 }
 
 /** What to set (a value) and what to take away (an empty value). */
@@ -148,11 +313,13 @@ function change(
   const whole = Object.fromEntries(
     Object.entries(values).map(([key, value]) => [
       key,
-      key === "timeout" && value === "" ? defaultTimeout : words(key, value),
+      key === "timeout" && value === ""
+        ? defaultTimeout
+        : words(key, key === "role" ? (monitorRole(value) ?? value) : value),
     ]),
   );
   const { [checkLevel]: level, ...attributes } = whole;
-  const own = ownOperation(cib, found, name, operation);
+  const own = ownOperation(cib, found, name, operation, values.role);
   if (own !== undefined)
     return addOperation(
       id,
@@ -243,7 +410,8 @@ function withoutEmpty(values: Values): Record<string, string> {
 }
 
 /**
- * The id of the operation to add, where the one that holds stands in a template, and is not to be changed there.
+ * Returns the id of the operation if it has to be added as XML. That is so for a primitive with a template, which is not to be
+ * changed, and for a new operation with a role, because versions of pcs spell roles differently.
  *
  * @throws PacemakerError (conflict) where it is another resource's, since there is no place for one of its own beside those.
  */
@@ -252,6 +420,7 @@ function ownOperation(
   found: Primitive,
   name: string,
   operation: Operation | undefined,
+  declaredRole: string | undefined,
 ): string | undefined {
   const isBorrowed = found.source?.element.children.some(
     (part) => part.name === "operations" && "id-ref" in part.attributes,
@@ -262,20 +431,12 @@ function ownOperation(
       `${found.id}: its operations are another resource's (id-ref), and a change of its ${name} would be one of that. ` +
         `Give it operations of its own, or change the program to the operations that the cluster has. Nothing was changed.`,
     );
-  if (found.template === undefined || (operation && !operation.isForeign))
-    return undefined;
-  const wanted = `${found.id}-${name}-own`;
-  return cib.ids.has(wanted) ? `${wanted}-${cib.ids.size}` : wanted;
-}
-
-/** The recurring monitor: of several, the one for that role. */
-export function monitorOf(primitive: Primitive, role = "Started") {
-  return primitive.operations.find(
-    (operation) =>
-      operation.name === "monitor" &&
-      (parseDuration(operation.interval) ?? 0) > 0 &&
-      roleOf(operation.attributes.role ?? "Started") === roleOf(role),
-  );
+  if (operation && !operation.isForeign) return undefined;
+  const role = declaredRole ?? operation?.attributes.role;
+  const hasRole = !sameRole(role, "Started");
+  if (found.template === undefined && !hasRole) return undefined;
+  const suffix = hasRole ? (monitorRole(role) ?? "own").toLowerCase() : "own";
+  return freeId(cib, `${found.id}-${name}-${suffix}`);
 }
 
 /** The operation of that name that a program declares: of several monitors, that one. */
@@ -333,22 +494,37 @@ export function withCheckLevel(
 /** The declared operations for the state: as declared where they mean the same. */
 export function readOperations(
   found: Primitive,
-  declared: Readonly<Record<string, Given>> | undefined,
-): Record<string, Record<string, Given[string]>> | undefined {
+  declared: Readonly<Record<string, OneOrList<Given>>> | undefined,
+): Record<string, Given | Given[]> | undefined {
   if (declared === undefined) return undefined;
   return Object.fromEntries(
-    Object.entries(declared).flatMap(([name, values]) => {
-      const role = values.role === undefined ? undefined : String(values.role);
-      const operation = operationOf(found, name, role);
-      const entries = Object.entries(values).flatMap(([key, value]) => {
-        const actual = valueOf(operation, key);
-        if (actual === undefined) return [];
-        const isSame = sameValue(key, actual, String(value));
-        return [[key, isSame ? value : actual] as const];
-      });
-      return entries.length > 0 || Object.keys(values).length === 0
-        ? [[name, Object.fromEntries(entries)] as const]
-        : [];
+    Object.entries(declared).flatMap(
+      ([name, given]): [string, Given | Given[]][] => {
+        const operations = matching(found, name, given);
+        if (isList(given)) {
+          const list = given.flatMap((values, index) =>
+            operations[index] ? [readOperation(operations[index], values)] : [],
+          );
+          return list.length > 0 ? [[name, list]] : [];
+        }
+        const read = readOperation(operations[0], given);
+        return Object.keys(read).length > 0 || Object.keys(given).length === 0
+          ? [[name, read]]
+          : [];
+      },
+    ),
+  );
+}
+
+function readOperation(
+  operation: Operation | undefined,
+  declared: Given,
+): Given {
+  return Object.fromEntries(
+    Object.entries(declared).flatMap(([key, value]) => {
+      const actual = valueOf(operation, key);
+      if (actual === undefined) return [];
+      return [[key, sameValue(key, actual, String(value)) ? value : actual]];
     }),
   );
 }

@@ -49,11 +49,18 @@ export interface PrimitiveArgs<Agent extends AgentName = string>
    * that are not named here get the agent's own values when the resource is created, and are left alone afterwards. A
    * change restarts nothing.
    *
+   * `monitor` also takes a list, with one monitor per `role`. A promotable clone needs one for "Promoted" and one for
+   * "Unpromoted", with different intervals. A resource that is created with declared monitors gets none of the agent's
+   * own. A monitor that you remove from the list is deleted.
+   *
    * @example
    * operations: { monitor: { interval: "20s", timeout: "40s" }, stop: { timeout: "60s" } }
+   * @example
+   * operations: { monitor: [{ role: "Promoted", interval: "15s" }, { role: "Unpromoted", interval: "16s" }] }
    */
   operations?: pulumi.Input<
-    Record<string, pulumi.Input<Attributes>> | undefined
+    | Record<string, pulumi.Input<Attributes | pulumi.Input<Attributes>[]>>
+    | undefined
   >;
   /** How much of a node's capacity the resource uses, such as { memory: 2048 }. Default: none. */
   utilization?: pulumi.Input<Attributes | undefined>;
@@ -62,6 +69,19 @@ export interface PrimitiveArgs<Agent extends AgentName = string>
    * Default: no group, and the resource starts at once.
    */
   group?: pulumi.Input<string | undefined>;
+}
+
+/**
+ * The attributes of an operation, or the list of monitors if the program gave a list: `Array.isArray` tells them apart. The type
+ * lets a program read an attribute without that check.
+ */
+export type OperationOutput =
+  | Record<string, AttributeValue>
+  | (Record<string, AttributeValue>[] & Record<string, AttributeValue>);
+
+/** The input `operations`, as an output. */
+export interface OperationsOutputs {
+  operations: Record<string, OperationOutput> | undefined;
 }
 
 /** What it shows besides its inputs. */
@@ -86,7 +106,10 @@ export interface PrimitiveOutputs {
  */
 export class Primitive<
   Agent extends AgentName = AgentName,
-> extends resourceClass<PrimitiveArgs, CommonOutputs & PrimitiveOutputs>({
+> extends resourceClass<
+  PrimitiveArgs,
+  CommonOutputs & OperationsOutputs & PrimitiveOutputs
+>({
   type: "Primitive",
   waits: true,
   prepare: withoutPlacement,
