@@ -66,7 +66,8 @@ function constraintOf(constraint: Constraint): Found {
       resources: children(set, "resource_ref").map((one) => one.attributes.id),
       ...inputsOf(set.attributes, setInputs, usualOfSet),
     })),
-    score,
+    // The schema of a location has no default for it, so `fitted` would not leave it out.
+    score: kind === "location" && score === "INFINITY" ? undefined : score,
   };
   const found = fitted(id, [
     { kind: `${kind}Constraint` as ProviderName, inputs },
@@ -76,7 +77,9 @@ function constraintOf(constraint: Constraint): Found {
     constraint,
     declaredConstraint(kind, {
       // What the class gives where the program does not.
-      ...("score" in names ? { score: "INFINITY" } : {}),
+      ...("score" in names && !("scoreAttribute" in found.inputs)
+        ? { score: "INFINITY" }
+        : {}),
       ...found.inputs,
       resourceId: id,
     }),

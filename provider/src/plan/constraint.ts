@@ -441,7 +441,11 @@ function elementOf(
 }
 
 /** By attribute: the one that says the same in another way. The schema takes no two of them. */
-const otherWay: Values = { score: "score-attribute", kind: "score" };
+const otherWay: Values = {
+  score: "score-attribute",
+  "score-attribute": "score",
+  kind: "score",
+};
 
 /** What is declared over what is there, without what was declared before and is no more. */
 function merged(

@@ -19,10 +19,11 @@ export const constraintInputs: Readonly<
       resource: "rsc",
       node: "node",
       score: "score",
+      scoreAttribute: "score-attribute",
       role: "role",
       resourceDiscovery: "resource-discovery",
     },
-    ofRule: ["score", "role"],
+    ofRule: ["score", "scoreAttribute", "role"],
   },
   colocation: {
     attributes: {

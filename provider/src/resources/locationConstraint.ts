@@ -40,7 +40,11 @@ const schema = inputsOf<LocationConstraintArgs<pulumi.Input<string>>>()({
     /^[^\s"<>&]+$/.test(value),
   ).optional(),
   rule: rule.optional(),
-  score: score.default("INFINITY"),
+  score: score.optional(),
+  scoreAttribute: text(
+    `the name of a node attribute, such as "pingd"`,
+    (value) => /^[^\s"<>&\p{Cc}]+$/u.test(value),
+  ).optional(),
   role: role.optional(),
   resourceDiscovery: z
     .enum(["always", "never", "exclusive"], {
@@ -48,14 +52,35 @@ const schema = inputsOf<LocationConstraintArgs<pulumi.Input<string>>>()({
     })
     .optional(),
   ...constraintSchema,
-}).superRefine((inputs, context) =>
-  checkOneWay(inputs, context, { one: ["node"], other: "rule" }),
-);
+}).superRefine((inputs, context) => {
+  checkOneWay(inputs, context, { one: ["node"], other: "rule" });
+  if (inputs.scoreAttribute === undefined) return;
+  const issue = { code: "custom" as const, path: ["scoreAttribute"] };
+  if (inputs.rule === undefined)
+    context.addIssue({
+      ...issue,
+      message: `needs a rule that selects the nodes, such as "defined pingd"`,
+    });
+  if (inputs.score !== undefined)
+    context.addIssue({
+      ...issue,
+      message: `cannot be given beside score: a rule has either a fixed score or a score attribute`,
+    });
+});
 
 type Inputs = z.output<typeof schema>;
+
+const life = constraintLife<Inputs>("location");
 
 export const locationConstraint = define()({
   name: "locationConstraint",
   schema,
-  ...constraintLife<Inputs>("location"),
+  ...life,
+  // The schema cannot have this default, because it applies only without a score attribute.
+  normalise: (inputs) =>
+    life.normalise(
+      inputs.score === undefined && inputs.scoreAttribute === undefined
+        ? { ...inputs, score: "INFINITY" }
+        : inputs,
+    ),
 });
