@@ -34,7 +34,7 @@ function resourceIn(
     );
   switch (name) {
     case "primitive":
-      return [primitiveOf(cib.primitives.get(id)!, agents)];
+      return [primitiveOf(cib, cib.primitives.get(id)!, agents)];
     case "group":
       return [...within(), groupOf(cib.groups.get(id)!)];
     case "clone":
@@ -52,7 +52,11 @@ function resourceIn(
   }
 }
 
-function primitiveOf(primitive: Primitive, agents: AgentActions): Found {
+function primitiveOf(
+  cib: Cib,
+  primitive: Primitive,
+  agents: AgentActions,
+): Found {
   const { id, agent, group, meta } = primitive;
   if (agent === "ocf:pacemaker:remote" || "remote-node" in meta)
     return { id, why: "makes a remote node of the cluster" };
@@ -63,7 +67,9 @@ function primitiveOf(primitive: Primitive, agents: AgentActions): Found {
   const operations = operationsInput(primitive, agents);
   const utilization = withoutOwnMeasured(primitive, utilizationOf(primitive));
   // Those classes know of one node alone.
-  const special = primitive.parent ? undefined : specialOf(primitive, agents);
+  const special = primitive.parent
+    ? undefined
+    : specialOf(cib, primitive, agents);
   return fitted(id, [
     ...(special
       ? [
@@ -95,6 +101,7 @@ function primitiveOf(primitive: Primitive, agents: AgentActions): Found {
 
 /** An address or a service, as the classes declare it that know more of these. */
 export function specialOf(
+  cib: Cib,
   primitive: Primitive,
   agents: AgentActions,
 ):
@@ -105,7 +112,7 @@ export function specialOf(
     }
   | undefined {
   const { agent, options } = primitive;
-  const times = timesInput(primitive, agents);
+  const times = timesInput(cib, primitive, agents);
   if (!times) return undefined;
   if (agent.startsWith("systemd:"))
     return {

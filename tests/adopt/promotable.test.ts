@@ -1,0 +1,80 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { adopted } from "../../provider/src/adopt";
+import { parseCib } from "../../provider/src/model/cib";
+import { parseActions } from "../../provider/src/model/metadata";
+import { parseXml, renderXml } from "../../provider/src/model/xml";
+
+const read = (name: string) =>
+  readFileSync(join(__dirname, "fixtures", name), "utf8");
+
+const agents = new Map(
+  parseXml(read("whole/agents.xml")).children.map((one) => [
+    one.attributes.name!,
+    parseActions(renderXml(one)),
+  ]),
+);
+
+const cib = read("promotable/cib.xml");
+
+function inputsOf(id: string, text = cib) {
+  const { sections, undeclared } = adopted(parseCib(text), agents);
+  assert.deepEqual(undeclared, []);
+  const found = sections
+    .flatMap(({ declarations }) => declarations)
+    .find((one) => one.id === id)!;
+  assert.deepEqual(found.left, []);
+  return found.inputs;
+}
+
+test("adopt declares the monitor of each role", () => {
+  assert.deepEqual(
+    inputsOf("db", cib.replace(`role="Promoted"`, `role="Master"`)).operations,
+    {
+      monitor: [
+        { role: "Promoted", interval: "15s", timeout: "10s" },
+        { role: "Unpromoted", interval: "16s", timeout: "10s" },
+      ],
+      promote: { timeout: "120s", "on-fail": "demote" },
+    },
+  );
+});
+
+test("adopt declares a monitor that the agent advises if the resource's monitors are not exactly the agent's", () => {
+  const advised = { role: "Promoted", interval: "10s", timeout: "20s" };
+  assert.deepEqual(inputsOf("tuned").operations, {
+    monitor: [advised, { role: "Unpromoted", interval: "31s", timeout: "20s" }],
+  });
+  const alone = cib.replace(/<op id="tuned-monitor-interval-31s".*/, "");
+  assert.deepEqual(inputsOf("tuned", alone).operations, { monitor: advised });
+  assert.equal(
+    inputsOf("tuned", cib.replace(`interval="31s"`, `interval="11s"`))
+      .operations,
+    undefined,
+  );
+});
+
+test("adopt declares a rule with a score attribute", () => {
+  assert.deepEqual(inputsOf("primary-site"), {
+    resource: "db-clone",
+    role: "Promoted",
+    rule: "defined site-weight",
+    scoreAttribute: "site-weight",
+  });
+});
+
+test("adopt declares an address's monitor timeout of 20 s if the cluster has another default", () => {
+  const address =
+    `<primitive id="vip" class="ocf" provider="heartbeat" type="IPaddr2">` +
+    `<instance_attributes id="i"><nvpair id="n" name="ip" value="192.0.2.60"/></instance_attributes>` +
+    `<operations><op id="m" name="monitor" interval="10s" timeout="20s"/></operations></primitive>`;
+  const defaults = `<op_defaults><meta_attributes id="d"><nvpair id="t" name="timeout" value="240s"/></meta_attributes></op_defaults>`;
+  const text = cib.replace("<resources>", `$&${address}`);
+  assert.equal(inputsOf("vip", text).timeouts, undefined);
+  assert.deepEqual(
+    inputsOf("vip", text.replace("</constraints>", `$&${defaults}`)).timeouts,
+    { monitor: "20s" },
+  );
+});
