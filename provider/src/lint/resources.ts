@@ -7,6 +7,7 @@ import { isClone, metaOf } from "../model/inherited";
 import { chainOf, isFalse, isTrue, primitivesIn } from "../model/placement";
 import { holds, type RuleContext } from "../model/rule";
 import { formatScore, infinity, parseScore } from "../model/score";
+import { roleOf } from "../model/values";
 import { child, children, type XmlElement } from "../model/xml";
 import {
   commandFor,
@@ -125,16 +126,20 @@ export const resourceRules = {
             (role || (own === undefined ? "" : ` role=${own}`)),
         );
       };
+      const promotable = isPromotable(evidence, id);
+      const checksPromoted =
+        promotable && active.some((one) => isOf(one, true));
       if (!active.some((one) => isOf(one, false)))
         return [
           {
             object: id,
-            why: `Nobody notices when it fails: it has no monitor${monitors.length > active.length ? " that is enabled" : ""}.`,
+            why: checksPromoted
+              ? "Nobody notices when an unpromoted instance fails: its monitor is for the promoted one only."
+              : `Nobody notices when it fails: ${whyUnchecked(monitors, active)}.`,
             ...add(""),
           },
         ];
-      return isPromotable(evidence, id) &&
-        !active.some((one) => isOf(one, true))
+      return promotable && !checksPromoted
         ? [
             {
               object: id,
@@ -223,8 +228,23 @@ const intervalOf = ({ interval }: Operation): number =>
 const isMonitor = (operation: Operation): boolean =>
   operation.name === "monitor" && intervalOf(operation) > 0;
 
-const isOf = ({ attributes }: Operation, promoted: boolean): boolean =>
-  /^(promoted|master)$/i.test(attributes.role ?? "") === promoted;
+/** Whether a monitor checks the promoted instance, or the other running ones. One for the role Stopped checks neither. */
+const isOf = (
+  { attributes: { role = "" } }: Operation,
+  promoted: boolean,
+): boolean =>
+  roleOf(role) !== "stopped" && (roleOf(role) === "promoted") === promoted;
+
+/** Says why none of these monitors checks a running resource. `enabled` are those that are not disabled. */
+function whyUnchecked(
+  monitors: readonly Operation[],
+  enabled: readonly Operation[],
+): string {
+  const roles = enabled.flatMap(({ attributes }) => attributes.role ?? []);
+  if (roles.length > 0)
+    return `it has a monitor only for the role ${roles.join(" and ")}`;
+  return `it has no monitor${monitors.length > 0 ? " that is enabled" : ""}`;
+}
 
 const timeoutOf = ({ attributes }: Operation): string =>
   attributes.timeout ?? "20s";

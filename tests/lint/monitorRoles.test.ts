@@ -1,0 +1,37 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { resourceRules } from "../../provider/src/lint/resources";
+import { evidence, meta, primitive } from "./given";
+
+function findings(role: string, isPromotable: boolean) {
+  const db = primitive("db", "ocf:pacemaker:Stateful", {
+    operations: `<op id="m" name="monitor" interval="30s" role="${role}"/>`,
+  });
+  const resources = isPromotable
+    ? `<clone id="all">${db}${meta("all", { promotable: "true" })}</clone>`
+    : db;
+  return resourceRules["no-monitor"](evidence({ resources })).map(
+    ({ why, command }) => [why, command],
+  );
+}
+
+const add = "pcs resource op add db monitor interval=29s";
+
+test("a promotable clone with only a Promoted monitor lacks one for its other instances", () => {
+  assert.deepEqual(findings("Promoted", true), [
+    [
+      "Nobody notices when an unpromoted instance fails: its monitor is for the promoted one only.",
+      add,
+    ],
+  ]);
+});
+
+test("a monitor for a role that the running resource never has does not count", () => {
+  for (const role of ["Promoted", "Stopped"])
+    assert.deepEqual(findings(role, false), [
+      [
+        `Nobody notices when it fails: it has a monitor only for the role ${role}.`,
+        add,
+      ],
+    ]);
+});
