@@ -82,6 +82,7 @@ const simulation =
 
 const cibWith = (resources: string) => ({
   text: `<cib><configuration><resources>${resources}</resources></configuration><status></status></cib>`,
+  status: { resources: new Map() },
 });
 
 test("other nodes are named where several changes decide together, and nobody is asked where they do not", async () => {

@@ -143,7 +143,9 @@ function onlyCause(
   if (!change || others.length > 0 || !isDone(change)) return undefined;
   const hasOwnWords =
     isNew(change.operation) && describeNew(change, undefined) !== undefined;
-  const isInvolved = effects.some(({ orTo, times }) => orTo ?? times);
+  const isInvolved = effects.some(
+    ({ orTo, times, afterPromotionOf }) => orTo ?? times ?? afterPromotionOf,
+  );
   return hasOwnWords || isInvolved ? undefined : change;
 }
 

@@ -19,9 +19,21 @@ import { onMember, parse } from "../nodes/members";
 import { simulateScores } from "../outcome/situation";
 import type { Effect } from "./effects";
 import type { Paper } from "./paper";
+import { withAwaitedPromotions } from "./promotion";
+
+/** The same effects, each with what leaves its node open: other nodes that suit it equally, or a promotion that it waits for. */
+export async function withChoices(
+  paper: Paper,
+  effects: readonly Effect[],
+): Promise<readonly Effect[]> {
+  return withEqualNodes(
+    paper,
+    withAwaitedPromotions(paper.first, paper.now(), effects),
+  );
+}
 
 /** The same effects, each with the nodes to which the resource may go instead. */
-export async function withChoices(
+async function withEqualNodes(
   { cluster, first, now, turns }: Paper,
   effects: readonly Effect[],
 ): Promise<readonly Effect[]> {
@@ -54,11 +66,12 @@ export async function withChoices(
     ),
   );
   return effects.map((effect) => {
-    const others = isPlaced(effect)
-      ? equalNodes(placement, simulated, effect.resource).filter(
-          (node) => !effect.to.includes(node),
-        )
-      : [];
+    const others =
+      isPlaced(effect) && !effect.afterPromotionOf
+        ? equalNodes(placement, simulated, effect.resource).filter(
+            (node) => !effect.to.includes(node),
+          )
+        : [];
     return others.length > 0 ? { ...effect, orTo: others } : effect;
   });
 }

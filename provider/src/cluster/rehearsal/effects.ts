@@ -31,6 +31,8 @@ export interface Effect {
   readonly to: readonly string[];
   /** Nodes on which it may end up instead, the one where it runs now included: see choices.ts. */
   readonly orTo?: readonly string[];
+  /** The clones whose promotion it waits for. Their agents choose the node, so `to` is only one of the possible outcomes. */
+  readonly afterPromotionOf?: readonly string[];
   /** How often it is stopped on the way, where more than once. */
   readonly times?: number;
   /** How long its last stop and start took, in milliseconds, as Pacemaker recorded them; where it stops and starts. */
@@ -161,6 +163,11 @@ export function isBeyond(
 /** "restarts on node-01 (its last stop and start took 2.1 s)". */
 export function wordsOf(effect: Effect): string {
   const { what, from, to, orTo, times, lastTook, isStartAlone } = effect;
+  const promotion =
+    effect.afterPromotionOf &&
+    `after the promotion of ${effect.afterPromotionOf.join(" and ")}`;
+  if (promotion !== undefined && what === "starts")
+    return `starts ${promotion}`;
   const on = (nodes: readonly string[]) =>
     nodes.length > 0 ? ` on ${nodes.join(", ")}` : "";
   const place =
@@ -170,6 +177,9 @@ export function wordsOf(effect: Effect): string {
         ? on(to)
         : on(from);
   const details = [
+    ...(promotion === undefined
+      ? []
+      : [`${promotion}, whose agent chooses the node`]),
     ...(orTo === undefined
       ? []
       : [

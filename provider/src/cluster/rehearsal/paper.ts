@@ -28,6 +28,7 @@ import {
   withLost,
   withoutFailures,
 } from "./advance";
+import { withAssumedScores } from "./promotion";
 import { endedOn, rewriteShown, type Aside } from "./units";
 
 /** How things stand on it at one moment. */
@@ -110,8 +111,11 @@ function paperFrom(
         comingOf(staged, now, patch) ??
         (await advance(member, change(now.text), patch));
       if (refused) return refused;
-      now = moment;
-      turns.push(actions);
+      const scored = withAssumedScores(began.moment, moment);
+      const promoted =
+        scored === undefined ? undefined : await advance(member, scored);
+      now = promoted?.moment ?? moment;
+      turns.push([...actions, ...(promoted?.actions ?? [])]);
       return ok();
     });
     last = result.catch(() => undefined);
