@@ -1,0 +1,144 @@
+/** adopt, destroy and up must give back an equivalent configuration. The real CLI and pcs work on a CIB file here. */
+import assert from "node:assert/strict";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test, type TestContext } from "node:test";
+import fc from "fast-check";
+import type { Lab } from "../../../lab";
+import { adopted } from "../../../provider/src/adopt";
+import { parseCib } from "../../../provider/src/model/cib";
+import { furnished, shapes } from "../../../soak/properties/shapes";
+import { PaperCluster } from "../../../soak/properties/simulated";
+import { fixture } from "../../model/fixtures";
+import {
+  cibText,
+  fenceAgent,
+  freshLab,
+  installFenceAgent,
+  labConnection,
+  onEveryNode,
+  succeeded,
+  suitesOr,
+} from "../harness";
+import { oursIn } from "../postfix/command";
+import { newProject } from "./adoptedProject";
+import { factsOf } from "./configurationFacts";
+
+const folder = join(__dirname, "../../adopt/fixtures");
+const slow = { timeoutSeconds: 900 };
+
+/** One sample of each random shape that a program can declare completely, and that can run on the lab's nodes. */
+function sampleOfShapes(): string {
+  const { groups, tickets, tags, defaults } = shapes;
+  const pieces = [groups, tickets, tags, defaults].flatMap((shape) =>
+    fc.sample(shape, { seed: 1, numRuns: 1 }),
+  );
+  const empty = fixture("bookworm", "cib-smtp.xml").replace(
+    /<resources>[^]*<\/resources>/,
+    "<resources/>",
+  );
+  return furnished(empty, pieces);
+}
+
+/** Adopts what the cluster has, and returns the CIB as it is after `destroy` and after the next `up`. */
+async function roundTrip(t: TestContext, lab: Lab, cluster: PaperCluster) {
+  const project = await newProject(t, lab);
+  const { hosts, port, hostKeys } = cluster.connection() as {
+    hosts: [string];
+    port: number;
+    hostKeys: Record<string, string>;
+  };
+  const [host] = hosts;
+  const knownHosts = join(project.dir, "known_hosts");
+  writeFileSync(
+    knownHosts,
+    readFileSync(lab.knownHostsPath, "utf8").replace(/^\S+/gm, (names) =>
+      names.split(",").includes(host) ? `[${host}]:${port}` : names,
+    ),
+  );
+  const { stderr } = await oursIn(project, [
+    ...[
+      "adopt",
+      "--out",
+      "index.ts",
+      "--force",
+      "--host",
+      host,
+      "--port",
+      String(port),
+    ],
+    ...["--identity", lab.privateKeyPath, "--known-hosts", knownHosts],
+  ]);
+  const program = readFileSync(join(project.dir, "index.ts"), "utf8");
+  assert.match(program, /new pacemaker\./, stderr);
+  assert.doesNotMatch(stderr, /would be refused|would be changed/);
+  succeeded(
+    await project.pulumi([
+      ...["config", "set-all", "--path"],
+      ...["--plaintext", `pacemaker:connection.hosts[0]=${host}`],
+      ...["--plaintext", `pacemaker:connection.port=${port}`],
+      ...[
+        "--plaintext",
+        `pacemaker:connection.hostKeys["${host}"]=${hostKeys[host]}`,
+      ],
+      ...[
+        "--secret",
+        `pacemaker:connection.privateKey=${labConnection(lab).privateKey}`,
+      ],
+      ...["--secret", `powerPassword=${fenceAgent.password}`],
+    ]),
+  );
+  succeeded(await project.up([], slow));
+  succeeded(await project.destroy([], slow));
+  const destroyed = await cluster.text();
+  succeeded(await project.up([], slow));
+  return { destroyed, recreated: await cluster.text() };
+}
+
+for (const suite of suitesOr("bookworm"))
+  test(`adopt, destroy and up give an equivalent configuration (${suite})`, async (t) => {
+    const fixtures = {
+      ...Object.fromEntries(
+        readdirSync(folder).map((name) => [
+          name,
+          readFileSync(join(folder, name, "cib.xml"), "utf8"),
+        ]),
+      ),
+      smtp: fixture(suite, "cib-smtp.xml"),
+      clone: fixture(suite, "cib-clone.xml"),
+      shapes: sampleOfShapes(),
+    };
+    const lab = await freshLab(t, suite);
+    await installFenceAgent(lab);
+    // Nothing starts a service on this cluster. If Postfix does not listen, adopt declares no port for `up` to check.
+    await onEveryNode(lab, "systemctl disable --now cron postfix");
+    const live = (await cibText(lab))
+      .replace(/ dc-uuid="[^"]*"/, ' dc-uuid="1"')
+      .replace(/<lrm_resources>[^]*?<\/lrm_resources>/g, "<lrm_resources/>");
+    const configuration = /<configuration>[^]*<\/configuration>/;
+    const cluster = await PaperCluster.start(lab);
+    try {
+      for (const [name, text] of Object.entries(fixtures))
+        await t.test(name, async (t) => {
+          await cluster.load(
+            live.replace(configuration, () => configuration.exec(text)![0]),
+          );
+          const original = await cluster.text();
+          const { destroyed, recreated } = await roundTrip(t, lab, cluster);
+
+          const declarations = adopted(
+            parseCib(original),
+            new Map(),
+          ).sections.flatMap((section) => section.declarations);
+          const remaining = parseCib(destroyed).primitives;
+          assert.deepEqual(
+            declarations.map(({ id }) => id).filter((id) => remaining.has(id)),
+            [],
+          );
+
+          assert.deepEqual(factsOf(recreated, original), factsOf(original));
+        });
+    } finally {
+      await cluster.stop();
+    }
+  });
