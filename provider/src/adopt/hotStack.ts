@@ -39,7 +39,7 @@ export function hotStacksIn(cib: Cib, agents: AgentActions): HotStack[] {
         constraints([binding.id]).some((one) => isBinding(one, binding)),
       );
     const [ofAddress, ofService] = [address, service].map((one) => {
-      const special = specialOf(one, agents);
+      const special = specialOf(cib, one, agents);
       return (
         special && {
           ...special,

@@ -115,9 +115,13 @@ export interface NewPrimitive {
   readonly id: string;
   readonly agent: string;
   readonly options: Readonly<Record<string, string>>;
-  /** By operation, such as `monitor`: its attributes, such as `interval` and `timeout`. */
+  /** By operation, such as `monitor`: its attributes, such as `interval` and `timeout`, or a list of several. */
   readonly operations: Readonly<
-    Record<string, Readonly<Record<string, string>>>
+    Record<
+      string,
+      | Readonly<Record<string, string>>
+      | readonly Readonly<Record<string, string>>[]
+    >
   >;
   readonly meta: Readonly<Record<string, string>>;
 }
@@ -126,7 +130,9 @@ export interface NewPrimitive {
 export function createPrimitive(primitive: NewPrimitive): PcsCommand {
   const meta = assignments(primitive.meta);
   const operations = Object.entries(primitive.operations)
-    .map(([name, attributes]) => [name, ...assignments(attributes)])
+    .flatMap(([name, all]) =>
+      [all].flat().map((one) => [name, ...assignments(one)]),
+    )
     .filter((words) => words.length > 1);
   return [
     "resource",

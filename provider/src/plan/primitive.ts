@@ -16,6 +16,7 @@ import { children, type XmlElement } from "../model/xml";
 import {
   operationChanges,
   operationDifferences,
+  operationsToCreate,
   type Operations,
 } from "./operations";
 import {
@@ -155,7 +156,7 @@ function creation(declared: Declared): PcsCommand[] {
         id,
         agent: declared.agents[0]!,
         options: declared.options,
-        operations: declared.operations,
+        operations: operationsToCreate(declared.operations),
         meta: { ...declared.meta, ...(starter ? stagedMeta(starter) : {}) },
       }),
       declared,

@@ -8,10 +8,9 @@ import { observeShared } from "../cluster/transaction/observe";
 import { isReplaced } from "./replaced";
 import { refuseSecondHolder } from "../model/addresses";
 import type { Cib } from "../model/cib";
-import { isPlainDuration } from "../model/duration";
 import { fullName, shortAgent, shortName } from "../model/unit";
 import { sameText } from "../model/values";
-import { readOperations, type Operations } from "../plan/operations";
+import { readOperations } from "../plan/operations";
 import {
   readAttributes,
   unfinished,
@@ -25,6 +24,7 @@ import { define, inputsOf } from "./define";
 import { asStrings, attributes, checkOwnId, id, text } from "./inputs";
 import { readOptions } from "./optionSpellings";
 import { primitiveLife } from "./primitiveLife";
+import { operations, operationsOf } from "./operationInputs";
 
 const agent = text(
   `an agent as pcs spells it, such as "ocf:heartbeat:Filesystem" or "systemd:nginx"`,
@@ -33,27 +33,6 @@ const agent = text(
       value,
     ),
 );
-
-const operation = attributes({
-  id: "Pacemaker's ids are its own",
-  name: "it stands before the attributes",
-}).superRefine((values, context) => {
-  for (const name of ["interval", "timeout"])
-    if (values[name] !== undefined && !isPlainDuration(String(values[name])))
-      context.addIssue({
-        code: "custom",
-        path: [name],
-        message: `is ${JSON.stringify(values[name])}, but must be a time with its unit, such as "30s"`,
-      });
-});
-
-const operationName = text(
-  `the name of an operation, such as "monitor"`,
-  (value) => /^[a-z][a-z_-]*$/.test(value),
-);
-
-/** By name: their attributes. */
-export const operations = z.record(operationName, operation);
 
 const schema = inputsOf<PrimitiveArgs>()({
   agent,
@@ -141,18 +120,6 @@ function declared(inputs: Inputs): Declared {
     utilization: asStrings(inputs.utilization),
     ...(group === undefined ? {} : { group }),
   };
-}
-
-/** The declared operations, as Pacemaker keeps them. */
-export function operationsOf({
-  operations,
-}: Pick<Inputs, "operations">): Operations | undefined {
-  return (
-    operations &&
-    Object.fromEntries(
-      Object.entries(operations).map(([name, one]) => [name, asStrings(one)]),
-    )
-  );
 }
 
 /** An address and a unit have one resource each: what stands there already is somebody's wish. */

@@ -17,7 +17,7 @@ import type {
 import { objectSchema } from "./common";
 import { define, inputsOf } from "./define";
 import { asStrings, attributes, text } from "./inputs";
-import { operations, operationsOf } from "./primitive";
+import { operations, operationsOf } from "./operationInputs";
 import { isReplaced } from "./replaced";
 import { readOptions } from "./optionSpellings";
 import { primitiveLife } from "./primitiveLife";

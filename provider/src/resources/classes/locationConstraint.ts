@@ -17,9 +17,15 @@ export interface LocationConstraintArgs<
   rule?: pulumi.Input<string | undefined>;
   /**
    * How much the resource prefers the node: a whole number or "INFINITY". With a negative score it avoids the node,
-   * with "-INFINITY" it never runs there. Default "INFINITY".
+   * with "-INFINITY" it never runs there. Default "INFINITY", unless `scoreAttribute` is set.
    */
   score?: pulumi.Input<string | number | undefined>;
+  /**
+   * With a `rule`, instead of `score`: the node attribute whose value is the score of each node that the rule selects
+   * (`score-attribute`). With the rule "defined pingd" and "pingd" here, the resource prefers the node with the best
+   * connectivity. Default: none.
+   */
+  scoreAttribute?: pulumi.Input<string | undefined>;
   /** For a promotable clone: the role of the instances that the constraint applies to. Default: all. */
   role?: pulumi.Input<ResourceRole | undefined>;
   /**

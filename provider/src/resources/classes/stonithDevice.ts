@@ -1,5 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { AttributeValue, ResourceArgs } from "./args";
+import type { OperationsOutputs } from "./primitive";
 import { resourceClass, type CommonOutputs } from "./resource";
 import { isSecretName } from "../../secretNames";
 
@@ -32,7 +33,8 @@ export interface StonithDeviceArgs extends Omit<ResourceArgs, "verify"> {
   >;
   /** Attributes of operations, by the name of the operation, as for a `Primitive`. */
   operations?: pulumi.Input<
-    Record<string, pulumi.Input<Attributes>> | undefined
+    | Record<string, pulumi.Input<Attributes | pulumi.Input<Attributes>[]>>
+    | undefined
   >;
 }
 
@@ -56,7 +58,7 @@ export interface StonithDeviceOutputs {
  */
 export class StonithDevice extends resourceClass<
   StonithDeviceArgs,
-  CommonOutputs & StonithDeviceOutputs
+  CommonOutputs & OperationsOutputs & StonithDeviceOutputs
 >({
   type: "StonithDevice",
   outputs: { activeNode: null },
