@@ -80,11 +80,13 @@ export const resourceRules = {
       const limit = value === undefined ? infinity : parseScore(value);
       if (limit <= 0 || forgets(evidence, id)) return [];
       const barred = placement.nodes.filter(
-        (node) => failCount(node, id) >= limit,
+        (node) => failCount(placement, node, id) >= limit,
       );
       if (barred.length === 0) return [];
       const names = barred.map(({ name }) => name).join(", ");
-      const counts = barred.map((node) => formatScore(failCount(node, id)));
+      const counts = barred.map((node) =>
+        formatScore(failCount(placement, node, id)),
+      );
       return {
         object: id,
         why: `It cannot move to ${names}, because it has failed there before (fail-count ${counts.join(", ")}).`,

@@ -2,6 +2,7 @@ import { withoutOverridden } from "./propertyNames";
 import { child, children, descendants, parseXml, type XmlElement } from "./xml";
 import { naming } from "./attributes";
 import { historyIn } from "./history";
+import { createMemo, indexBy, type Lookup, type Memo } from "./lookup";
 import { inPrecedence, parseScore } from "./score";
 import { parseBoolean } from "./values";
 
@@ -57,6 +58,8 @@ export interface Placement {
   readonly tags: ReadonlyMap<string, readonly string[]>;
   /** The sets of "rsc_defaults". */
   readonly defaults: readonly XmlElement[];
+  /** Keeps the indexes of this CIB, and of the status that was read with it. */
+  readonly memo: Memo;
 }
 
 /**
@@ -112,6 +115,7 @@ export function parsePlacement(text: string): Placement {
     defaults: bySetScore(
       children(child(configuration, "rsc_defaults"), "meta_attributes"),
     ),
+    memo: createMemo(),
   };
 }
 
@@ -241,7 +245,12 @@ export function resolve(placement: Placement, id: string): string[] {
   if (placement.objects.has(id)) return [id];
   const tagged = placement.tags.get(id);
   if (tagged) return tagged.flatMap((one) => resolve(placement, one));
-  return [...placement.objects.values()]
-    .filter(({ element }) => element.attributes.template === id)
-    .map((one) => one.id);
+  const madeFrom = placement.memo(indexByTemplate, placement.objects);
+  return madeFrom([id]).map((one) => one.id);
+}
+
+function indexByTemplate(objects: Placement["objects"]): Lookup<PlacedObject> {
+  return indexBy([...objects.values()], ({ element: { attributes } }) =>
+    attributes.template === undefined ? [] : [attributes.template],
+  );
 }

@@ -5,7 +5,7 @@
 import type { PcsCommand } from "../pcs/commands";
 import type { Cib } from "./cib";
 import { holdsWaitingFor, removeHolds } from "./holds";
-import { stagedMark, unstage } from "./staging";
+import { markedFor, stagedMark, unstage } from "./staging";
 
 /** What the mark of a resource says that waits for these. No id holds a comma. */
 export function waitingMark(ids: readonly string[]): string {
@@ -14,9 +14,7 @@ export function waitingMark(ids: readonly string[]): string {
 
 /** The primitives that wait for this object, among others. */
 export function waitingOn(cib: Cib, id: string): string[] {
-  return [...cib.primitives.values()]
-    .filter(({ meta }) => meta[stagedMark]?.split(",").includes(id))
-    .map((one) => one.id);
+  return markedFor(cib, id).map((one) => one.id);
 }
 
 /** The object is being written: the holds for it end, and staged resources that wait for nothing else start. */

@@ -5,6 +5,7 @@
 import { PacemakerError } from "../errors";
 import type { Cib, Constraint } from "../model/cib";
 import { temporary } from "../model/constraints";
+import { indexById } from "../model/lookup";
 import { renamed } from "../model/references";
 import { parseRule, sameRule, withIds } from "../model/ruleLanguage";
 import { spellRule } from "../model/ruleText";
@@ -118,7 +119,7 @@ export function planConstraint(
   movesOn: (id: string) => boolean = () => false,
 ): PcsCommand[] {
   const { id } = declared;
-  const there = cib.constraints.find((one) => one.id === id);
+  const [there] = cib.memo(indexById<Constraint>, cib.constraints)([id]);
   const found = there && asDeclared(cib, there, previous ?? declared, declared);
   refuse(cib, declared, found, previous !== undefined, movesOn);
   const wanted = elementOf(cib, declared, previous, found);
@@ -138,9 +139,12 @@ export function planConstraint(
  * a group in a clone never.
  */
 const holderIn =
-  ({ clones }: Cib) =>
+  ({ clones, memo }: Cib) =>
   (id: string): string =>
-    [...clones.values()].find(({ content }) => content === id)?.id ?? id;
+    memo(clonesByContent, clones).get(id) ?? id;
+
+const clonesByContent = (clones: Cib["clones"]): Map<string, string> =>
+  new Map([...clones.values()].map(({ content, id }) => [content, id]));
 
 /** The constraint as the program names things. */
 function asDeclared(
@@ -406,8 +410,10 @@ function elementOf(
       ({ attributes }) => attributes.id,
     ),
   );
-  const others = new Map([...cib.ids].filter(([one]) => !own.has(one)));
+  let others: Map<string, string> | undefined;
   const free = (wanted: string): string => {
+    // Most constraints need no new id, and the copy is as large as the CIB.
+    others ??= new Map([...cib.ids].filter(([one]) => !own.has(one)));
     const one = freeId({ ...cib, ids: others }, wanted);
     others.set(one, "");
     return one;

@@ -525,6 +525,7 @@ function asGiven(given: unknown, found: string | undefined): unknown {
 
 /** The configuration with what is still about to be made. */
 function withMissing(cib: Cib, missing: readonly string[]): Cib {
+  if (missing.length === 0) return cib;
   return {
     ...cib,
     ids: new Map([

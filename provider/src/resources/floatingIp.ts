@@ -72,9 +72,11 @@ export const floatingIp = define<FloatingIpOutputs>()({
         await refuseNamedAddress(cluster, seen, resourceId, held);
       const options = optionsToTry(seen.cib, declared(inputs));
       // The program may make it in this very run.
-      const isMade = [seen.cib.primitives, primitivesDeclared(cluster)].some(
-        (all) => isMadeByCluster(all, options?.nic),
-      );
+      const isMade =
+        options?.nic !== undefined &&
+        [seen.cib.primitives, primitivesDeclared(cluster)].some((all) =>
+          isMadeByCluster(all, options?.nic),
+        );
       if (options && !isMade)
         await refuseWhereInvalid(
           cluster,

@@ -173,7 +173,7 @@ export async function rehearseProgram(
           );
         return {
           operation,
-          ...(await rehearseOne(paper, operation, inputs, previous)),
+          ...(await rehearseOne(paper, cib, operation, inputs, previous)),
         };
       } catch (error) {
         return {
@@ -316,13 +316,12 @@ async function whyStopped(
 
 /** Whether a rule asks for what ping has yet to find: on paper it starts, and writes no attribute. The update waits for that. */
 function waitsForPing(cib: Cib, text: string, id: string): boolean {
-  const [, status] = halves(text);
   return (
     dampeningFor(cib, [id]) > 0 &&
     [...cib.primitives.values()].some(
       ({ agent, options }) =>
         agent === "ocf:pacemaker:ping" &&
-        !status.includes(` name="${options.name ?? "pingd"}"`),
+        !halves(text)[1].includes(` name="${options.name ?? "pingd"}"`),
     )
   );
 }
@@ -522,7 +521,8 @@ export function hasWork({
 }
 
 async function rehearseOne(
-  { first, now, connection, cluster }: Paper,
+  { now, connection, cluster }: Paper,
+  firstCib: Cib,
   { kind: name, verb, urn, inputs: given }: Operation,
   inputs: Properties,
   previous: Properties | undefined,
@@ -586,9 +586,11 @@ async function rehearseOne(
   )
     return { outcome: "unchanged" };
   // A group that stands by hot has no object of its own: it is a clone and constraints.
-  const isHot = verb === "create" && standsByHot(first, inputs);
+  const isHot = verb === "create" && standsByHot(firstCib, inputs);
   const object = () =>
-    isHot ? configurationOf(now()) : objectOf(now(), name, wanted.resourceId);
+    isHot
+      ? configurationOf(now(), firstCib)
+      : objectOf(now(), name, wanted.resourceId);
   const before = object();
   await kind.apply(wanted, verb === "same" ? (state ?? wanted) : state);
   noteWhole(cluster, names);
@@ -651,19 +653,19 @@ function objectOf(
   return found && renderXml(found);
 }
 
-function configurationOf(moment: Moment): string | undefined {
+function configurationOf(moment: Moment, { memo }: Cib): string | undefined {
   const { configuration } = elementsOf(moment);
-  return configuration && renderXml(configuration);
+  return configuration && memo(renderXml, configuration);
 }
 
 /** Whether these inputs declare a group that stands by hot, and the cluster has it so. */
 function standsByHot(
-  { text }: Moment,
+  cib: Cib,
   { standby, resourceId, members }: Properties,
 ): boolean {
   if (standby !== "hot" || !Array.isArray(members)) return false;
   const ids = members.map(String);
-  return standbyFound(parseCib(text), String(resourceId), ids) === "hot";
+  return standbyFound(cib, String(resourceId), ids) === "hot";
 }
 
 interface Elements {

@@ -5,6 +5,7 @@ import {
   whyNoStatus,
   type ClusterStatus,
 } from "../../model/status";
+import { XmlDepthError } from "../../model/xml";
 import {
   AllFailedError,
   firstOf,
@@ -402,6 +403,13 @@ export function parse<Result>(
   try {
     return parser(text);
   } catch (error) {
+    if (error instanceof XmlDepthError)
+      throw new PacemakerError(
+        "cluster",
+        `what ${tool} printed on ${member.node} (${member.host.label}) is refused: ${error.message}. ` +
+          `Simplify or remove that element.`,
+        member.host.address,
+      );
     throw new PacemakerError(
       "cluster",
       `what ${tool} printed on ${member.node} (${member.host.label}) cannot be read: ${(error as Error).message}. ` +

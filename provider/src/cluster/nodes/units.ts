@@ -10,8 +10,9 @@ import {
 } from "../../model/unit";
 import { sayNothing, warn, type Tell } from "../report";
 import { tellCompanions } from "./companions";
-import { inspect, inspectByAnyName, realNames } from "./inspect";
+import { inspect, inspectByAnyName } from "./inspect";
 import { endedBy, sparing, withLosses, type Starter } from "./losses";
+import { unitsOfOthers, type UnitNames } from "./managedUnits";
 import { refuseSecondManager, warnOfLikelyManagers } from "./managers";
 import type { Cluster, Member } from "./members";
 import { onlineMembers } from "./online";
@@ -43,7 +44,7 @@ interface Found {
 
 /** The configuration and the status at one moment. */
 interface Seen {
-  readonly cib: Pick<Cib, "primitives">;
+  readonly cib: Pick<Cib, "primitives" | "memo">;
   readonly status: ClusterStatus;
 }
 
@@ -218,25 +219,10 @@ async function namesOf(
   resource: string,
   members: readonly Member[],
   units: readonly Unit[],
-): Promise<{ names: Set<string>; managed: Set<string> }> {
+): Promise<{ names: Set<string>; managed: UnitNames }> {
   const names = new Set(units.flatMap((unit) => unit.names));
   for (const name of instancesBehind(units.at(-1)!)) names.add(fullName(name));
-  const managed = new Set(
-    managersIn(cib, resource)
-      .filter(({ kind }) => kind === "unit")
-      .flatMap((manager) => manager.units),
-  );
-  const others = [...managed].filter((name) => !names.has(name));
-  if (others.length === 0) return { names, managed };
-  const real = await Promise.all(
-    members.map((member) => realNames(cluster, member, others)),
-  );
-  for (const [name, found] of real.flatMap((map) => [...map])) {
-    if (found === undefined) continue;
-    managed.add(found);
-    if (names.has(found)) names.add(name);
-  }
-  return { names, managed };
+  return unitsOfOthers(cluster, cib, members, resource, names);
 }
 
 /** Another unit is stopped by Pacemaker where it runs: others must not go down with it. */

@@ -1,5 +1,6 @@
 import { isDisabled } from "../../model/staging";
 import { isFencing, type Cib } from "../../model/cib";
+import { indexByResource } from "../../model/lookup";
 import { isTrue, parsePlacement } from "../../model/placement";
 import { findProperty } from "../../model/propertyNames";
 import type {
@@ -228,12 +229,19 @@ function awaitedNode({ quorate, nodes }: ClusterStatus): string | undefined {
     : undefined;
 }
 
+function fencingSetup(cib: Cib): {
+  properties: Readonly<Record<string, string>>;
+  fences: boolean;
+} {
+  return {
+    properties: parsePlacement(cib.text).properties,
+    fences: [...cib.primitives.values()].some(isFencing),
+  };
+}
+
 function clusterWide(status: ClusterStatus, cib: Cib): string[] {
-  const { properties } = parsePlacement(cib.text);
+  const { properties, fences } = cib.memo(fencingSetup, cib);
   const { "have-watchdog": watchdog } = properties;
-  const fences = [...cib.primitives.values()].some((primitive) =>
-    primitive.agent.startsWith("stonith:"),
-  );
   const awaited = awaitedNode(status);
   return [
     ...(status.quorate || status.quorumPolicy === "ignore"
@@ -335,9 +343,8 @@ export function failuresOf(
   cib: Cib,
   id: string,
 ): string[] {
-  return status.failures
-    .filter((failure) => failure.resource === id)
-    .map((failure) => describeFailure(failure, cib));
+  const failures = cib.memo(indexByResource<FailureStatus>, status.failures);
+  return failures([id]).map((failure) => describeFailure(failure, cib));
 }
 
 /** `smtp_service failed to start on node-02: not running (its own words), exit code 7; see ...`. */

@@ -140,10 +140,10 @@ export function readAdvanced(
 }
 
 /** What a cleanup forgets: the failed operations of a resource, and how often it failed. */
-export function withoutFailures(text: string, id: string): string {
+export function withoutFailures(text: string, ...ids: string[]): string {
+  const cleaned = new Set(ids);
   const [configuration, status] = halves(text);
-  const isOf = (name: string) =>
-    name.split(":")[0] === id || name.split("#")[0]?.split(":")[0] === id;
+  const isOf = (name: string) => cleaned.has(name.split(/[:#]/)[0]!);
   return (
     configuration +
     status

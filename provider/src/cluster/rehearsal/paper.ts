@@ -7,6 +7,7 @@
 import { randomBytes } from "node:crypto";
 import type { Connection } from "../../connection";
 import { PacemakerError } from "../../errors";
+import { createMemo } from "../../model/lookup";
 import { halves, withoutGone } from "../../model/memories";
 import { parseSimulation, type SimulatedAction } from "../../model/simulation";
 import { parseStatus, type ClusterStatus } from "../../model/status";
@@ -101,6 +102,17 @@ function paperFrom(
   let last: Promise<unknown> = Promise.resolve();
   let staged: StagedAhead | undefined;
 
+  const memo = createMemo();
+  const endedSinceFirst = ({ status }: Moment) => {
+    const byNode = new Map(
+      status.nodes.map(({ name }) => [
+        name,
+        endedOn(began.moment.status, status, name),
+      ]),
+    );
+    return (node: string): Aside[] => byNode.get(node) ?? [];
+  };
+
   /** Changes come one after the other, each to what the one before has left. */
   const turn = (
     change: (text: string) => string,
@@ -122,6 +134,23 @@ function paperFrom(
     return result;
   };
 
+  /** The cleanups that wait for their turn share it: each turn simulates the whole cluster. */
+  let cleanups:
+    | { ids: string[]; done: Promise<ExecResult>; after: typeof last }
+    | undefined;
+  const cleanUp = (id: string): Promise<ExecResult> => {
+    if (!cleanups || cleanups.after !== last) {
+      const ids: string[] = [];
+      const done = turn((text) => {
+        if (cleanups?.ids === ids) cleanups = undefined;
+        return withoutFailures(text, ...ids);
+      });
+      cleanups = { ids, done, after: last };
+    }
+    cleanups.ids.push(id);
+    return cleanups.done;
+  };
+
   const answer = async (
     host: Host,
     node: string,
@@ -136,9 +165,7 @@ function paperFrom(
       return turn((text) => text, options.stdin ?? "");
     if (tool === "crmadmin") return ok("in state S_IDLE: ok\n");
     if (tool === "crm_resource" && first === "--cleanup")
-      return turn((text) =>
-        withoutFailures(text, argv[argv.indexOf("--resource") + 1] ?? ""),
-      );
+      return cleanUp(argv[argv.indexOf("--resource") + 1] ?? "");
     if (options.reads !== true && program !== "/usr/sbin/crm_simulate") {
       asides.push({ node, argv });
       return ok();
@@ -176,7 +203,7 @@ function paperFrom(
       ? {
           ...result,
           stdout: rewriteShown(result.stdout, node, [
-            ...endedOn(began.moment.status, now.status, node),
+            ...memo(endedSinceFirst, now)(node),
             ...asides,
           ]),
         }
@@ -251,7 +278,7 @@ function comingOf(
 
 /** Whether a script works on the configuration of this moment. */
 const isOf = (script = "", { text }: Moment): boolean =>
-  script.includes(`${halves(text)[0]}<status/>`);
+  script !== "" && script.includes(`${halves(text)[0]}<status/>`);
 
 const newBoundary = (): string => `paper-${randomBytes(12).toString("hex")}`;
 

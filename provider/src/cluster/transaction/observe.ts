@@ -88,7 +88,12 @@ function snapshot(cluster: Cluster, maxAge: number): Promise<Observation> {
   const last = snapshots.get(cluster.key) ?? new WeakMap<Cluster, Snapshot>();
   snapshots.set(cluster.key, last);
   const known = last.get(cluster);
-  if (known && maxAge > 0 && serves(cluster, known, maxAge))
+  // A copy on paper changes only through this process, which then forgets its snapshot.
+  if (
+    known &&
+    (maxAge > 0 || cluster.isPaper) &&
+    serves(cluster, known, maxAge)
+  )
     return known.observation;
   const current: Snapshot = { observation: readAll(cluster) };
   last.set(cluster, current);
