@@ -447,6 +447,16 @@ export const cases: Readonly<Record<string, Case>> = {
           }),
         },
       ] as const,
+      [
+        ...["web", "pcs constraint delete pulumi-deleting-0a1b2c3d-near"],
+        {
+          resources: web(),
+          constraints: constraint("location", {
+            ...{ id: "pulumi-deleting-0a1b2c3d-near", rsc: "web" },
+            ...{ node: "node-01", score: "INFINITY" },
+          }),
+        },
+      ] as const,
       // "pcs resource clear" ends neither of these.
       [
         ...["web", "pcs constraint delete cli-standby-web"],

@@ -37,7 +37,9 @@ function constraintOf(constraint: Constraint): Found {
       why:
         passing.end === undefined
           ? "is DRBD's, which takes it away itself once it has synchronized the data"
-          : `is an operator's move or ban ("${passing.end}" ends it)`,
+          : passing.by === "provider"
+            ? `is a hold that a failed run has left ("pulumi up" on that stack ends it)`
+            : `is an operator's move or ban ("${passing.end}" ends it)`,
     };
   const rule = child(element, "rule");
   const sets = children(element, "resource_set");

@@ -20,10 +20,16 @@ import {
 export const constraintRules = {
   "leftover-move": (evidence) =>
     evidence.cib.constraints.flatMap((one) => {
-      const end = temporary(one)?.end;
+      const { by, end } = temporary(one) ?? {};
       if (end === undefined || isOver(evidence, one)) return [];
       const { id, attributes } = one;
       const { rsc = "", node = "a node", score } = attributes;
+      if (by === "provider")
+        return {
+          object: rsc,
+          why: `It is held in place by the constraint ${id}, which a failed "pulumi up" or "pulumi destroy" has left. The next run removes it.`,
+          command: end,
+        };
       // pcs 0.12 clears no fencing device.
       const command = isFencing(evidence.cib.primitives.get(rsc))
         ? `pcs constraint delete ${id}`

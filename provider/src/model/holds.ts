@@ -33,7 +33,11 @@ export interface NewHold extends Omit<Hold, "id"> {
   readonly cause?: string;
 }
 
-export function holdsIn({ constraints }: Pick<Cib, "constraints">): Hold[] {
+export function holdsIn({ constraints, memo }: Cib): readonly Hold[] {
+  return memo(findHolds, constraints);
+}
+
+function findHolds(constraints: Cib["constraints"]): Hold[] {
   return constraints.flatMap(({ id, attributes }): Hold[] => {
     const [, purpose, constraint] = holdIdPattern.exec(id) ?? [];
     const resource = attributes.rsc;
@@ -44,7 +48,11 @@ export function holdsIn({ constraints }: Pick<Cib, "constraints">): Hold[] {
 }
 
 /** The constraints that Pulumi has deleted, and that stay in the CIB until their resources are deleted. */
-export function deferredConstraints(cib: Cib): Set<string> {
+export function deferredConstraints(cib: Cib): ReadonlySet<string> {
+  return cib.memo(findDeferred, cib);
+}
+
+function findDeferred(cib: Cib): Set<string> {
   const holds = holdsIn(cib).filter(({ purpose }) => purpose === "deleting");
   if (holds.length === 0) return new Set();
   const named = new Map(cib.references.map((one) => [one.id, one.resources]));

@@ -5,6 +5,8 @@
 import type { PcsCommand } from "../pcs/commands";
 import type { Cib } from "./cib";
 import { holdsWaitingFor, removeHolds } from "./holds";
+import { indexById } from "./lookup";
+import type { Reference } from "./references";
 import { markedFor, stagedMark, unstage } from "./staging";
 
 /** What the mark of a resource says that waits for these. No id holds a comma. */
@@ -41,6 +43,6 @@ export function isInPlace(
   namesResource: (named: string) => boolean,
 ): boolean {
   if (!cib.ids.get(id)?.startsWith("rsc_")) return cib.ids.has(id);
-  const constraint = cib.references.find((one) => one.id === id);
+  const [constraint] = cib.memo(indexById<Reference>, cib.references)([id]);
   return constraint?.resources.some(namesResource) === true;
 }

@@ -1,6 +1,8 @@
 /** Keeps resources that are about to be deleted from starting, moving or being promoted. */
 import { contentOf, type Cib } from "../../model/cib";
 import { banExcept, preferNode, type NewHold } from "../../model/holds";
+import { indexById } from "../../model/lookup";
+import type { Reference } from "../../model/references";
 import { isTrue } from "../../model/placement";
 import type { PcsCommand } from "../../pcs/commands";
 import { instancesOf } from "../outcome/clone";
@@ -44,8 +46,10 @@ export function holdInPlace(
 
 /** The objects that a constraint on this id applies to: the resources of a tag, and the clone in place of its content. */
 export function constrainedObjects(cib: Cib, id: string): string[] {
-  const tag = cib.references.find((one) => one.kind === "tag" && one.id === id);
-  if (tag) return tag.resources.flatMap((one) => constrainedObjects(cib, one));
-  const clone = [...cib.clones.values()].find(({ content }) => content === id);
-  return [clone?.id ?? id];
+  const [tag] = cib.memo(indexById<Reference>, cib.references)([id]);
+  if (tag?.kind === "tag")
+    return tag.resources.flatMap((one) => constrainedObjects(cib, one));
+  const { parent } = cib.primitives.get(id) ?? cib.groups.get(id) ?? {};
+  const clone = cib.clones.get(parent?.id ?? "");
+  return [clone?.content === id ? clone.id : id];
 }
