@@ -79,7 +79,8 @@ export function factsOf(text: string, original = text): Map<string, unknown> {
   for (const one of cib.primitives.values()) {
     const names = earlier.get(one.id)?.operations.map(({ name }) => name);
     facts.set(one.id, {
-      agent: one.agent.replace(/\.service$/, ""),
+      // On Debian 12, a new SmtpStack runs the instance postfix@- instead of the empty wrapper unit postfix.
+      agent: one.agent.replace(/(@-)?(\.service)?$/, ""),
       options: normalized(one.options),
       meta: normalized(one.meta),
       utilization: utilizationOf(one),
