@@ -124,6 +124,18 @@ export function holdsWaitingFor(cib: Cib, constraint: string): Hold[] {
   );
 }
 
+/** The holds on the dependents of a group. They end when the group has all its members again. */
+export function holdsWaitingForGroup(cib: Cib, group: string): Hold[] {
+  const waiting = holdsIn(cib).filter(({ purpose }) => purpose === "waiting");
+  return waiting.filter(
+    ({ constraint, resource }) =>
+      resource !== group &&
+      cib.references.some(
+        ({ id, resources }) => id === constraint && resources.includes(group),
+      ),
+  );
+}
+
 function holdId(
   { purpose, constraint, resource, role, cause }: NewHold,
   effect: string,

@@ -25,6 +25,7 @@ export function holdDependentsOnReplace(
 ): void {
   const id = String(state.resourceId);
   const stored: unknown[] = Array.isArray(state.waits) ? state.waits : [];
+  const isInSameGroup = next.group === state.group;
   const constraintsToAwait = (
     cib: Cib,
     dependent: string,
@@ -34,7 +35,7 @@ export function holdDependentsOnReplace(
     // A constraint without sets is restored with a resource of the same id, even if the program does not declare it.
     const isRestored =
       isReturning(cluster, id) &&
-      next.group === state.group &&
+      isInSameGroup &&
       found !== undefined &&
       resourcesOf(found.element).length > 0;
     const declared = declaredOn(cluster, namesOf(cib, dependent));
@@ -46,7 +47,7 @@ export function holdDependentsOnReplace(
   };
   // A rollback removes the replacement again.
   for (const one of [id, String(next.resourceId)])
-    noteReplacementPlan(cluster, one, { constraintsToAwait });
+    noteReplacementPlan(cluster, one, { isInSameGroup, constraintsToAwait });
 }
 
 /** The ids by which the program's constraints can name an object: the CIB names a clone in place of its content. */

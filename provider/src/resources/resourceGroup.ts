@@ -52,6 +52,7 @@ import { PacemakerError } from "../errors";
 import type { Cib } from "../model/cib";
 import type { PcsCommand } from "../pcs/commands";
 import { dissolve, leaveTags, takeOut } from "../model/taking";
+import { holdsWaitingForGroup, removeHolds } from "../model/holds";
 import { refuseParent, refuseShared } from "../model/understood";
 import { isInNamespace } from "../model/addresses";
 import { parsePrefix } from "../model/values";
@@ -218,6 +219,7 @@ export const resourceGroup = define<Known>()({
           last,
         ),
         ...keepRole(cluster, now.cib, resourceId, replacedId(inputs), coming),
+        ...removeHolds(holdsWaitingForGroup(now.cib, resourceId)),
       ],
       { makes: resourceId },
     );

@@ -47,6 +47,10 @@ const restricted =
     "site",
     `with: fs, after: fs, prefers: { node: "node-02", score: 200 }`,
   ) +
+  `const other = new pacemaker.Primitive("other", { connection, agent: "ocf:pacemaker:Stateful" });
+  const remote = new pacemaker.Clone("remote", { connection, resource: other, promotable: true });\n` +
+  constraint("Ticket", "remote-site", `ticket: "siteA", resource: remote`) +
+  dummy("client", `after: { resource: remote, action: "promote" }`) +
   dummy("tagged") +
   `const tag = new pacemaker.Tag("tag", { connection, resources: [tagged] });\n` +
   constraint("Ticket", "tag-ticket", `ticket: "siteA", resource: tag`);
@@ -78,6 +82,7 @@ for (const suite of suitesOr("bookworm"))
         /batch: stays stopped for now\. Pacemaker starts it when its constraints allow that:[^]*date lt 2100-01-01/,
       );
       assert.match(output, /report: stays stopped for now/);
+      assert.match(output, /client: stays stopped for now/);
       nothingChanged(await project.up());
 
       const plan = await project.pulumi(

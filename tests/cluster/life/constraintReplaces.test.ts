@@ -25,6 +25,11 @@ const group = (id: string, agent: string) =>
   `const member = new pacemaker.Primitive("member", { connection, agent: "${agent}", group: "${id}" });
   const fs = new pacemaker.ResourceGroup("fs", { connection, resourceId: "${id}", members: [member.resourceId] });\n`;
 
+const lastMember = (agent: string, id: string) =>
+  dummy("head", `group: "g"`) +
+  `const last = new pacemaker.Primitive("last", { connection, agent: "${agent}", resourceId: "${id}", group: "g" });
+  const fs = new pacemaker.ResourceGroup("g", { connection, members: [head.resourceId, last.resourceId] });\n`;
+
 const inline = dummy("site", "with: fs, after: fs");
 
 const inSets = (agent: string) =>
@@ -54,6 +59,11 @@ const cases: Record<string, [program: string, needed: string][]> = {
     [group("g", agents[0]) + inline, "member"],
     [group("g", agents[1]) + inline, "member"],
     [group("g2", agents[1]) + inline, "member"],
+  ],
+  "the last member of a group, with another agent and then another id": [
+    [lastMember(agents[0], "last") + inline, "last"],
+    [lastMember(agents[1], "last") + inline, "last"],
+    [lastMember(agents[1], "last2") + inline, "last2"],
   ],
   "sets, where a replaced member also needs a ticket": [
     [inSets(agents[0]), "fs"],

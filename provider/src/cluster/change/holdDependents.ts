@@ -40,26 +40,47 @@ export function holdDependents(
       .map(({ resource }) => resource),
   );
   if (!replacement && deleting.size === 0) return [];
-  const holds = dependentsOf(
-    observation,
-    removedWith(cluster, cib, id),
-  ).flatMap(({ resource, role, constraint }): NewHold[] => {
-    const hold = { resource, role, cause: id };
-    if (deleting.has(resource))
-      return [{ ...hold, purpose: "deleting", constraint }];
-    return (replacement?.constraintsToAwait(cib, resource, constraint) ?? [])
-      .filter((awaited) => !coming.has(awaited))
-      .map((awaited) => ({ ...hold, purpose: "waiting", constraint: awaited }));
-  });
+  const removed = removedWith(cluster, cib, id);
+  const holds = dependentsOf(observation, removed).flatMap(
+    ({ resource, role, constraint }): NewHold[] => {
+      const hold = { resource, role, cause: id };
+      if (deleting.has(resource))
+        return [{ ...hold, purpose: "deleting", constraint }];
+      return (replacement?.constraintsToAwait(cib, resource, constraint) ?? [])
+        .filter((awaited) => !coming.has(awaited))
+        .map((awaited) => ({
+          ...hold,
+          purpose: "waiting",
+          constraint: awaited,
+        }));
+    },
+  );
+  // Without its last member, the rest of a group would count as started.
+  const group = cib.primitives.get(id)?.group;
+  if (replacement?.isInSameGroup && group && !removed.includes(group))
+    holds.push(
+      ...dependentsOf(observation, [group], "by name").map(
+        (dependent): NewHold => ({
+          ...dependent,
+          purpose: "waiting",
+          cause: id,
+        }),
+      ),
+    );
   // A colocation and an order between the same two resources can ask for the same hold.
   const unique = new Map(holds.map((hold) => [JSON.stringify(hold), hold]));
   return [...unique.values()].flatMap((hold) => banExcept(cib, hold));
 }
 
-/** The dependents of the removed objects by mandatory colocations and orders. */
+/**
+ * The dependents of the removed objects by mandatory colocations and orders.
+ *
+ * @param how "by name" leaves out the constraints that reach an object through a tag
+ */
 function dependentsOf(
   { cib, status }: Observation,
   removed: readonly string[],
+  how: "by name" | "by name or tag" = "by name or tag",
 ): Dependent[] {
   const placement = parsePlacement(cib.text);
   const isRemoved = (id: string): boolean => removed.includes(id);
@@ -76,7 +97,11 @@ function dependentsOf(
         dependent: then,
       })),
     ]
-      .filter(({ primary }) => resolve(placement, primary).some(isRemoved))
+      .filter(({ primary }) =>
+        how === "by name"
+          ? isRemoved(primary)
+          : resolve(placement, primary).some(isRemoved),
+      )
       .flatMap(({ id, dependent }) => {
         // An asymmetrical order lets a dependent that already runs keep running.
         const mayKeepRunning = isFalse(

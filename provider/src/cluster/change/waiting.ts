@@ -3,7 +3,11 @@
  * delete and create, tells neither of the other, and asks nothing of a group whose inputs stay the same.
  */
 import type { Cib } from "../../model/cib";
-import { holdsWaitingFor, removeHolds } from "../../model/holds";
+import {
+  holdsWaitingFor,
+  holdsWaitingForGroup,
+  removeHolds,
+} from "../../model/holds";
 import { resourcesOf } from "../../model/references";
 import { renderXml, type XmlElement } from "../../model/xml";
 import {
@@ -53,6 +57,8 @@ interface Known {
 
 /** How the dependents of a resource are held while it is replaced. */
 export interface ReplacementPlan {
+  /** Whether the new resource is declared for the same group as the old one. */
+  readonly isInSameGroup: boolean;
   /**
    * The constraints that must be written before a dependent may start again.
    *
@@ -202,17 +208,26 @@ export function keepRole(
   ];
 }
 
-/** What a resource was bound by, such as an operator's ban, binds it again where it has been replaced. */
+/**
+ * What a resource was bound by, such as an operator's ban, binds it again where it has been replaced.
+ *
+ * @param incomplete a group that still lacks members: its dependents stay held
+ */
 export function returnConstraints(
   cluster: Cluster,
   cib: Cib,
   made: readonly string[],
   coming: ReadonlySet<string>,
+  incomplete?: string,
 ): PcsCommand[] {
-  return returningWith(cluster, cib, made, coming).flatMap((id) => [
-    addConstraint(renderXml(knownOf(cluster).lost.get(id)!)),
-    ...removeHolds(holdsWaitingFor(cib, id)),
-  ]);
+  return returningWith(cluster, cib, made, coming).flatMap((id) => {
+    const element = knownOf(cluster).lost.get(id)!;
+    const staysHeld = resourcesOf(element).some((one) => one === incomplete);
+    return [
+      addConstraint(renderXml(element)),
+      ...(staysHeld ? [] : removeHolds(holdsWaitingFor(cib, id))),
+    ];
+  });
 }
 
 /**
@@ -258,7 +273,16 @@ export function returnToPlace(
   // Of several that are made at once, the last one brings what is on their group.
   const last = returning.findLast((one) => place?.members.includes(one));
   const bringsGroup = isInPlace && (last === undefined || last === resourceId);
+  const isComplete =
+    isInPlace &&
+    place.members.every(
+      (one) =>
+        one === resourceId ||
+        returning.includes(one) ||
+        cib.primitives.has(one),
+    );
   return [
+    ...(isComplete ? removeHolds(holdsWaitingForGroup(cib, group!)) : []),
     ...(isInPlace
       ? returnTo(cib, resourceId, place, { coming: returning, going })
       : returnDisabled(cluster, cib, { resourceId, group }, replaced)),
@@ -267,6 +291,7 @@ export function returnToPlace(
       cib,
       [resourceId, ...(bringsGroup && group !== undefined ? [group] : [])],
       coming,
+      isComplete ? undefined : group,
     ),
   ];
 }

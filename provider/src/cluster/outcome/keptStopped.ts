@@ -1,7 +1,9 @@
 /** Tells a resource that is stopped on purpose from one that cannot start. */
 import { PacemakerError } from "../../errors";
 import { holdsIn } from "../../model/holds";
-import type { Cib } from "../../model/cib";
+import { contentOf, type Cib } from "../../model/cib";
+import { isTrue } from "../../model/placement";
+import type { ClusterStatus } from "../../model/status";
 import { parseScore } from "../../model/score";
 import { parseSimulation } from "../../model/simulation";
 import {
@@ -41,7 +43,7 @@ export async function reportIfKeptStopped(
   const printed = await read(
     member,
     ["/usr/sbin/crm_simulate", "--xml-pipe", "--run", "--output-as=xml"],
-    { stdin: withoutConditions(whole, cib) },
+    { stdin: withoutConditions(whole, cib, status) },
   );
   const starting = parseSimulation(printed)
     .filter(({ action, blocked }) => action === "start" && !blocked)
@@ -74,14 +76,20 @@ const isDateExpression = ({ name }: XmlElement): boolean =>
  *
  * @param text the whole CIB, with its status
  */
-export function withoutConditions(text: string, cib: Cib): string {
+function withoutConditions(
+  text: string,
+  cib: Cib,
+  status: ClusterStatus,
+): string {
   const waiting = new Set(
     holdsIn(cib)
       .filter(({ purpose }) => purpose === "waiting")
       .map(({ id }) => id),
   );
   const relax = (element: XmlElement): XmlElement => {
-    if (element.name === "cib" || element.name === "configuration")
+    if (element.name === "node")
+      return withPromotionScores(element, stoppedPromotable(cib, status));
+    if (["cib", "configuration", "nodes"].includes(element.name))
       return { ...element, children: element.children.map(relax) };
     if (element.name !== "constraints") return element;
     const kept = element.children.filter(
@@ -99,6 +107,36 @@ export function withoutConditions(text: string, cib: Cib): string {
     };
   };
   return renderXml(relax(parseXml(text)));
+}
+
+/** The primitives of promotable clones that run nowhere. Their agents have not set promotion scores yet. */
+function stoppedPromotable(cib: Cib, status: ClusterStatus): string[] {
+  return [...cib.clones.values()]
+    .filter(({ meta }) => isTrue(meta.promotable))
+    .flatMap(({ content }) => contentOf(cib, content))
+    .filter((id) => status.resources.get(id)?.active !== true);
+}
+
+/** Gives the primitives a promotion score on a node. The simulation runs no agent, so it would promote nothing otherwise. */
+function withPromotionScores(
+  node: XmlElement,
+  primitives: readonly string[],
+): XmlElement {
+  const id = `pulumi-assumed-scores-${node.attributes.id ?? ""}`;
+  const scores: XmlElement = {
+    name: "instance_attributes",
+    attributes: { id },
+    children: primitives.map((primitive) => ({
+      name: "nvpair",
+      attributes: {
+        id: `${id}-${primitive}`,
+        name: `master-${primitive}`,
+        value: "1",
+      },
+      children: [],
+    })),
+  };
+  return { ...node, children: [...node.children, scores] };
 }
 
 /** Replaces each date expression by an expression that is always true, or always false. Rules have no negation. */
