@@ -138,8 +138,10 @@ const edits = {
 
   "add-member"(editor: Editor): string | undefined {
     const { program, random } = editor;
+    // The provider refuses to add a member to a cloned group.
     const groups = program.services.filter(
-      ({ group, primitives }) => group && primitives.length < 3,
+      ({ group, clone, primitives }) =>
+        group && !clone && primitives.length < 3,
     );
     if (groups.length === 0) return undefined;
     const { primitives } = random.pick(groups);
@@ -171,9 +173,9 @@ const edits = {
   },
 
   "replace-agent"(editor: Editor): string | undefined {
-    const { primitives, group, clone } = serviceToReplace(editor);
-    // The provider refuses to replace the only primitive of a clone.
-    if (clone && !group) return undefined;
+    const { primitives, clone } = serviceToReplace(editor);
+    // The provider refuses to replace a resource in a clone.
+    if (clone) return undefined;
     const primitive = editor.random.pick(primitives);
     const [, provider, type] = primitive.agent.split(":");
     primitive.agent = `ocf:${provider === "pacemaker" ? "heartbeat" : "pacemaker"}:${type}`;
@@ -183,12 +185,12 @@ const edits = {
   "replace-id"(editor: Editor): string {
     const { random } = editor;
     const { primitives, group, clone } = serviceToReplace(editor);
-    const wrappers = [group, clone].filter((one) => one !== undefined);
-    const object = random.pick([random.pick(primitives), ...wrappers]);
+    // The provider refuses to replace a resource in a clone, so the clone itself is replaced.
+    const object =
+      clone ??
+      random.pick([random.pick(primitives), ...(group ? [group] : [])]);
     const { id } = object;
     changeId(editor, object);
-    // A clone of another resource needs another id as well.
-    if (clone && object === (group ?? primitives[0])) changeId(editor, clone);
     return id;
   },
 
