@@ -66,6 +66,8 @@ test("an address, a service and their group", async () => {
       delete inputs.__own;
       delete inputs.__limits;
       delete inputs.__called;
+      delete inputs.__urn;
+      delete inputs.__kept;
       assert.equal(typeof text, "string");
       return inputs;
     },

@@ -133,5 +133,7 @@ function withoutSecrets(value: unknown): unknown {
 export function ownInputs({ inputs }: Registered): Record<string, unknown> {
   const { connection: given, ...own } = inputs;
   assert.deepEqual(given, connection);
+  // The class of a group or a clone adds this input, which check keeps.
+  delete own.__kept;
   return own;
 }
