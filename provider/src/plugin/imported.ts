@@ -54,6 +54,10 @@ const primitives: Readonly<
 /** What the state holds beside the inputs, of settings: what is taken over stays as it is when it is declared no more. */
 const outputs: Readonly<Record<string, (inputs: Settings) => Properties>> = {
   ClusterProperties: ({ properties }) => ({ before: asStrings(properties) }),
+  ColocationConstraint: importedConstraint,
+  LocationConstraint: importedConstraint,
+  OrderConstraint: importedConstraint,
+  TicketConstraint: importedConstraint,
   ResourceDefaults: beforeOfDefaults,
   OperationDefaults: beforeOfDefaults,
   NodeAttributes: ({ attributes, utilization }) => ({
@@ -68,6 +72,11 @@ type Given = Parameters<typeof asStrings>[0];
 type Settings = Partial<
   Record<"properties" | "values" | "attributes" | "utilization", Given>
 > & { readonly rule?: string };
+
+/** An import cannot know which of a constraint's resources the program owns: see resources/constraintOwnership.ts. */
+function importedConstraint(): Properties {
+  return { isImported: true };
+}
 
 function beforeOfDefaults({ values, rule }: Settings): Properties {
   return { before: asStrings(values), spelledRule: rule };

@@ -14,6 +14,8 @@ export interface Ownership {
   readonly ownResources?: readonly string[];
   /** Those of them that have the `protect` option. */
   readonly protectedResources?: readonly string[] | undefined;
+  /** Set by `pulumi import`. The first `up` after an import must show no change, so the list waits for a real update. */
+  readonly isImported?: true;
 }
 
 /** What the current run does with a resource. */
@@ -52,6 +54,7 @@ export function isOwnershipOutdated(
 ): boolean {
   // A refresh also calls diff, but does not run the program.
   if (!isDeclared(cluster, constraint)) return false;
+  if (stored.isImported && stored.ownResources === undefined) return false;
   const current = ownershipOf(cluster, named, stored);
   // Without a record, the constraint waits for its resources to be deleted, which is right if the program owns them all.
   const recorded = stored.ownResources ?? withTaggedResources(cluster, named);
