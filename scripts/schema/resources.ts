@@ -4,6 +4,7 @@ import * as providers from "../../provider/src/provider";
 import { classFacts } from "../../provider/src/resources/classes/resource";
 import { kindNamed } from "../../provider/src/resources/kinds";
 import type { ComponentDeclaration, ResourceDeclaration } from "./classes";
+import { withMonitorsInput } from "./monitors";
 import {
   requiredOf,
   specsOf,
@@ -39,7 +40,7 @@ export function resourceSpec(
   const { checker } = types;
   const schemas = inputsOf(type);
   const { secrets } = classFacts(type)!;
-  const given = checker
+  const declared = checker
     .getPropertiesOfType(inputs)
     .filter((one) => one.name in schemas)
     .map((one) =>
@@ -48,6 +49,7 @@ export function resourceSpec(
         secret: secrets(one.name),
       }),
     );
+  const given = withMonitorsInput(declared);
   const own = checker.getPropertiesOfType(outputs);
   // As an input it has the better words, and the type is the same.
   const isInput = (name: string) => name in schemas;

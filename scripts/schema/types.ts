@@ -141,9 +141,7 @@ export class Types {
     );
     // Pulumi's SDK for Python takes a list only where nothing else may stand.
     if (
-      others
-        .flatMap((one) => (one.isIntersection() ? one.types : [one]))
-        .some((one) => this.checker.isArrayType(one)) &&
+      others.some((one) => this.checker.isArrayType(one)) &&
       (isText || literals.length > 0 || others.length > 1)
     )
       return anything;

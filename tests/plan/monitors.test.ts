@@ -80,7 +80,7 @@ describe("one monitor per role", () => {
         refusal(perRole, { monitor: { timeout: "30s" } }, previous),
         `db has a monitor per role in the cluster, and operations.monitor names no role. Declare a list with one monitor per role:\n` +
           `    monitor: [{ role: "Promoted", timeout: "30s", interval: "15s" }, { role: "Unpromoted", timeout: "30s", interval: "16s" }]\n` +
-          `Nothing was changed.`,
+          `In other languages than TypeScript, give the list as the input monitors. Nothing was changed.`,
       );
   });
 

@@ -3,6 +3,7 @@ import { z } from "zod";
 import { changedIn, isHiding, withChanged } from "../resources/changedSecrets";
 import type { Operation } from "../resources/rehearsal";
 import type { ProviderName } from "../resources/shim";
+import { withMonitorsInOperations } from "../resources/storedMonitors";
 
 const properties = z.record(z.string(), z.unknown()).default({});
 
@@ -112,7 +113,16 @@ export function readPreview(
       const isKept = verb === "delete" && oldState?.retainOnDelete === true;
       return verb === undefined || isKept
         ? []
-        : [{ op: one, urn, verb, kind, oldState, newState }];
+        : [
+            {
+              op: one,
+              urn,
+              verb,
+              kind,
+              oldState: forHandlers(oldState),
+              newState: forHandlers(newState),
+            },
+          ];
     });
   });
   const dependents = new Map<string, string[]>();
@@ -216,6 +226,19 @@ export function kindOf(type: string): ProviderName | undefined {
   const [, name] = types.exec(type) ?? [];
   if (name === undefined || name === "SmtpStack") return undefined;
   return `${name.charAt(0).toLowerCase()}${name.slice(1)}` as ProviderName;
+}
+
+/** Converts what the plugin has stored to the form that the handlers take. */
+function forHandlers(
+  found: ResourceState | undefined,
+): ResourceState | undefined {
+  return (
+    found && {
+      ...found,
+      inputs: withMonitorsInOperations(found.inputs),
+      outputs: withMonitorsInOperations(found.outputs),
+    }
+  );
 }
 
 function withOutputs(

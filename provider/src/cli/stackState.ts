@@ -2,6 +2,7 @@
 import { z } from "zod";
 import { shareNode, type Connection } from "../connection";
 import type { Declared } from "../resources/drift";
+import { withMonitorsInOperations } from "../resources/storedMonitors";
 import { isSecret, revealed } from "./connection";
 import { kindOf, resourceState, type ResourceState } from "./previewSteps";
 import { pulumi, type StackChoice } from "./pulumi";
@@ -35,10 +36,12 @@ export function readState(text: string, connection: Connection): Declared[] {
       return {
         name: urn.split("::").at(-1)!,
         kind,
-        state: revealed({ ...inputs, ...outputs }) as Declared["state"],
-        secrets: Object.keys(inputs).filter(
-          (name) => isSecret(inputs[name]) || isSecret(outputs[name]),
+        state: withMonitorsInOperations(
+          revealed({ ...inputs, ...outputs }) as Declared["state"],
         ),
+        secrets: Object.keys(inputs)
+          .filter((name) => isSecret(inputs[name]) || isSecret(outputs[name]))
+          .map((name) => (name === "monitors" ? "operations" : name)),
       };
     })
     .filter(({ state }) =>

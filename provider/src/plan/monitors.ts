@@ -80,7 +80,8 @@ export function refuseMonitorWithoutRole(
   throw new PacemakerError(
     "conflict",
     `${primitive.id} has a monitor per role in the cluster, and operations.monitor names no role. Declare a list with one ` +
-      `monitor per role:\n    monitor: [${entries.join(", ")}]\nNothing was changed.`,
+      `monitor per role:\n    monitor: [${entries.join(", ")}]\n` +
+      `In other languages than TypeScript, give the list as the input monitors. Nothing was changed.`,
   );
 }
 

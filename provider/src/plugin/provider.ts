@@ -4,13 +4,28 @@ import type { Provider } from "@pulumi/pulumi/provider";
 import { unwrapRpcSecret } from "@pulumi/pulumi/runtime/rpc";
 import type { Connection } from "../connection";
 import { noteUrn } from "../engine";
-import { atBoundary, quiet, type Properties } from "../resources/boundary";
+import {
+  atBoundary,
+  marked,
+  quiet,
+  type Properties,
+} from "../resources/boundary";
 import { noConnection } from "../resources/classes/connection";
 import { markSecrets } from "../resources/classes/secrets";
+import type { CheckFailure } from "../resources/inputs";
 import { jumpHostRefusal } from "../resources/jumpHosts";
+import { monitorsFailures } from "../resources/operationInputs";
+import { withMonitorsInOperations } from "../resources/storedMonitors";
 import { constructed } from "./components";
 import { stateOfFound, withSecrets } from "./imported";
 import { servedFor, typeIn } from "./kinds";
+import {
+  hasListInOperations,
+  secretPlaces,
+  takesMonitors,
+  withMonitorsApart,
+  withUnknownMonitors,
+} from "./monitors";
 import {
   isTakenOver,
   nameIn,
@@ -44,6 +59,15 @@ export const provider: Provider = {
     if (refusal) return refusal;
     const { handlers } = servedFor(urn);
     const name = nameIn(urn);
+    const declared = unwrapped(news);
+    const mistakes = takesMonitors(typeIn(urn))
+      ? monitorsFailures(declared)
+      : [];
+    if (mistakes.length > 0)
+      return {
+        inputs: news,
+        failures: withoutSecretsIn(news, mistakes.map(marked)),
+      };
     const given = plain(urn, news);
     const connection = given.connection ?? configuredConnection();
     if (connection === undefined)
@@ -66,11 +90,8 @@ export const provider: Provider = {
     if (before.resourceId !== undefined) before.connection ??= connection;
     const result = await handlers.check(before, inputs);
     return {
-      inputs: secured(urn, news, result.inputs),
-      failures: result.failures.map((one) => ({
-        ...one,
-        reason: withoutSecrets(news, one.reason),
-      })),
+      inputs: secured(urn, news, withUnknownMonitors(result.inputs, declared)),
+      failures: withoutSecretsIn(news, result.failures),
     };
   },
 
@@ -78,11 +99,16 @@ export const provider: Provider = {
     const [before, after] = [plain(urn, olds), plain(urn, news)];
     const found = await servedFor(urn).handlers.diff(id, before, after);
     if (found.replaces.length === 0) noteStaying(urn, after);
-    const changed = Object.keys(after).filter(
-      (name) => !isDeepStrictEqual(after[name], before[name]),
+    const [stored, declared] = [unwrapped(olds), unwrapped(news)];
+    const previous = withMonitorsApart(stored);
+    const changed = Object.keys(declared).filter(
+      (name) => !isDeepStrictEqual(declared[name], previous[name]),
     );
     return {
       ...found,
+      // Without an update, Pulumi hands the dynamic provider's outputs to the program, whose SDK cannot read a list in `operations`.
+      // That update only rewrites the state.
+      changes: found.changes || hasListInOperations(stored),
       replaces: [...found.replaces, ...(found.changes ? noted(changed) : [])],
     };
   },
@@ -115,7 +141,7 @@ export const provider: Provider = {
     const inputs = { ...found.inputs };
     // Pulumi writes a program of these, with all that is secret in plain text. The configured connection need not stand there.
     if (isImported) delete inputs.connection;
-    const marked = (values: Properties | undefined) =>
+    const withMarks = (values: Properties | undefined) =>
       secured(
         urn,
         state,
@@ -123,8 +149,8 @@ export const provider: Provider = {
       );
     return {
       id: found.id ?? "",
-      props: marked(found.props),
-      inputs: marked(inputs),
+      props: withMarks(found.props),
+      inputs: withMarks(inputs),
     };
   },
 
@@ -152,23 +178,44 @@ function connectionFor(urn: string, given: Properties): Connection {
   return connection as Connection;
 }
 
+/** Returns the properties without wrapped secrets and without nulls. */
+function unwrapped(properties: Properties): Properties {
+  return withoutNull(revealed(properties)) as Properties;
+}
+
+/** Hides the secrets of the inputs in the reasons of failures. */
+function withoutSecretsIn(
+  inputs: Properties,
+  failures: readonly CheckFailure[],
+): CheckFailure[] {
+  return failures.map((one) => ({
+    ...one,
+    reason: withoutSecrets(inputs, one.reason),
+  }));
+}
+
 /** As the handlers take them. */
 function plain(urn: string, properties: Properties): Properties {
-  const given = withoutNull(revealed(properties)) as Properties;
+  const values = unwrapped(properties);
+  const given = takesMonitors(typeIn(urn))
+    ? withMonitorsInOperations(values)
+    : values;
   noteUrn(given, urn);
   return given;
 }
 
-/** With the secrets marked: what was given as one, and what is one whatever the program says. */
+/** In the form of the plugin's schema, with the secrets marked: what was given as one, and what is one whatever the program says. */
 function secured<Values extends Properties | undefined>(
   urn: string,
   given: Properties,
   values: Values,
 ): Values {
+  if (values === undefined) return values;
   const { secrets } = servedFor(urn);
+  const result = withMonitorsApart(values);
   // What was there before stands in the state under the same names.
-  const places = { ...given, before: given };
-  return wrappedAs(places, markSecrets(values, secrets, wrapped)) as Values;
+  const places = { ...secretPlaces(given, result), before: given };
+  return wrappedAs(places, markSecrets(result, secrets, wrapped)) as Values;
 }
 
 /** The same for what a change leaves in the state, also where its outcome was not reached. */

@@ -9,6 +9,7 @@ import {
   type Kind,
   type Properties,
 } from "./lifecycle";
+import { acceptingStoredMonitors } from "./storedMonitors";
 
 /** What the class gives where the program does not. */
 type Filled = "connection" | "resourceId";
@@ -87,7 +88,7 @@ export const define =
       schema: z.ZodObject;
       normalise?: (inputs: Properties) => Properties;
     };
-    return handlers<CommonInputs, object>({
+    const all = handlers<CommonInputs, object>({
       ...rest,
       settle: settleUnlessHeld(rest),
       schema,
@@ -95,6 +96,7 @@ export const define =
       normalise: (inputs) =>
         withDefaults(schema, normalise(inputs)) as Properties,
     });
+    return "operations" in schema.shape ? acceptingStoredMonitors(all) : all;
   };
 
 /** Fills in what is left out and has a default, at any depth. What is of a wrong type is left for the check. */

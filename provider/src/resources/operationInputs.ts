@@ -3,7 +3,15 @@ import { z } from "zod";
 import { isPlainDuration, parseDuration } from "../model/duration";
 import { monitorRole } from "../plan/monitors";
 import type { Operations } from "../plan/operations";
-import { asStrings, attributes, text, unknownValue } from "./inputs";
+import type { Properties } from "./boundary";
+import {
+  asStrings,
+  attributes,
+  failuresOf,
+  text,
+  unknownValue,
+  type CheckFailure,
+} from "./inputs";
 
 const operation = attributes({
   id: "Pacemaker's ids are its own",
@@ -88,6 +96,33 @@ export const operations = z
           message: `is a list, but must be an object of names and values: only monitor takes a list`,
         });
   });
+
+/** The plugin's form of the same inputs, which has the list in `monitors`. */
+const pluginForm = z.object({ monitors: monitorList.optional() });
+
+/** Checks the plugin's input `monitors`, and that the monitors are declared in only one place. */
+export function monitorsFailures(inputs: Properties): CheckFailure[] {
+  const { monitors } = inputs;
+  const { monitor } = (inputs.operations ?? {}) as Properties;
+  // An unknown value may turn out to be absent.
+  const isGiven = (value: unknown): boolean =>
+    value !== undefined && value !== unknownValue;
+  if (isGiven(monitors) && isGiven(monitor))
+    return [
+      {
+        property: "monitors",
+        reason: `monitors and operations.monitor cannot both be given: move operations.monitor into the list`,
+      },
+    ];
+  if (Array.isArray(monitor))
+    return [
+      {
+        property: "operations.monitor",
+        reason: `operations.monitor takes a list only in TypeScript: give the list as the input monitors`,
+      },
+    ];
+  return failuresOf(pluginForm, { monitors });
+}
 
 /** Returns the declared operations with every value as a string, as the CIB has them. */
 export function operationsOf(inputs: {
