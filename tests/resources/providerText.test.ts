@@ -252,8 +252,11 @@ describe("the real dynamic-provider process", () => {
       /^2 UNKNOWN: \[connect\] 127\.0\.0\.1:9: connection refused \(ECONNREFUSED\)\. /,
     );
     const remove = new messages.DeleteRequest!();
-    remove.setId!("smtp_ip");
-    remove.setProperties!(struct({ ...inputs, monitorInterval: "30s" }));
+    // The tests above have checked and diffed smtp_ip in this process, so the provider would keep that object.
+    remove.setId!("old_ip");
+    remove.setProperties!(
+      struct({ ...inputs, resourceId: "old_ip", monitorInterval: "30s" }),
+    );
     const removed = await call("delete", remove);
     assert.match(removed.error?.message ?? "", /connection refused/);
     assert.doesNotMatch(stderr, /\n? +at .*\.js:\d+/, stderr);
