@@ -12,6 +12,7 @@ import {
   type Taking,
 } from "../cluster/change/handover";
 import { refuseHeldAddress } from "../cluster/change/heldAddress";
+import { withProbedAddressStopped } from "../cluster/change/probedAddress";
 import { takeUpLeftOver } from "../cluster/change/leftOver";
 import { removeMember } from "../cluster/change/abandoned";
 import { hasPlace, returnToPlace } from "../cluster/change/waiting";
@@ -147,21 +148,29 @@ export function primitiveLife<Inputs extends PrimitiveInputs>({
       // Whatever forbids the change must be known before anything is stopped.
       plan(seen, new Set());
       await prepareMember(cluster, inputs, previous);
-      const { cib: before } = await transact(
+      const commit = () =>
+        transact(
+          cluster,
+          inputs.resourceId,
+          (now, coming) => [
+            ...plan(now, coming),
+            ...returnToPlace(
+              cluster,
+              now.cib,
+              inputs,
+              coming,
+              replacedId(inputs),
+            ),
+            ...returnToStandby(cluster, now.cib, inputs, coming),
+          ],
+          { group: inputs.group, makes: inputs.resourceId },
+        );
+      const { cib: before } = await withProbedAddressStopped(
         cluster,
-        inputs.resourceId,
-        (now, coming) => [
-          ...plan(now, coming),
-          ...returnToPlace(
-            cluster,
-            now.cib,
-            inputs,
-            coming,
-            replacedId(inputs),
-          ),
-          ...returnToStandby(cluster, now.cib, inputs, coming),
-        ],
-        { group: inputs.group, makes: inputs.resourceId },
+        seen,
+        declared(inputs),
+        plan,
+        commit,
       );
       await tryAgain(cluster, inputs.resourceId, status);
       await freeLeftAlone(cluster, status, [inputs.resourceId]);
