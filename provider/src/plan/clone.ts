@@ -7,9 +7,10 @@ import { parentProblem } from "../model/understood";
 import { released } from "../model/waiting";
 import { setAttributes } from "../model/writing";
 import { sameValue } from "../model/values";
-import { indexBy, type Lookup } from "../model/lookup";
+import { indexBy, indexById, type Lookup } from "../model/lookup";
 import { renamed } from "../model/references";
-import { descendants, renderXml } from "../model/xml";
+import type { Constraint } from "../model/constraints";
+import { child, descendants, renderXml } from "../model/xml";
 import {
   cloneResource,
   replaceConstraint,
@@ -63,11 +64,21 @@ export function planClone(
           cloneResource(content, id),
           ...(Object.keys(changed).length > 0 ? [setMeta(id, changed)] : []),
         ]),
-    // pcs has those that name the content by themselves name the clone, when it makes that, and leaves tickets and sets.
-    ...(found ? renaming(cib, isOwn, content, id) : []),
+    // When pcs makes the clone, it renames the content in all constraints except tickets and those with sets.
+    ...renaming(
+      cib,
+      (one) => isOwn(one) && (found !== undefined || isLeftByPcs(cib, one)),
+      content,
+      id,
+    ),
     ...released(cib, id),
     ...unstage(stranded),
   ];
+}
+
+function isLeftByPcs({ constraints, memo }: Cib, id: string): boolean {
+  const [found] = memo(indexById<Constraint>, constraints)([id]);
+  return found?.kind === "ticket" || !!child(found?.element, "resource_set");
 }
 
 /**

@@ -98,4 +98,22 @@ for (const suite of suitesOr("trixie"))
         nothingChanged(await project.up());
         succeeded(await project.destroy());
       });
+
+    test("a clone that has never run is replaced while a set names it", async (t) => {
+      const program = (id: string) =>
+        dummy("content") +
+        `const clone = new pacemaker.Clone("clone", { connection, resourceId: "${id}", resource: content });\n` +
+        constraint(
+          "Ticket",
+          "needs",
+          `ticket: "siteA", sets: [{ resources: [clone] }]`,
+        );
+      const project = await makeProject(t, lab(), { program: program("one") });
+      const operations = await Operations.watch(lab());
+      succeeded(await project.up());
+      project.writeProgram(program("two"));
+      succeeded(await project.up());
+      succeeded(await project.destroy());
+      assert.deepEqual(await operations.tasks(), []);
+    });
   });

@@ -3,6 +3,7 @@ import { PacemakerError } from "../../errors";
 import { holdsIn } from "../../model/holds";
 import { contentOf, type Cib } from "../../model/cib";
 import { isTrue } from "../../model/placement";
+import { isStaged } from "../../model/staging";
 import type { ClusterStatus } from "../../model/status";
 import { parseScore } from "../../model/score";
 import { parseSimulation } from "../../model/simulation";
@@ -89,6 +90,9 @@ function withoutConditions(
   const relax = (element: XmlElement): XmlElement => {
     if (element.name === "node")
       return withPromotionScores(element, stoppedPromotable(cib, status));
+    // While a dependency is replaced, it is staged until its own handler starts it.
+    if (element.name === "resources" && waiting.size > 0)
+      return withoutStaging(element, cib);
     if (["cib", "configuration", "nodes"].includes(element.name))
       return { ...element, children: element.children.map(relax) };
     if (element.name !== "constraints") return element;
@@ -107,6 +111,28 @@ function withoutConditions(
     };
   };
   return renderXml(relax(parseXml(text)));
+}
+
+/** Lets the staged primitives in an element start. */
+function withoutStaging(
+  element: XmlElement,
+  cib: Cib,
+  isInStaged = false,
+): XmlElement {
+  const found =
+    element.name === "primitive"
+      ? cib.primitives.get(element.attributes.id ?? "")
+      : undefined;
+  const isStagedHere = isInStaged || (found !== undefined && isStaged(found));
+  return {
+    ...element,
+    children: element.children
+      .filter(
+        ({ attributes }) =>
+          !(isStagedHere && attributes.name === "target-role"),
+      )
+      .map((one) => withoutStaging(one, cib, isStagedHere)),
+  };
 }
 
 /** The primitives of promotable clones that run nowhere. Their agents have not set promotion scores yet. */
