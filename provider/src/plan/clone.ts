@@ -4,8 +4,8 @@ import { contentOf, tagOf, type Cib } from "../model/cib";
 import { stagedMark, unstage } from "../model/staging";
 import { forget, leaveTags, takeOutOfClone } from "../model/taking";
 import { parentProblem } from "../model/understood";
-import { released } from "../model/waiting";
-import { setAttributes } from "../model/writing";
+import { released, waitingMark } from "../model/waiting";
+import { setAttributes, setMarks } from "../model/writing";
 import { sameValue } from "../model/values";
 import { indexBy, indexById, type Lookup } from "../model/lookup";
 import { renamed } from "../model/references";
@@ -53,9 +53,16 @@ export function planClone(
     const mark = cib.primitives.get(one)?.meta[stagedMark];
     return (
       mark !== undefined &&
-      left.length === 0 &&
       !mark.split(",").some((part) => cib.groups.has(part))
     );
+  });
+  // If constraints are still missing, the content must wait for those, because the earlier clone never comes back.
+  const remarked = stranded.flatMap((one) => {
+    const primitive = cib.primitives.get(one)!;
+    const marks = primitive.meta[stagedMark]!.split(",");
+    return left.every((missing) => marks.includes(missing))
+      ? []
+      : [setMarks(cib, primitive, { [stagedMark]: waitingMark(left) })];
   });
   return [
     ...(found
@@ -72,7 +79,7 @@ export function planClone(
       id,
     ),
     ...released(cib, id),
-    ...unstage(stranded),
+    ...(left.length === 0 ? unstage(stranded) : remarked),
   ];
 }
 

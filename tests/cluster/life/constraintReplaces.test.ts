@@ -30,6 +30,10 @@ const lastMember = (agent: string, id: string) =>
   `const last = new pacemaker.Primitive("last", { connection, agent: "${agent}", resourceId: "${id}", group: "g" });
   const fs = new pacemaker.ResourceGroup("g", { connection, members: [head.resourceId, last.resourceId] });\n`;
 
+const cloned = (id: string) =>
+  dummy("content") +
+  `const fs = new pacemaker.Clone("clone", { connection, resourceId: "${id}", resource: content, meta: { "clone-max": 1 } });\n`;
+
 const inline = dummy("site", "with: fs, after: fs");
 
 const inSets = (agent: string) =>
@@ -64,6 +68,10 @@ const cases: Record<string, [program: string, needed: string][]> = {
     [lastMember(agents[0], "last") + inline, "last"],
     [lastMember(agents[1], "last") + inline, "last"],
     [lastMember(agents[1], "last2") + inline, "last2"],
+  ],
+  "a clone, with another id": [
+    [cloned("one") + inline, "content"],
+    [cloned("two") + inline, "content"],
   ],
   "sets, where a replaced member also needs a ticket": [
     [inSets(agents[0]), "fs"],
