@@ -111,15 +111,7 @@ export function targetsOnlyClones(
   argv: readonly string[],
   clone: string,
 ): boolean {
-  const targets = givenTo(argv, targetOptions);
-  return (
-    targets.length > 0 &&
-    targets.every(
-      (name) =>
-        /:(Clone|\w+Constraint)::/.test(name) ||
-        name.split(/::|\*/).at(-1) === clone,
-    )
-  );
+  return targetsOnly(argv, /:(Clone|\w+Constraint)::/, clone);
 }
 
 /** Whether a command line has targets, and each of them is a constraint. No resource depends on a constraint. */
@@ -127,13 +119,21 @@ export function targetsOnlyConstraints(
   argv: readonly string[],
   constraint: string,
 ): boolean {
+  const types = /:(Colocation|Location|Order|Ticket)Constraint::/;
+  return targetsOnly(argv, types, constraint);
+}
+
+/** Whether a command line has targets, and each target's URN has one of the types or ends in the given name. */
+function targetsOnly(
+  argv: readonly string[],
+  types: RegExp,
+  name: string,
+): boolean {
   const targets = givenTo(argv, targetOptions);
   return (
     targets.length > 0 &&
     targets.every(
-      (name) =>
-        /:(Colocation|Location|Order|Ticket)Constraint::/.test(name) ||
-        name.split(/::|\*/).at(-1) === constraint,
+      (urn) => types.test(urn) || urn.split(/::|\*/).at(-1) === name,
     )
   );
 }

@@ -35,7 +35,7 @@ export interface Handlers {
   delete(id: string, props: Properties): Promise<void>;
 }
 
-/** The URN of a call: from the request if that can be seen, and otherwise from the input that the program passes to `check`. */
+/** The resource's URN. It is read from the gRPC request if possible, and otherwise from the `__urn` input that `check` receives. */
 export function declaredUrn(properties: Properties): string | undefined {
   const { __urn } = properties;
   return urnOf(properties) ?? (typeof __urn === "string" ? __urn : undefined);

@@ -14,7 +14,7 @@ export interface Ownership {
   readonly ownResources?: readonly string[];
   /** Those of them that have the `protect` option. */
   readonly protectedResources?: readonly string[] | undefined;
-  /** Set by `pulumi import`. The first `up` after an import must show no change, so the list waits for a real update. */
+  /** Set by `pulumi import`. The first `up` after an import must show no change, so `ownResources` is recorded only by a later update. */
   readonly isImported?: true;
 }
 

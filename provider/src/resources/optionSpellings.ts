@@ -60,7 +60,7 @@ export function recordOptions(
     : {};
 }
 
-/** The values are not shown, since they may be secrets. */
+/** Warns of agent options that the CIB spells differently from the program. It omits their values, which may be secrets. */
 function warnOfKept(resourceId: string, names: readonly string[]): void {
   if (names.length > 0)
     warn(

@@ -14,7 +14,7 @@ import type { CommonInputs, Properties } from "./lifecycle";
 interface Owner {
   /** Empty if it is not known. */
   readonly urn: string;
-  /** The state may have another connection to the same cluster, after a change of a key or of the nodes. */
+  /** The program's connection. The deleted resource's stored one can differ, for example after an SSH key or a host has changed. */
   readonly connection: Connection;
   /** Whether Pulumi has checked the resource, so that it is known to be in the program. */
   readonly isChecked: boolean;

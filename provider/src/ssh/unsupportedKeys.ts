@@ -33,7 +33,7 @@ function privateKeyType(text: string): string | undefined {
 
 /** The types of the security keys in an agent's answer to the request for its identities. */
 export function securityKeysIn(answer: Buffer): string[] {
-  // After the length, the message type and the number of keys, each key is followed by its comment.
+  // The ssh agent's list of keys has a 9-byte header (length, message type, key count), and then a blob and a comment per key.
   const types = stringsIn(answer.subarray(9))
     .filter((_, index) => index % 2 === 0)
     .map((blob) => keyType(blob) ?? "");

@@ -20,7 +20,7 @@ import { goingOf } from "./waiting";
 /** The value is a comma-separated list: the id of the deleted resource, and then its uncertain members (see `Survivors`). */
 export const abandonedMark = "pulumi-deleted";
 
-/** The resources in a deleted group or clone that may outlive it. */
+/** The members of a group or clone that Pulumi is deleting, if this run does not or may not delete them too. */
 export interface Survivors {
   /** Those that this run does not delete. */
   readonly staying: readonly string[];
