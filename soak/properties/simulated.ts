@@ -12,14 +12,17 @@ import { labConnection } from "../../tests/cluster/harness/project";
 
 const home = "/run/paper";
 const file = `${home}/cib.xml`;
+// Changes are made in this copy and then renamed. Pacemaker's tools rewrite a file in place, and crm_mon reads a
+// half-written one without an error: it then reports every node as offline.
+const draft = `${file}.next`;
 const port = 2222;
 
 const advance = `#!/bin/sh
 # Until nothing is left to do.
 for _ in 1 2 3 4 5 6; do
-  crm_simulate --xml-file ${file} --simulate --save-output ${file}.next --output-as=xml >${home}/simulated 2>&1 || exit 1
-  mv ${file}.next ${file}
+  crm_simulate --xml-file ${file} --simulate --save-output ${draft} --output-as=xml >${home}/simulated 2>&1 || exit 1
   ${home}/forget
+  mv ${draft} ${file}
   grep -q '<rsc_action' ${home}/simulated || exit 0
 done
 `;
@@ -27,20 +30,24 @@ done
 /** Each node forgets what it did with a resource that has gone, which crm_simulate only announces. */
 const forget = `#!/usr/bin/python3
 import re
-with open("${file}") as file: text = file.read()
+with open("${draft}") as file: text = file.read()
 configuration, status = text.split("<status>", 1) if "<status>" in text else (text, "")
 kept = lambda found: found.group() if 'id="%s"' % found.group(1).split(":")[0] in configuration else ""
 status = re.sub(r'<lrm_resource id="([^"]*)"(?:[^>]*/>|.*?</lrm_resource>)', kept, status, flags=re.S)
 if status:
-    with open("${file}", "w") as file: file.write(configuration + "<status>" + status)
+    with open("${draft}", "w") as file: file.write(configuration + "<status>" + status)
 `;
 
 const tools: Record<string, string> = {
   "/usr/sbin/cibadmin": `#!/bin/sh
-${home}/real-cibadmin "$@"
-code=$?
-case "$CIB_file $* " in "${file} "*"--patch "*) [ $code != 0 ] || ${home}/advance >&2 ;; esac
-exit $code
+case "$CIB_file $* " in "${file} "*"--patch "*) ;; *) exec ${home}/real-cibadmin "$@" ;; esac
+exec 9>${home}/lock
+flock 9
+cp ${file} ${draft}
+CIB_file=${draft} ${home}/real-cibadmin "$@" || exit
+mv ${draft} ${file}
+${home}/advance >&2
+exit 0
 `,
   "/usr/sbin/crmadmin": `#!/bin/sh
 echo "Controller on node-01 in state S_IDLE: ok"
