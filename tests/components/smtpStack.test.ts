@@ -63,6 +63,7 @@ test("an address, a service and their group", async () => {
       // What check takes away.
       delete inputs.__program;
       delete inputs.__groups;
+      delete inputs.__order;
       delete inputs.__own;
       delete inputs.__limits;
       delete inputs.__called;

@@ -38,17 +38,23 @@ export interface Meanwhile {
   readonly coming: readonly string[];
   /** What is being deleted, and may still run. */
   readonly going: ReadonlySet<string>;
+  /** The members in the order that the program declares now. Default: the order that the group had. */
+  readonly order?: readonly string[];
 }
 
 /**
  * Puts a member that is being created back where it was, and starts it and those that had to stop with it: up to the
- * first member that is still to be made again, since none runs without the ones before it.
+ * first member that is still to be made again, since none runs without the ones before it. A member that the program now
+ * puts behind another one also stays stopped: the update of the group starts it.
  */
 export function returnTo(
   cib: Cib,
   id: string,
   { id: group, members, meta, disabled }: LeftGroup,
-  { coming, going }: Meanwhile = { coming: [], going: new Set() },
+  { coming, going, order = members }: Meanwhile = {
+    coming: [],
+    going: new Set(),
+  },
 ): PcsCommand[] {
   const found = cib.groups.get(group);
   const isTaken = !found && cib.ids.has(group);
@@ -61,8 +67,14 @@ export function returnTo(
   const at = members.indexOf(id);
   const before = members.slice(0, at).filter(isThere).at(-1);
   const after = members.slice(at + 1).find(isThere);
+  const hasNewPredecessor = (member: string, index: number): boolean =>
+    order
+      .slice(0, Math.max(0, order.indexOf(member)))
+      .some((one) => !members.slice(0, index).includes(one));
   const missing = members.findIndex(
-    (member) => member !== id && (!isThere(member) || going.has(member)),
+    (member, index) =>
+      hasNewPredecessor(member, index) ||
+      (member !== id && (!isThere(member) || going.has(member))),
   );
   const complete = missing < 0 ? members : members.slice(0, missing);
   const starting = complete.filter(

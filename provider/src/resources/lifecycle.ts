@@ -20,7 +20,11 @@ import { toItsEnd } from "../lifetime";
 import { leaveAbandonedGroup } from "../cluster/change/abandoned";
 import { noteGone, noteReturning } from "../cluster/change/references";
 import { whileDeleted } from "../cluster/change/stopOrder";
-import { isBereft, noteWhole } from "../cluster/change/waiting";
+import {
+  isBereft,
+  noteWhole,
+  recordMemberOrder,
+} from "../cluster/change/waiting";
 import { isHalfDone } from "../cluster/files/rollout";
 import { noteLook } from "../cluster/transaction/changes";
 import {
@@ -496,6 +500,15 @@ export function handlers<Inputs extends CommonInputs, Outputs>(
               cluster,
               inputs as unknown as Member,
               said<string[]>(groups),
+            );
+          if (
+            typeof given.__order === "string" &&
+            !holdsUnknown([given.__order, inputs.group])
+          )
+            recordMemberOrder(
+              cluster,
+              String(inputs.group),
+              said<string[]>(given.__order),
             );
           if (isRenewed) noteReplaced(inputs, inputs);
           else if (isNew) noteAskedAsNew(inputs);

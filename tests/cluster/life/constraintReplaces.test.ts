@@ -107,6 +107,31 @@ for (const suite of suitesOr("trixie"))
         succeeded(await project.destroy());
       });
 
+    test("a replaced member does not start ahead of a new predecessor", async (t) => {
+      const program = (agent: string, members: string[]) =>
+        members
+          .map((id) =>
+            dummy(id, `group: "g"`).replace(
+              agents[0],
+              id === "db" ? agent : agents[0],
+            ),
+          )
+          .join("") +
+        `new pacemaker.ResourceGroup("g", { connection, members: [${members.map((id) => `${id}.resourceId`).join(", ")}] });\n`;
+      const project = await makeProject(t, lab(), {
+        program: program(agents[0], ["db", "site"]),
+      });
+      succeeded(await project.up());
+      const operations = await Operations.watch(lab());
+      project.writeProgram(program(agents[1], ["disk", "db", "site"]));
+      succeeded(await project.up());
+      assert.deepEqual(await operations.tasks(), [
+        ...["stop site", "stop db"],
+        ...["start disk", "start db", "start site"],
+      ]);
+      succeeded(await project.destroy());
+    });
+
     test("a clone that has never run is replaced while a set names it", async (t) => {
       const program = (id: string) =>
         dummy("content") +

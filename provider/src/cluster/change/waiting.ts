@@ -51,6 +51,8 @@ interface Known {
   readonly going: Set<string>;
   /** By what this process makes or changes: the group that is declared for it. */
   readonly declared: Map<string, string | undefined>;
+  /** By group: the members that the program declares for it, in their order, as far as their ids are plain strings. */
+  readonly orders: Map<string, readonly string[]>;
   /** By the id of a resource that is being replaced. */
   readonly replacements: Map<string, ReplacementPlan>;
 }
@@ -95,6 +97,7 @@ function knownOf(cluster: Cluster): Known {
     leaving: new Set(),
     going: new Set(),
     declared: new Map(),
+    orders: new Map(),
     replacements: new Map(),
   };
   clusters.set(cluster, known);
@@ -122,6 +125,27 @@ export function noteBelongs(
   { resourceId, group }: { resourceId: string; group?: string },
 ): void {
   knownOf(cluster).declared.set(resourceId, group);
+}
+
+export function recordMemberOrder(
+  cluster: Cluster,
+  group: string,
+  members: readonly string[],
+): void {
+  knownOf(cluster).orders.set(group, members);
+}
+
+/** The declared order of a group's members. A new member whose position is not known yet is assumed to come first. */
+function declaredOrder(cluster: Cluster, place: LeftGroup): string[] {
+  const { orders, declared } = knownOf(cluster);
+  const order = orders.get(place.id) ?? place.members;
+  const unplaced = [...declared.keys()].filter(
+    (id) =>
+      declared.get(id) === place.id &&
+      !order.includes(id) &&
+      !place.members.includes(id),
+  );
+  return [...unplaced, ...order];
 }
 
 /** What one transaction makes for a group, in its order. */
@@ -284,7 +308,11 @@ export function returnToPlace(
   return [
     ...(isComplete ? removeHolds(holdsWaitingForGroup(cib, group!)) : []),
     ...(isInPlace
-      ? returnTo(cib, resourceId, place, { coming: returning, going })
+      ? returnTo(cib, resourceId, place, {
+          coming: returning,
+          going,
+          order: declaredOrder(cluster, place),
+        })
       : returnDisabled(cluster, cib, { resourceId, group }, replaced)),
     ...returnConstraints(
       cluster,

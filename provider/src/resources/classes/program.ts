@@ -328,6 +328,20 @@ export function groupsInput(): pulumi.Output<string | undefined> {
 }
 
 /**
+ * Tells the provider the members of a resource's group in their order. Pulumi checks the group only after it has created a
+ * replaced member, which must not start ahead of a new predecessor. The provider does not store this input.
+ */
+export function memberOrderInput(
+  group: unknown,
+): pulumi.Output<string | undefined> {
+  const { contents } = currentRun();
+  return atEnd(() => {
+    const members = typeof group === "string" && contents.get(group);
+    return members ? JSON.stringify(members) : undefined;
+  });
+}
+
+/**
  * In preview, tells the provider how many resources it will be asked about: when it has been asked about the last one, it can say
  * what comes of all of them. The provider keeps none of it.
  */

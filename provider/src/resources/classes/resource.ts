@@ -19,6 +19,7 @@ import {
   promiseInput,
   noteAwaited,
   limitsInput,
+  memberOrderInput,
   noteDeclared,
   noteLimit,
   noteGroup,
@@ -202,7 +203,7 @@ export function resourceClass<Args extends CommonArgs, Own>({
           : {}),
         ...(trades ? { __own: ownOfType(type) } : {}),
         ...("group" in args && args.group !== undefined
-          ? { __groups: groupsInput() }
+          ? { __groups: groupsInput(), __order: memberOrderInput(args.group) }
           : {}),
         __limits: limitsInput(where),
         __called: ownName(type, name),
