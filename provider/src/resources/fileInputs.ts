@@ -67,6 +67,14 @@ export function namedFiles<One extends z.ZodType>(one: One) {
     );
 }
 
+/** Folders by their absolute paths. */
+export const folderList = z.array(
+  text(
+    `the absolute path of a folder without "//", "." or "..", such as "/etc/haproxy/certs"`,
+    isPath,
+  ),
+);
+
 function checkPaths(
   names: readonly string[],
   pathOf: (name: string) => string,

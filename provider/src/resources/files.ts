@@ -1,3 +1,4 @@
+import { deleteEverywhere, type Deletion } from "../cluster/files/delete";
 import {
   lookEverywhere,
   type Everywhere,
@@ -123,6 +124,17 @@ function applyFiles(
   last: Last | undefined,
 ): Promise<FilesOutputs> {
   return inTurn(declared.cluster.key, () => bringFiles(declared, last));
+}
+
+/** Deletes files from the nodes, when no rollout is under way: another resource may be writing into one of the folders. */
+export function removeFiles(
+  cluster: Cluster,
+  resource: string,
+  deletion: Deletion,
+): Promise<void> {
+  return inTurn(cluster.key, () =>
+    deleteEverywhere(cluster, resource, deletion),
+  );
 }
 
 /** What the state holds of the last rollout. */

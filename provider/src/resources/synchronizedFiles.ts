@@ -6,12 +6,18 @@ import type {
 } from "./classes/synchronizedFiles";
 import { gateSchema } from "./common";
 import { define, inputsOf } from "./define";
-import { filesLife, permitUpTo, type DeclaredFiles } from "./files";
-import { id, connection } from "./inputs";
+import {
+  filesLife,
+  permitUpTo,
+  removeFiles,
+  type DeclaredFiles,
+} from "./files";
+import { id, connection, flag } from "./inputs";
 import {
   checkPlaceholders,
   command,
   fileMap,
+  folderList,
   withFullModes,
 } from "./fileInputs";
 
@@ -19,6 +25,8 @@ const schema = inputsOf<SynchronizedFilesArgs>()({
   connection,
   resourceId: id,
   files: fileMap,
+  folders: folderList.optional(),
+  removeOnDelete: flag.optional(),
   check: command.optional(),
   activate: command.optional(),
   service: id.optional(),
@@ -27,16 +35,47 @@ const schema = inputsOf<SynchronizedFilesArgs>()({
 
 type Inputs = z.output<typeof schema>;
 
+const life = filesLife(declared);
+
 export const synchronizedFiles = define<SynchronizedFilesOutputs>()({
   name: "synchronizedFiles",
   schema,
   isOutside: true,
   normalise: (inputs) => ({ ...inputs, files: withFullModes(inputs.files) }),
-  ...filesLife(declared),
+  ...life,
+  async apply(inputs, previous) {
+    const applied = await life.apply(inputs, previous);
+    if (previous && inputs.removeOnDelete)
+      await removeDropped(inputs, previous, inputs);
+    return applied;
+  },
+  async remove(state) {
+    if (state.removeOnDelete) await removeDropped(state, state, { files: {} });
+  },
 });
 
+/** Deletes the files and folders that `before` declares and `after` does not. */
+async function removeDropped(
+  { connection, resourceId, activate }: Inputs,
+  before: Pick<Inputs, "files" | "folders">,
+  after: Pick<Inputs, "files" | "folders">,
+): Promise<void> {
+  const paths = Object.keys(before.files).filter(
+    (path) => !(path in after.files),
+  );
+  const folders = (before.folders ?? []).filter(
+    (path) => !after.folders?.includes(path),
+  );
+  if (paths.length + folders.length === 0) return;
+  await removeFiles(clusterOf(connection), resourceId, {
+    paths,
+    folders,
+    activate: activate ? [activate] : [],
+  });
+}
+
 function declared(inputs: Inputs): DeclaredFiles {
-  const { check, activate, service, resourceId } = inputs;
+  const { check, activate, service, resourceId, folders } = inputs;
   const files = Object.entries(inputs.files)
     .sort(([one], [other]) => (one < other ? -1 : 1))
     .map(([path, file]) => ({ path, ...file }));
@@ -44,7 +83,9 @@ function declared(inputs: Inputs): DeclaredFiles {
     cluster: clusterOf(inputs.connection),
     resource: resourceId,
     active: service,
+    folders,
     look: {
+      folders,
       paths: files.map(({ path }) => path),
       texts: [],
       owners: files.map(({ path, owner, group }) => ({ path, owner, group })),

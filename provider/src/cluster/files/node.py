@@ -100,7 +100,16 @@ def bytes_of(text):
 
 
 def look_at(path):
-    folder = parent(path)
+    try:
+        folder = parent(path)
+    except Problem as problem:
+        # The file is absent if all that is missing on the way to it are folders that staging creates.
+        folders, missing = request.get("folders", []), os.path.dirname(path)
+        while missing in folders and not os.path.lexists(missing):
+            if problem.told["kind"] == "no-folder" and missing == problem.told["detail"]:
+                return {"isUnfinished": False}
+            missing = os.path.dirname(missing)
+        raise
     try:
         name = os.path.basename(path)
         leftover = any(exists(beside(path, ending), folder) for ending in ("old", "none"))
@@ -289,6 +298,7 @@ def stage():
         answer = {"failed": [without_root(one, root) for one in failed], "reports": [without_root(one, root) for one in reports]}
         if failed or request["isTrial"]:
             return answer
+        create_folders()
         for path, content, uid, gid, mode in files:
             if path not in request["paths"]:
                 continue
@@ -304,6 +314,40 @@ def stage():
         return answer
     finally:
         shutil.rmtree(root, ignore_errors=True)
+
+
+def create_folders():
+    for path in sorted(request.get("folders", [])):
+        folder = parent(path)
+        try:
+            if not exists(os.path.basename(path), folder):
+                os.mkdir(os.path.basename(path), dir_fd=folder)
+                os.chmod(os.path.basename(path), 0o755, dir_fd=folder)
+        finally:
+            os.close(folder)
+
+
+def delete():
+    """Deletes the files, and then each of the folders that is empty. What is gone already is no error."""
+    count = 0
+    for path in request["paths"] + sorted(request["folders"], reverse=True):
+        try:
+            folder = parent(path)
+        except Problem as problem:
+            if problem.told["kind"] == "no-folder":
+                continue
+            raise
+        try:
+            name = os.path.basename(path)
+            if path in request["paths"]:
+                count += exists(name, folder)
+                for one in [name] + [beside(path, ending) for ending in ("old", "none", "new")]:
+                    remove(one, folder)
+            elif exists(name, folder) and not os.listdir(path):
+                os.rmdir(name, dir_fd=folder)
+        finally:
+            os.close(folder)
+    return activated() if count > 0 else {"failed": []}
 
 
 def without_root(result, root):
@@ -448,7 +492,7 @@ def look():
 
 def run():
     try:
-        return {"look": look, "stage": stage, "commit": commit, "revert": revert, "unstage": unstage, "finish": finish}[request["do"]]()
+        return {"look": look, "stage": stage, "commit": commit, "revert": revert, "unstage": unstage, "finish": finish, "delete": delete}[request["do"]]()
     except Problem as problem:
         return {"problems": [problem.told]}
     except OSError as error:

@@ -40,6 +40,8 @@ export interface Activation {
 export interface Rollout {
   /** The id of the resource; the names beside the files hold it. */
   readonly resource: string;
+  /** Folders that are created if they are missing. */
+  readonly folders?: readonly string[] | undefined;
   /** Commands that have to succeed on each node before anything is replaced on any. */
   readonly checks: readonly (readonly string[])[];
   /** Commands that tell of the copy what the activation has to know. */
@@ -201,14 +203,14 @@ interface Begun {
 }
 
 async function stageEverywhere(
-  { resource, checks, reports = [] }: Rollout,
+  { resource, folders, checks, reports = [] }: Rollout,
   nodes: readonly NodeRollout[],
   isTrial: boolean,
 ): Promise<ReadonlyMap<NodeRollout, readonly Report[]>> {
   const outcomes = await Promise.allSettled(
     nodes.map(({ at, files, paths, builds }) =>
       stageFiles(at.who, at.node, {
-        ...{ files, paths, builds, checks, reports, isTrial },
+        ...{ files, paths, folders, builds, checks, reports, isTrial },
       }),
     ),
   );
@@ -287,7 +289,7 @@ export function isHalfDone(error: unknown): boolean {
   return error instanceof PacemakerError && halfDone.has(error);
 }
 
-function inWords(failed: readonly Failed[]): string {
+export function inWords(failed: readonly Failed[]): string {
   return failed
     .map(
       ({ argv, code, words }) =>

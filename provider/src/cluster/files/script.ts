@@ -38,6 +38,8 @@ export interface Looked {
 
 export interface LookRequest {
   readonly paths: readonly string[];
+  /** Folders that staging will create: a file in one that is missing counts as absent. */
+  readonly folders?: readonly string[] | undefined;
   /** Those of the paths whose text is to come along. */
   readonly texts: readonly string[];
   /** Whose owners and groups have to be known there. */
@@ -50,6 +52,8 @@ export interface StageRequest {
   readonly files: readonly WantedFile[];
   /** What is to be put beside the files that it will replace. */
   readonly paths: readonly string[];
+  /** Folders that are created if they are missing. */
+  readonly folders?: readonly string[] | undefined;
   readonly builds: readonly Build[];
   readonly checks: readonly (readonly string[])[];
   readonly reports: readonly (readonly string[])[];
@@ -148,6 +152,15 @@ export async function revertFiles(
   request: ActivateRequest,
 ): Promise<readonly Failed[]> {
   return activated(who, node, { do: "revert", ...request });
+}
+
+/** Deletes files and then those of the folders that are empty. The commands run only if a file was deleted. */
+export async function deleteFiles(
+  who: Who,
+  node: string,
+  request: ActivateRequest & { readonly folders: readonly string[] },
+): Promise<readonly Failed[]> {
+  return activated(who, node, { do: "delete", ...request });
 }
 
 /** Takes away what was staged and is not to be used. */

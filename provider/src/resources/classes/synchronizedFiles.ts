@@ -18,10 +18,17 @@ export interface SynchronizedFilesArgs extends GateArgs {
   /** A part of the names of temporary files on the nodes. Default: the Pulumi name. */
   resourceId?: pulumi.Input<string> | undefined;
   /**
-   * The files by absolute path. The folders must exist, and no part of a path may be a symbolic link. Existing files
-   * are replaced. A file that is removed from the program, or whose resource is deleted, stays on the nodes.
+   * The files by absolute path. Their folders must exist or be in `folders`, and no part of a path may be a symbolic
+   * link. Existing files are replaced.
    */
   files: pulumi.Input<Record<string, pulumi.Input<SynchronizedFileArgs>>>;
+  /** Folders that are created for the files if they are missing, with the owner root and the mode 0755. Default: none. */
+  folders?: pulumi.Input<pulumi.Input<string>[] | undefined>;
+  /**
+   * Whether a file is deleted from the nodes when it is removed from `files`, or when the resource is deleted. Empty
+   * `folders` are deleted with it, and `activate` runs afterwards. Default false: the files stay.
+   */
+  removeOnDelete?: pulumi.Input<boolean | undefined>;
   /**
    * A command that must succeed on every node before any file is replaced: the absolute path of a program, and its
    * arguments. `{PATH}` stands for the new copy of that file, or of the folder that contains it. The command runs as

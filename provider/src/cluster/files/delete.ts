@@ -1,0 +1,47 @@
+/** Deletes files from every node. */
+import { PacemakerError } from "../../errors";
+import type { Cluster } from "../nodes/members";
+import { warn } from "../report";
+import { lookEverywhere } from "./everywhere";
+import { inWords } from "./rollout";
+import { deleteFiles } from "./script";
+
+export interface Deletion {
+  readonly paths: readonly string[];
+  /** These are removed too, if they are empty afterwards. */
+  readonly folders: readonly string[];
+  /** These commands run on each node where a file was deleted. */
+  readonly activate: readonly (readonly string[])[];
+}
+
+/**
+ * A node that is down keeps its files, and a warning names them.
+ *
+ * @throws PacemakerError if a file could not be deleted, or a command failed.
+ */
+export async function deleteEverywhere(
+  cluster: Cluster,
+  resource: string,
+  deletion: Deletion,
+): Promise<void> {
+  const { nodes, down } = await lookEverywhere(cluster, resource, undefined, {
+    paths: [],
+    texts: [],
+    owners: [],
+    reports: [],
+  });
+  for (const { who, node } of nodes) {
+    const failed = await deleteFiles(who, node, { ...deletion, files: [] });
+    if (failed.length > 0)
+      throw new PacemakerError(
+        "cluster",
+        `${resource}: its files were deleted on ${node}, but then a command failed there:\n${inWords(failed)}`,
+        who.host.address,
+      );
+  }
+  if (down.length > 0 && deletion.paths.length > 0)
+    warn(
+      resource,
+      `${down.join(", ")} is down and keeps these files: ${deletion.paths.join(", ")}. Delete them there by hand.`,
+    );
+}
