@@ -100,6 +100,7 @@ const schema = inputsOf<SystemdResourceArgs>()({
   addresses: z.array(ip).optional(),
   strandedMail: strandedMail.optional(),
   verifySync: flag.optional(),
+  reportCrashes: flag.optional(),
   ...gateSchema,
   ...memberSchema,
 }).superRefine(checkOwnId);

@@ -42,6 +42,11 @@ export interface SystemdResourceArgs
    * Postfix. Default false.
    */
   verifySync?: pulumi.Input<boolean | undefined>;
+  /**
+   * Whether systemd tells Pacemaker at once when the main process of the service ends, so that the recovery does not
+   * wait for the next monitor. This installs a drop-in for the unit on every node. Default false.
+   */
+  reportCrashes?: pulumi.Input<boolean | undefined>;
 }
 
 /** What it shows besides its inputs. */
