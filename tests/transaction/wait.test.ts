@@ -423,3 +423,11 @@ describe("what was observed", () => {
     assert.equal(await observeRecent(cluster), seen, "and right after it");
   });
 });
+
+test("a plan that an idle controller never runs does not fail what has been reached", async () => {
+  const fake = withResource();
+  fake.edit("resource meta a target-role=");
+  fake.planned = `<rsc_action action="move" resource="a" source="node-01" dest="node-02"/>`;
+  const patient = { ...wait, untilSettled: true, timeoutSeconds: 60 };
+  assert.equal(await waitFor(handle(fake), patient), "node-01");
+});

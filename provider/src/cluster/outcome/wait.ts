@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { PacemakerError } from "../../errors";
-import { tellOfWait } from "../report";
+import { tellOfWait, warn } from "../report";
 import type { Plans } from "../../model/simulation";
 import {
   isUnderWay,
@@ -54,6 +54,13 @@ const longestPause = 100;
 const idleBeforeDecided = 1500;
 
 /**
+ * How long the controller may be idle, in ms, before we believe that it will not run what crm_simulate still plans. The controller
+ * does not call the scheduler again after a transition that went as planned, although the scheduler may then want more:
+ * Pacemaker 2.1.5 can plan to move a clone instance to a node that has one already.
+ */
+const idleBeforePlansIgnored = 15_000;
+
+/**
  * How long a wait goes on while no node tells how things stand, in ms: until another designated controller is elected in the place
  * of a lost one, or until the way to the nodes is open again.
  */
@@ -79,6 +86,7 @@ export async function waitFor<Result>(
   const started = Date.now();
   let pause = shortestPause;
   let idleSince: number | undefined;
+  let lastBusy = started;
   let tellAfter = firstTold;
   for (;;) {
     const status = await statusAgain(cluster);
@@ -119,11 +127,21 @@ export async function waitFor<Result>(
       );
     }
     if (elapsed > idleBeforeDecided) {
-      const settled = (await isIdle(cluster, status).catch(unlessLost))
+      const isNowIdle = await isIdle(cluster, status).catch(unlessLost);
+      if (!isNowIdle) lastBusy = Date.now();
+      const settled = isNowIdle
         ? await whenUnplanned(plans(), status, wait.resources)
         : undefined;
       if (!settled) {
         idleSince = undefined;
+        const found =
+          Date.now() - lastBusy > idleBeforePlansIgnored
+            ? reachedDespitePlans(wait, status)
+            : undefined;
+        if (found !== undefined) {
+          forgetObservations(cluster);
+          return found;
+        }
       } else {
         idleSince ??= Date.now();
         const idleFor = Math.max(wait.idleFor ?? 0, idleBeforeDecided);
@@ -145,6 +163,20 @@ export async function waitFor<Result>(
     await sleep(pause);
     pause = Math.min(longestPause, pause * 1.3);
   }
+}
+
+function reachedDespitePlans<Result>(
+  wait: Wait<Result>,
+  status: ClusterStatus,
+): Result | undefined {
+  const result = wait.reached(status);
+  if (result !== undefined)
+    warn(
+      wait.resources.join(", "),
+      `the cluster is idle, but its scheduler still plans an action for it. Pacemaker runs that with the next change or ` +
+        `recheck: "crm_simulate --live-check --run" shows it.`,
+    );
+  return result;
 }
 
 /** The status, as soon as a node tells it again; of a cluster that has let nobody in, the error at once. */
