@@ -3,6 +3,7 @@ export {
   type SmtpStackArgs,
   type SmtpStackMember,
 } from "./components/smtpStack";
+export { type HealthCheckArgs } from "./components/healthCheck";
 export { type Connection } from "./connection";
 export { type ErrorKind } from "./errors";
 export {

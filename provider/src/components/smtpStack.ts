@@ -19,6 +19,11 @@ import {
   type SystemdResourceArgs,
 } from "../resources/classes/systemdResource";
 import type { StandbyKind, TimeoutsArgs } from "../resources/classes/args";
+import {
+  declareHealthCheck,
+  validateHealthCheck,
+  type HealthCheckArgs,
+} from "./healthCheck";
 
 export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
   /** How to reach the cluster. Default: the stack's configuration `pacemaker:connection`. */
@@ -39,6 +44,16 @@ export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
    * the configuration on the nodes is not changed.
    */
   postfix?: PostfixArgs | undefined;
+  /**
+   * Makes the cluster itself notice when Postfix crashes or hangs. systemd reports a crash at once, and a monitor holds
+   * an SMTP dialogue with Postfix. If that fails repeatedly, the address moves to a node where it passes. This installs
+   * a resource agent and a systemd drop-in on every node. Default: Pacemaker only asks systemd whether the unit is
+   * active.
+   *
+   * @example
+   * healthCheck: {}
+   */
+  healthCheck?: HealthCheckArgs | undefined;
   /**
    * Further members of the group, such as a second address or a milter: their `resourceId` outputs. Create them with
    * `group` set to the id of the group, `NAME-stack`. They start after Postfix, in this order. A member with
@@ -72,6 +87,8 @@ export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
         service?: pulumi.Input<string | undefined>;
         /** The id of the group. */
         group?: pulumi.Input<string | undefined>;
+        /** The id of the health check. Default `NAME_check`. */
+        check?: pulumi.Input<string | undefined>;
       }
     | undefined;
   /**
@@ -188,6 +205,8 @@ export class SmtpStack extends pulumi.ComponentResource {
       throw new pulumi.RunError(
         `${name}: cidrNetmask is missing: it must be the length of the address's network prefix in bits, such as 24.`,
       );
+    if (args.healthCheck !== undefined)
+      validateHealthCheck(name, args.healthCheck);
     // Without the arguments: they would stand in the state a second time.
     super("pacemaker:index:SmtpStack", name, {}, options);
     const parent = { parent: this };
@@ -201,6 +220,7 @@ export class SmtpStack extends pulumi.ComponentResource {
       ip: givenOr(args.ids?.ip, idOf("_ip")),
       service: givenOr(args.ids?.service, idOf("_service")),
       group: givenOr(args.ids?.group, idOf("-stack")),
+      check: givenOr(args.ids?.check, idOf("_check")),
     };
     const common = {
       connection,
@@ -212,6 +232,7 @@ export class SmtpStack extends pulumi.ComponentResource {
       maxDisruption: args.maxDisruption,
     };
     const { strandedMail } = args;
+    const listeningPorts = portsOf(args.listeningPorts);
 
     this.floatingIp = new FloatingIp(
       `${name}_ip`,
@@ -241,6 +262,16 @@ export class SmtpStack extends pulumi.ComponentResource {
         },
         parent,
       );
+    const checked = {
+      ...{ connection, ids, listeningPorts },
+      ...{ adopt: args.adopt, ip: args.ip, floatingIp: this.floatingIp },
+    };
+    const dependsOn = [
+      ...(this.configuration ? [this.configuration] : []),
+      ...(args.healthCheck
+        ? declareHealthCheck(name, args.healthCheck, checked, this)
+        : []),
+    ];
     this.service = new SystemdResource(
       `${name}_service`,
       {
@@ -253,11 +284,9 @@ export class SmtpStack extends pulumi.ComponentResource {
         ...hotService(args),
         strandedMail,
         verifySync: args.verifySync,
+        ...(args.healthCheck ? { reportCrashes: true } : {}),
       },
-      {
-        ...parent,
-        ...(this.configuration ? { dependsOn: [this.configuration] } : {}),
-      },
+      { ...parent, dependsOn },
     );
     this.group = new ResourceGroup(
       `${name}-stack`,
@@ -272,7 +301,7 @@ export class SmtpStack extends pulumi.ComponentResource {
           args.standby,
         ),
         standby: args.standby,
-        listeningPorts: portsOf(args.listeningPorts),
+        listeningPorts,
         adopt: args.adopt,
         rollback: args.rollback,
         verify: args.verify,

@@ -5,6 +5,9 @@ import { configuredConnection } from "./configuration";
 import { schema } from "./package";
 import { configuredVersion } from "./service";
 
+const postfixParts = ["main", "master", "maps", "tls", "files"];
+const healthCheckParts = ["interval", "timeout", "failures", "port"];
+
 /**
  * Makes a component for a program in another language.
  *
@@ -23,7 +26,8 @@ export function constructed(
   const args = {
     ...inputs,
     connection: inputs.connection ?? configuredConnection(),
-    postfix: withParts(inputs.postfix),
+    postfix: withParts(inputs.postfix, postfixParts),
+    healthCheck: withParts(inputs.healthCheck, healthCheckParts),
   } as unknown as SmtpStackArgs;
   const stack = new SmtpStack(name, args, {
     ...options,
@@ -43,14 +47,13 @@ const inSameProcess: pulumi.ResourceTransformation = ({ props, opts }) => ({
   opts: { ...opts, version: configuredVersion() },
 });
 
-/** The component looks at the parts of Postfix's configuration, each of which may come later, but not at all of it. */
-function withParts(postfix: unknown): unknown {
-  if (!pulumi.Output.isInstance(postfix)) return postfix;
-  const parts = ["main", "master", "maps", "tls", "files"];
+/** Turns an Output of an object into an object of Outputs: the component must know at once whether the input is set. */
+function withParts(input: unknown, parts: readonly string[]): unknown {
+  if (!pulumi.Output.isInstance(input)) return input;
   return Object.fromEntries(
     parts.map((part) => [
       part,
-      postfix.apply((all) => (all as Record<string, unknown>)[part]),
+      input.apply((all) => (all as Record<string, unknown>)[part]),
     ]),
   );
 }

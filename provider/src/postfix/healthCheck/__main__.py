@@ -1,0 +1,184 @@
+"""The OCF agent of an SmtpStack's health check. It runs as a clone on every node.
+
+Its monitor never fails because of Postfix. It publishes the result as a transient node attribute:
+
+    passed   Postfix has answered on this node.
+    failing  A dialogue has failed, and the next attempts are under way.
+    failed   All attempts have failed. This node is no candidate for a move.
+    banned   The same, and a location rule keeps the address off this node. This is used in cold standby only.
+"""
+
+import os
+import sys
+import syslog
+import time
+from pathlib import Path
+from typing import Optional
+
+import cluster
+from probe import probe
+
+OCF_SUCCESS = 0
+OCF_ERR_UNIMPLEMENTED = 3
+OCF_NOT_RUNNING = 7
+
+BAN_SECONDS = 600
+# The time that a result needs to reach the other nodes.
+PROPAGATION_SECONDS = 0.5
+
+METADATA = """<?xml version="1.0"?>
+<resource-agent name="{name}" version="1.0">
+<version>1.1</version>
+<longdesc lang="en">Holds an SMTP dialogue with the local Postfix, and moves its address if that fails repeatedly.
+It is installed by the healthCheck input of pulumi-pacemaker's SmtpStack.</longdesc>
+<shortdesc lang="en">SMTP health check</shortdesc>
+<parameters>
+{parameters}
+</parameters>
+<actions>
+<action name="start" timeout="60s"/>
+<action name="stop" timeout="60s"/>
+<action name="monitor" timeout="120s" interval="5s"/>
+<action name="meta-data" timeout="5s"/>
+</actions>
+</resource-agent>"""
+
+PARAMETER = """<parameter name="{0}" required="1">
+<longdesc lang="en">{2}</longdesc><shortdesc lang="en">{2}</shortdesc><content type="{1}"/>
+</parameter>"""
+
+PARAMETERS = (
+    ("service", "string", "The id of the resource that runs Postfix"),
+    ("address", "string", "The id of the resource that holds the floating address"),
+    ("ip", "string", "The floating address"),
+    ("port", "integer", "The TCP port of the dialogue"),
+    ("timeout", "integer", "The seconds to wait for each reply"),
+    ("failures", "integer", "How many dialogues must fail in a row"),
+)
+
+
+def option(name: str) -> str:
+    return os.environ["OCF_RESKEY_" + name]
+
+
+class HealthCheck:
+    def __init__(self, check: str, state_folder: Path) -> None:
+        self.check = check
+        self.node = option("CRM_meta_on_node")
+        self.service = option("service")
+        self.address = option("address")
+        # This file is as old as the ban. It has content once the check has passed on another node.
+        self.ban_file = state_folder / f"{check}.ban"
+        self.status = cluster.Status(check, self.service)
+
+    def monitor(self, interval: float) -> None:
+        timeout = float(option("timeout"))
+        started = time.monotonic()
+        for attempt in range(1, int(option("failures")) + 1):
+            if self.node not in self.status.running:
+                return self.while_idle()
+            problem = probe(option("ip"), int(option("port")), timeout)
+            if problem is None:
+                return self.publish("passed")
+            syslog.syslog(syslog.LOG_WARNING, f"the SMTP dialogue with {self.service} failed: {problem}")
+            # A refused connection fails at once. The attempts must not all fall into one short restart.
+            self.refresh_at(started + attempt * timeout)
+            if self.node in self.status.running and self.result() not in ("failed", "banned"):
+                self.publish("failing")
+        if self.status.is_cloned:
+            # If the fault has hit the other nodes too, each of them has said so by this time.
+            self.refresh_at(max(started + interval + timeout, time.monotonic()) + PROPAGATION_SECONDS)
+        if self.node not in self.status.running:
+            return self.while_idle()
+        return self.leave_node()
+
+    def leave_node(self) -> None:
+        """Has Pacemaker take the service from this node, but only if another node can serve clients."""
+        status = self.status
+        untried = {node for node in status.nodes if status.results.get(node) not in ("failed", "banned")}
+        candidates = (status.passing() if status.is_cloned else untried) - {self.node}
+        if not candidates or not cluster.would_serve(self.address, self.service, status.nodes - candidates):
+            syslog.syslog(syslog.LOG_ERR, f"{self.service} stays on this node: no other node is better")
+            self.publish("failed")
+        elif status.is_cloned:
+            syslog.syslog(syslog.LOG_ERR, f"reporting {self.service} as failed on this node")
+            cluster.report_failure(self.service, self.node)
+            self.publish("failed")
+        else:
+            syslog.syslog(syslog.LOG_ERR, f"moving {self.service} away from this node")
+            self.ban_file.write_text("")
+            self.publish("banned")
+
+    def while_idle(self) -> None:
+        """Forgets the last result. A failure is kept until the check passes elsewhere, so each node is tried once."""
+        if self.result() == "banned":
+            self.review_ban()
+        elif self.result() != "failed" or self.status.passing():
+            self.publish(None)
+
+    def review_ban(self) -> None:
+        """Lifts the ban when it has expired, or when the other nodes can no longer serve clients."""
+        if not self.ban_file.exists():
+            self.ban_file.write_text("")
+        ban = self.ban_file.stat()
+        has_passed_elsewhere = ban.st_size > 0 or bool(self.status.passing())
+        is_failing_elsewhere = any(self.status.results.get(node) == "failed" for node in self.status.running)
+        if (
+            time.time() - ban.st_mtime > BAN_SECONDS
+            or is_failing_elsewhere
+            or not cluster.would_serve(self.address, self.service, [])
+        ):
+            syslog.syslog(syslog.LOG_NOTICE, f"{self.service} may run on this node again")
+            self.publish(None if has_passed_elsewhere else "failed")
+        elif has_passed_elsewhere and ban.st_size == 0:
+            self.ban_file.write_text("passed elsewhere")
+            os.utime(str(self.ban_file), (ban.st_atime, ban.st_mtime))
+
+    def refresh_at(self, moment: float) -> None:
+        time.sleep(max(0.0, moment - time.monotonic()))
+        self.status = cluster.Status(self.check, self.service)
+
+    def result(self) -> Optional[str]:
+        return self.status.results.get(self.node)
+
+    def publish(self, result: Optional[str]) -> None:
+        # Each change of an attribute makes the scheduler run.
+        if result != self.result():
+            cluster.publish(self.check, result)
+
+
+def act(action: str, check: str) -> int:
+    if action == "meta-data":
+        print(METADATA.format(name=check, parameters="\n".join(PARAMETER.format(*one) for one in PARAMETERS)))
+        return OCF_SUCCESS
+    if action == "validate-all":
+        return OCF_SUCCESS
+    state_folder = Path(os.environ.get("HA_RSCTMP", "/run/resource-agents"))
+    started_file = state_folder / f"{check}.started"
+    if action == "start":
+        state_folder.mkdir(exist_ok=True)
+        started_file.touch()
+        return OCF_SUCCESS
+    if action not in ("stop", "monitor"):
+        return OCF_ERR_UNIMPLEMENTED
+    if action == "monitor" and not started_file.exists():
+        return OCF_NOT_RUNNING
+    interval = int(os.environ.get("OCF_RESKEY_CRM_meta_interval", "0")) / 1000
+    try:
+        if action == "stop":
+            for file in (started_file, state_folder / f"{check}.ban"):
+                if file.exists():
+                    file.unlink()
+            cluster.publish(check, None)
+        elif interval > 0:
+            HealthCheck(check, state_folder).monitor(interval)
+    except Exception as error:
+        # A failed operation could get the node fenced, so an error of the check itself is only logged.
+        syslog.syslog(syslog.LOG_ERR, f"the {action} operation could not finish: {error!r}")
+    return OCF_SUCCESS
+
+
+if __name__ == "__main__":
+    os.environ["PATH"] = "/usr/sbin:/usr/bin:/sbin:/bin"
+    syslog.openlog(sys.argv[1], 0, syslog.LOG_DAEMON)
+    sys.exit(act(sys.argv[2] if len(sys.argv) > 2 else "", sys.argv[1]))
