@@ -208,6 +208,7 @@ function monitorTimeout({
   timeout: number;
   failures: number;
 }): string {
-  const forCommands = 60;
-  return `${failures * 5 * timeout + parseDuration(interval)! / 1000 + forCommands}s`;
+  const forSlowNodes = 90;
+  const forOtherNodes = parseDuration(interval)! / 1000 + timeout;
+  return `${failures * 5 * timeout + forOtherNodes + forSlowNodes}s`;
 }

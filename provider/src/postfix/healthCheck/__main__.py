@@ -23,8 +23,9 @@ OCF_ERR_UNIMPLEMENTED = 3
 OCF_NOT_RUNNING = 7
 
 BAN_SECONDS = 600
-# The time that a result needs to reach the other nodes.
-PROPAGATION_SECONDS = 0.5
+# How much longer than usual another node may take to publish its next result.
+SLOW_NODE_SECONDS = 20
+POLL_SECONDS = 0.2
 
 METADATA = """<?xml version="1.0"?>
 <resource-agent name="{name}" version="1.0">
@@ -83,14 +84,30 @@ class HealthCheck:
             syslog.syslog(syslog.LOG_WARNING, f"the SMTP dialogue with {self.service} failed: {problem}")
             # A refused connection fails at once. The attempts must not all fall into one short restart.
             self.refresh_at(started + attempt * timeout)
-            if self.node in self.status.running and self.result() not in ("failed", "banned"):
-                self.publish("failing")
+            if attempt == 1 and self.node in self.status.running:
+                self.announce_failure()
         if self.status.is_cloned:
-            # If the fault has hit the other nodes too, each of them has said so by this time.
-            self.refresh_at(max(started + interval + timeout, time.monotonic()) + PROPAGATION_SECONDS)
+            self.await_other_nodes(time.monotonic() + interval + timeout + SLOW_NODE_SECONDS)
         if self.node not in self.status.running:
             return self.while_idle()
         return self.leave_node()
+
+    def announce_failure(self) -> None:
+        """Deletes the other nodes' "passed", which may be older than the fault. A healthy node sets it again."""
+        others = self.status.passing() - {self.node}
+        for node in others:
+            cluster.publish(self.check, node, None)
+        if others or self.result() not in ("failed", "banned"):
+            self.publish("failing")
+
+    def await_other_nodes(self, deadline: float) -> None:
+        """Waits until another node has passed a new dialogue, or all have failed one."""
+        while self.node in self.status.running and time.monotonic() < deadline:
+            others = [self.status.results.get(node) for node in self.status.running - {self.node}]
+            # Our own result was published after the deletions, so a status that shows it shows those too.
+            if self.result() in ("failing", "failed") and ("passed" in others or None not in others):
+                return
+            self.refresh_at(time.monotonic() + POLL_SECONDS)
 
     def leave_node(self) -> None:
         """Has Pacemaker take the service from this node, but only if another node can serve clients."""
@@ -144,7 +161,7 @@ class HealthCheck:
     def publish(self, result: Optional[str]) -> None:
         # Each change of an attribute makes the scheduler run.
         if result != self.result():
-            cluster.publish(self.check, result)
+            cluster.publish(self.check, self.node, result)
 
 
 def act(action: str, check: str) -> int:
@@ -169,7 +186,7 @@ def act(action: str, check: str) -> int:
             for file in (started_file, state_folder / f"{check}.ban"):
                 if file.exists():
                     file.unlink()
-            cluster.publish(check, None)
+            cluster.publish(check, option("CRM_meta_on_node"), None)
         elif interval > 0:
             HealthCheck(check, state_folder).monitor(interval)
     except Exception as error:

@@ -53,9 +53,9 @@ class Status:
         return {node for node in self.running if self.results.get(node) == "passed"}
 
 
-def publish(check: str, result: Optional[str]) -> None:
-    """Sets the check's transient attribute on this node, or deletes it."""
-    run(["attrd_updater", "--name", check] + (["--update", result] if result else ["--delete"]))
+def publish(check: str, node: str, result: Optional[str]) -> None:
+    """Sets the check's transient attribute on a node, or deletes it."""
+    run(["attrd_updater", "--name", check, "--node", node] + (["--update", result] if result else ["--delete"]))
 
 
 def report_failure(service: str, node: str) -> None:

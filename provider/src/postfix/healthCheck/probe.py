@@ -106,7 +106,7 @@ def is_in_session(sockets: List[TcpSocket], own_port: str) -> bool:
 
 
 def is_busy(sockets: List[TcpSocket], host: str, timeout: float) -> bool:
-    """Whether the master works, and a running child of it serves a client. That client may be us, held by postscreen."""
+    """Whether the master works, and a running child of it has a client. That may be us, held by postscreen."""
     listeners = [one for one in sockets if one.is_listening]
     exact = [one for one in listeners if one.local_host == host]
     wildcard = [one for one in listeners if one.local_host in ("*", "0.0.0.0", "::")]

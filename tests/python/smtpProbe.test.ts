@@ -1,0 +1,68 @@
+/** The dialogue of the health check, on Python 3.6 and against servers on the loopback address. */
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { once } from "node:events";
+import { createServer, type AddressInfo, type Socket } from "node:net";
+import { join } from "node:path";
+import { test } from "node:test";
+import { promisify } from "node:util";
+import { ensurePython36 } from "../../scripts/testing/python36";
+import { needsPython36 } from "./node";
+
+const folder = join(__dirname, "../../provider/src/postfix/healthCheck");
+
+const replying =
+  (greeting: string, ...replies: string[]) =>
+  (client: Socket) => {
+    client.write(greeting);
+    client.on("data", () => client.write(replies.shift() ?? ""));
+  };
+
+const cases: [string, (client: Socket) => void, string, string][] = [
+  [
+    "replies of several lines pass",
+    replying("220-a\r\n220 a\r\n", "250-a\r\n250 SIZE\r\n", "221 Bye\r\n"),
+    "None",
+    "EHLO localhost\r\nQUIT\r\n",
+  ],
+  ["a refusal by policy passes", replying("554 No\r\n"), "None", ""],
+  ["silence fails", replying(""), "timed out", ""],
+  [
+    "nothing is sent before the greeting has ended",
+    replying("220-wait\r\n"),
+    "timed out",
+    "",
+  ],
+  [
+    "no reply to EHLO fails",
+    replying("220 a\r\n"),
+    "timed out",
+    "EHLO localhost\r\n",
+  ],
+  [
+    "a connection that is closed at once fails",
+    (client) => client.end(),
+    "the connection was closed without a reply",
+    "",
+  ],
+];
+
+for (const [title, serve, expected, sent] of cases)
+  test(title, needsPython36, async (t) => {
+    let received = "";
+    const server = createServer((client) => {
+      client.on("data", (data) => (received += data.toString()));
+      serve(client);
+    }).listen(0, "127.0.0.1");
+    t.after(() => server.close());
+    await once(server, "listening");
+    const { port } = server.address() as AddressInfo;
+    const timeout = expected === "timed out" ? 1 : 30;
+    const script = `import probe; print(probe.probe("127.0.0.1", ${port}, ${timeout}))`;
+    const { stdout } = await promisify(execFile)(
+      await ensurePython36(console.log),
+      ["-B", "-c", script],
+      { cwd: folder, env: { PATH: "/usr/sbin:/usr/bin:/sbin:/bin" } },
+    );
+    assert.deepEqual([stdout.trim(), received], [expected, sent]);
+  });
