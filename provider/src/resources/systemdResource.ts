@@ -29,7 +29,7 @@ import {
   refuseMissingInstance,
 } from "../cluster/nodes/postfix";
 import { warnOfDifferences } from "../cluster/nodes/sync";
-import { findUnit } from "../cluster/nodes/units";
+import { findUnit, type UnitOnNodes } from "../cluster/nodes/units";
 import {
   refuseToStrand,
   unitIn,
@@ -49,6 +49,17 @@ import type {
   SystemdResourceOutputs,
 } from "./classes/systemdResource";
 import { gateSchema, memberSchema } from "./common";
+import {
+  checkCrashReport,
+  deleteCrashReport,
+  describeCrashReport,
+  involvesCrashReport,
+  planCrashReportRemoval,
+  readCrashReport,
+  withCrashReport,
+  type CrashReportState,
+  type Registration,
+} from "./crashReport";
 import { define, inputsOf } from "./define";
 import { foretellPrimitive } from "./foresee";
 import {
@@ -106,16 +117,19 @@ const schema = inputsOf<SystemdResourceArgs>()({
 }).superRefine(checkOwnId);
 
 type Inputs = z.output<typeof schema>;
-type Outputs = Partial<SystemdResourceOutputs>;
+type Outputs = Partial<SystemdResourceOutputs> & CrashReportState;
 
-export const systemdResource = define<SystemdResourceOutputs>()({
+export const systemdResource = define<
+  SystemdResourceOutputs & CrashReportState
+>()({
   name: "systemdResource",
   schema,
 
   normalise(inputs: Properties): Properties {
     const { unit: name } = inputs;
+    const { reportCrashes, ...others } = inputs;
     return {
-      ...withoutCold(inputs),
+      ...withoutCold(reportCrashes === false ? others : inputs),
       ...(typeof name === "string"
         ? { unit: name.replace(/(?<=.)\.service$/, "") }
         : {}),
@@ -158,6 +172,13 @@ export const systemdResource = define<SystemdResourceOutputs>()({
     if (!last || !runsOtherUnit(agent, wanted))
       planPrimitive(others, wanted, last);
     await whyDown({ ...observation, cib: others }, inputs, units);
+    const crashReport = await checkCrashReport(
+      inputs,
+      known,
+      registrationOf(agent, declaredAfter(inputs, known, units), units.unit),
+      previewWasSeen() ? sayNothing : warnOnce(cluster),
+    );
+    if (!previewWasSeen()) describeCrashReport(crashReport);
   },
 
   async apply(inputs, previous) {
@@ -170,14 +191,20 @@ export const systemdResource = define<SystemdResourceOutputs>()({
     }
   },
 
-  foretell: (inputs, previous, isReplacement) => {
+  async foretell(inputs, previous, isReplacement) {
     const cluster = clusterOf(inputs.connection);
-    return foretellPrimitive(
-      cluster,
-      previous.resourceId,
-      isReplacement,
-      (observation) => foresee(cluster, observation, inputs, previous),
-    );
+    await Promise.all([
+      foretellPrimitive(
+        cluster,
+        previous.resourceId,
+        isReplacement,
+        (observation) => foresee(cluster, observation, inputs, previous),
+      ),
+      // The check, or the change itself, reports an error.
+      foretellCrashReport(inputs, previous, isReplacement).catch(
+        () => undefined,
+      ),
+    ]);
   },
 
   async remind(state, mayAsk) {
@@ -185,7 +212,8 @@ export const systemdResource = define<SystemdResourceOutputs>()({
     if (mayAsk) await compareNodes(state);
   },
 
-  isUnfinished: (state) => (state.pendingNodes ?? []).length > 0,
+  isUnfinished: (state) =>
+    (state.pendingNodes ?? []).length > 0 || state.drift !== undefined,
 
   async settle(inputs) {
     const cluster = clusterOf(inputs.connection);
@@ -220,6 +248,7 @@ export const systemdResource = define<SystemdResourceOutputs>()({
     return {
       ...state,
       ...outputOf(queues),
+      ...(await readCrashReport({ ...state, registeredUnit })),
       unit:
         registeredUnit === state.registeredUnit ? state.unit : registeredUnit,
       registeredUnit,
@@ -245,11 +274,13 @@ export const systemdResource = define<SystemdResourceOutputs>()({
       undoes || isMadeAnew(state) || !found || wasLooked(cluster, resourceId);
     if (!isLooked)
       await refuseToStrand(cluster, resourceId, unit, state.strandedMail);
+    const crashReport = await planCrashReportRemoval(state, unit);
     await removeDeclared(
       cluster,
       declared(state, state.registeredUnit ?? state.unit),
       isBackSoon(state, undoes === true),
     );
+    await deleteCrashReport(crashReport);
     // What ran by itself before it was the cluster's does so again.
     const said =
       undoes && (await prepared.get(cluster)?.get(resourceId)?.undo());
@@ -311,6 +342,52 @@ function declared(
   };
 }
 
+/** What was taken over stays as it is, until the program says otherwise. */
+function declaredAfter(
+  inputs: Inputs,
+  previous: Inputs | undefined,
+  units: UnitOnNodes,
+): Declared {
+  const keepsWrapper =
+    !previous || previous.followWrapper === inputs.followWrapper;
+  return declared(
+    inputs,
+    units.unit,
+    keepsWrapper ? units.declared : units.unit,
+  );
+}
+
+/** @param agent the resource's agent in the CIB; empty if it is not there */
+function registrationOf(
+  agent: string,
+  wanted: Declared,
+  unit: string,
+): Registration {
+  const isRegistered = wanted.agents.includes(agent);
+  return { unit: isRegistered ? unitOf(agent) : unit, isRegistered };
+}
+
+/** Describes what `examine` does not see: the files of a resource that is replaced, and what is left to do for the same inputs. */
+async function foretellCrashReport(
+  inputs: Inputs,
+  previous: Inputs & Outputs,
+  isReplacement: boolean,
+): Promise<void> {
+  if (!involvesCrashReport(inputs, previous)) return;
+  const unit = previous.registeredUnit ?? previous.unit;
+  if (isReplacement)
+    describeCrashReport(await planCrashReportRemoval(previous, unit));
+  else if (isSameUnit(inputs, previous))
+    describeCrashReport(
+      await checkCrashReport(
+        inputs,
+        previous,
+        { unit, isRegistered: true },
+        sayNothing,
+      ),
+    );
+}
+
 /** What it was. A member may stand in our clone still: its group comes after it, and a run may have ended in between. */
 const lastDeclared = (was: Inputs, unit: string): Declared => ({
   ...declared(was, unit),
@@ -341,14 +418,7 @@ async function register(
     warnOnce(cluster),
   );
   await checkPostfix(cluster, before.status, inputs, units.unit);
-  const wanted = declared(
-    inputs,
-    units.unit,
-    // What was taken over stays as it is, until the program says otherwise.
-    !previous || previous.followWrapper === inputs.followWrapper
-      ? units.declared
-      : units.unit,
-  );
+  const wanted = declaredAfter(inputs, previous, units);
   const last = previous
     ? lastDeclared(previous, previous.registeredUnit ?? previous.unit)
     : inputs.adopt === "update"
@@ -376,42 +446,53 @@ async function register(
       `runs ${agent}, which is an empty wrapper: it counts as running whatever becomes of ${units.unit}; left so. ` +
         `Set unit to "${units.unit}" to have that one run instead.`,
     );
+  const registration = registrationOf(agent, wanted, units.unit);
+  const crashReport = await checkCrashReport(
+    inputs,
+    previous,
+    registration,
+    warnOnce(cluster),
+  );
   const queues = queuesOn(cluster, [...units.starters.keys()], units.unit);
   const preparation = unitOff(cluster, inputs, units);
   const all = prepared.get(cluster) ?? new Map<string, Preparation>();
   prepared.set(cluster, all.set(resourceId, preparation));
-  await prepareMember(cluster, inputs, previous);
-  if (isOtherUnit) {
-    // It changes the cluster itself.
-    announcement.end();
-    // Each stops what comes after it in its group, and starts that again.
-    await inTurn(`${cluster.key} ${inputs.group ?? resourceId}`, () =>
-      changeUnit(cluster, resourceId, units.unit, plan, preparation),
-    );
-  }
-  const { cib } = await transact(cluster, resourceId, plan, {
-    announcement,
-    preparation,
-    group: inputs.group,
-    makes: resourceId,
-  });
-  // Where the configuration is as it should be, the nodes may not be.
-  await preparation.run();
-  await tryAgain(cluster, resourceId, before.status);
-  await freeLeftAlone(cluster, before.status, [resourceId]);
-  const { existed, isStaged } = await madeMember(cluster, cib, inputs);
+  const change = async () => {
+    await prepareMember(cluster, inputs, previous);
+    if (isOtherUnit) {
+      // It changes the cluster itself.
+      announcement.end();
+      // Each stops what comes after it in its group, and starts that again.
+      await inTurn(`${cluster.key} ${inputs.group ?? resourceId}`, () =>
+        changeUnit(cluster, resourceId, units.unit, plan, preparation),
+      );
+    }
+    const { cib } = await transact(cluster, resourceId, plan, {
+      announcement,
+      preparation,
+      group: inputs.group,
+      makes: resourceId,
+    });
+    // Where the configuration is as it should be, the nodes may not be.
+    await preparation.run();
+    await tryAgain(cluster, resourceId, before.status);
+    await freeLeftAlone(cluster, before.status, [resourceId]);
+    return madeMember(cluster, cib, inputs);
+  };
+  const done = await withCrashReport(crashReport, change);
+  const { existed, isStaged } = done.result;
+  const pendingNodes = [
+    ...new Set([...units.pendingNodes, ...done.pendingNodes]),
+  ];
   return {
     existed,
     isStaged,
     outputs: {
       ...(await queues),
       // Also where it does not start: what the next change stops depends on it.
-      registeredUnit: wanted.agents.includes(agent)
-        ? unitOf(agent)
-        : units.unit,
-      ...(units.pendingNodes.length > 0
-        ? { pendingNodes: [...units.pendingNodes] }
-        : {}),
+      registeredUnit: registration.unit,
+      ...(pendingNodes.length > 0 ? { pendingNodes } : {}),
+      ...done.state,
     },
   };
 }
