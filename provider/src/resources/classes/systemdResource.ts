@@ -44,7 +44,8 @@ export interface SystemdResourceArgs
   verifySync?: pulumi.Input<boolean | undefined>;
   /**
    * Whether systemd tells Pacemaker at once when the main process of the service ends, so that the recovery does not
-   * wait for the next monitor. This installs a drop-in for the unit on every node. Default false.
+   * wait for the next monitor. This installs a drop-in for the unit on every node, which needs root. Turning it on
+   * does not restart the service; on Debian 12, a running Postfix is reloaded once. Default false.
    */
   reportCrashes?: pulumi.Input<boolean | undefined>;
 }
@@ -57,7 +58,10 @@ export interface SystemdResourceOutputs {
    * alias of.
    */
   registeredUnit: string;
-  /** Nodes that were offline. The unit is not stopped and disabled there yet: the next `pulumi up` does it. */
+  /**
+   * Nodes that were offline. The unit is not stopped and disabled there yet, and the drop-in of `reportCrashes` may be
+   * out of date: the next `pulumi up` does both.
+   */
   pendingNodes: string[] | undefined;
   /**
    * Only for a unit of Postfix: the mail queue of each node, also of nodes where Postfix does not run, at the time of

@@ -1,0 +1,37 @@
+/** What the tests of `reportCrashes` look at on the nodes. */
+import type { Lab } from "../../../lab";
+import { onEveryNode, onNode } from "./cluster";
+
+export const everywhere = (lab: Lab, text: string): Record<string, string> =>
+  Object.fromEntries(lab.nodes.map(({ name }) => [name, text]));
+
+/** By node: our files in systemd's folders, and the drop-in folders of these units. */
+export function filesOnNodes(lab: Lab, units: string) {
+  return onEveryNode(
+    lab,
+    `find /etc/systemd/system /run/systemd/system -name '*pulumi-pacemaker*' -o -path '/etc/*/${units}.service.d' | sort`,
+  );
+}
+
+/** What `filesOnNodes` gives for a node that has the drop-in. */
+export function installed(resource: string, unit: string): string {
+  const folder = `/etc/systemd/system/${unit}.service.d`;
+  const file = `${folder}/pulumi-pacemaker-${resource}`;
+  return `${folder}\n${file}.conf\n${file}.sh\n`;
+}
+
+/** The number of failures that Pacemaker has counted from reports, as opposed to monitors. */
+export async function reportedFailures(lab: Lab, resource: string) {
+  const status = await onNode(lab, "node-01", "cibadmin", "-Q", "-o", "status");
+  const counts = new RegExp(
+    `name="fail-count-${resource}#asyncmon_0" value="(\\d+)"`,
+    "g",
+  );
+  return [...status.matchAll(counts)].reduce((sum, [, n]) => sum + +n!, 0);
+}
+
+/** The number of reports that the script has logged on a node. */
+export async function loggedReports(lab: Lab, node: string) {
+  const count = `journalctl --sync; journalctl -b -o cat | grep -c 'ended without a request' || true`;
+  return Number(await onNode(lab, node, "sh", "-c", count));
+}

@@ -1,0 +1,141 @@
+/** `reportCrashes` for a service that is in no group. The monitor runs once an hour, so only a report starts a recovery. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { startNode, stopNode, waitMissed, waitOnline } from "../../../lab";
+import {
+  eventually,
+  failedWith,
+  makeProject,
+  nothingChanged,
+  onEveryNode,
+  onLab,
+  onNode,
+  succeeded,
+  suitesOr,
+  whereAre,
+} from "../harness";
+import {
+  everywhere,
+  filesOnNodes,
+  installed,
+  loggedReports,
+  reportedFailures,
+} from "../harness/crashReport";
+
+const units = {
+  // It ignores SIGTERM, so every requested stop ends with SIGKILL. SIGHUP is a clean exit for systemd.
+  "app-one": `ExecStart=/bin/sh -c "trap '' TERM; exec sleep infinity"
+TimeoutStopSec=1
+User=nobody
+PrivateNetwork=yes
+PrivateDevices=yes
+ProtectSystem=strict
+NoNewPrivileges=yes`,
+  "app-two": "ExecStart=/bin/sleep infinity",
+  "app-oneshot": "Type=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true",
+  "app-broken": "Type=exec\nExecStart=/nonexistent",
+};
+
+const writeUnits = Object.entries(units)
+  .map(
+    ([name, text]) =>
+      `cat >/etc/systemd/system/${name}.service <<'END'\n[Service]\n${text}\nEND\n`,
+  )
+  .join("");
+
+const program = (inputs: object) =>
+  `new pacemaker.SystemdResource("app", { connection, reportCrashes: true, monitorInterval: "3600s", ...${JSON.stringify(inputs)} });`;
+
+for (const suite of suitesOr("bookworm"))
+  onLab(suite, "reportCrashes of a plain resource", (lab) => {
+    const files = () => filesOnNodes(lab(), "app-*");
+    const sh = (node: string, script: string) =>
+      onNode(lab(), node, "sh", "-ec", script);
+
+    test("reports only an end that nobody requested, where Pacemaker manages the service", async (t) => {
+      await onEveryNode(lab(), `${writeUnits}systemctl daemon-reload`);
+      const project = await makeProject(t, lab(), {
+        program: program({ unit: "app-oneshot" }),
+      });
+      failedWith(
+        await project.preview(),
+        "app: reportCrashes cannot work for app-oneshot.service on node-01, node-02, node-03: the unit has no main process",
+      );
+      project.writeProgram(program({ unit: "app-one" }));
+      succeeded(await project.up());
+      const active = await whereAre(lab(), ["app"]);
+      const passive = active === "node-01" ? "node-02" : "node-01";
+      const end = async (node: string, signal: string) => {
+        await sh(
+          node,
+          `kill -${signal} $(systemctl show --value -p MainPID app-one)`,
+        );
+        await eventually("the end of the unit", () =>
+          sh(node, "systemctl is-active app-one | grep -xE 'failed|inactive'"),
+        );
+      };
+      const settle = () => sh(active, "crm_resource --wait");
+
+      await sh(active, "systemctl restart app-one");
+      await sh(passive, "systemctl start app-one");
+      await end(passive, "KILL");
+      await sh(active, `pcs node maintenance ${active}`);
+      await settle();
+      await end(active, "KILL");
+      await sh(
+        active,
+        `systemctl start app-one; pcs node unmaintenance ${active}`,
+      );
+      await settle();
+      assert.equal(await loggedReports(lab(), active), 0);
+      assert.equal(await loggedReports(lab(), passive), 0);
+
+      await sh(
+        active,
+        "kill -HUP $(systemctl show --value -p MainPID app-one)",
+      );
+      await eventually(
+        "a report",
+        async () =>
+          assert.equal(await reportedFailures(lab(), "app"), 1) ?? true,
+      );
+      await settle();
+      await sh(await whereAre(lab(), ["app"]), "systemctl is-active app-one");
+      assert.equal(await loggedReports(lab(), active), 1);
+    });
+
+    test("follows the unit and the id, also past a node that is down and a rollback", async (t) => {
+      await onEveryNode(lab(), `${writeUnits}systemctl daemon-reload`);
+      const project = await makeProject(t, lab(), {
+        program: program({ unit: "app-one" }),
+      });
+      succeeded(await project.up());
+
+      await stopNode(lab(), "node-03");
+      await waitMissed(lab(), "node-03");
+      project.writeProgram(program({ unit: "app-two" }));
+      assert.match(
+        succeeded(await project.up()).output,
+        /reportCrashes could not be brought up to date on node-03: offline/,
+      );
+      await startNode(lab(), "node-03");
+      await waitOnline(lab());
+      succeeded(await project.up());
+      const second = everywhere(lab(), installed("app", "app-two"));
+      assert.deepEqual(await files(), second);
+      nothingChanged(await project.up(["--expect-no-changes"]));
+
+      project.writeProgram(program({ unit: "app-two", resourceId: "other" }));
+      succeeded(await project.up());
+      assert.deepEqual(
+        await files(),
+        everywhere(lab(), installed("other", "app-two")),
+      );
+      succeeded(await project.destroy());
+      assert.deepEqual(await files(), everywhere(lab(), ""));
+
+      project.writeProgram(program({ unit: "app-broken", rollback: true }));
+      failedWith(await project.up(), "app is no longer in the cluster");
+      assert.deepEqual(await files(), everywhere(lab(), ""));
+    });
+  });
