@@ -23,6 +23,7 @@ const allGood: Record<string, string> = {
   "npm ci": "",
   "npx prettier": "",
   "npm run types": "",
+  "npm run lint:scripts": "",
   "npm run lint": "",
   "npm test": 'echo "12 passed, 0 failed"',
 };
@@ -86,6 +87,11 @@ const closings: [string, Record<string, string>, string][] = [
       "npm test": 'echo "10 passed, 2 failed"; exit 1',
     },
     "10 passed, 3 failed",
+  ],
+  [
+    "a Python or shell file has a finding",
+    { "npm run lint:scripts": fails },
+    "12 passed, 1 failed",
   ],
   ["the tests do not start", { "npm test": fails }, "0 passed, 1 failed"],
   ["the tests say nothing", { "npm test": "" }, "0 passed, 1 failed"],
