@@ -21,6 +21,7 @@ class Process(NamedTuple):
 
 class TcpSocket(NamedTuple):
     is_listening: bool
+    is_backlog_full: bool
     local_host: str
     peer_port: str
     owners: List[Process]
@@ -82,7 +83,8 @@ def probe(ip: str, port: int, timeout: float) -> Optional[str]:
         except socket.timeout:
             sockets = sockets_on(port)
             if not is_in_session(sockets, dialogue.own_port):
-                return None if is_busy(sockets, dialogue.host, timeout) else f"no greeting within {timeout:g} s"
+                is_healthy = is_queued(sockets, dialogue.own_port) and is_busy(sockets, dialogue.host, timeout)
+                return None if is_healthy else f"no greeting within {timeout:g} s"
             # A busy Postfix may have accepted the connection only just now.
             code = dialogue.greet()
         if code == b"220" and dialogue.send(b"EHLO localhost") != b"421":
@@ -103,6 +105,11 @@ def is_in_session(sockets: List[TcpSocket], own_port: str) -> bool:
     """Whether a running smtpd has our connection. postscreen does not count: it delays the greeting on purpose."""
     owners = [owner for one in sockets if one.peer_port == own_port for owner in one.owners]
     return any(owner.name != "postscreen" and not owner.is_stopped for owner in owners)
+
+
+def is_queued(sockets: List[TcpSocket], own_port: str) -> bool:
+    """Whether our connection has reached Postfix's socket, or lacks only room there. A firewall may have dropped it."""
+    return any(one.peer_port == own_port or one.is_backlog_full for one in sockets)
 
 
 def is_busy(sockets: List[TcpSocket], host: str, timeout: float) -> bool:
@@ -140,11 +147,14 @@ def sockets_on(port: int) -> List[TcpSocket]:
     text = subprocess.check_output(["ss", "-Htanp", f"sport = :{port}"]).decode("utf-8", "replace")
     sockets = []
     for line in text.splitlines():
-        state, _, _, local, peer = line.split()[:5]
+        state, waiting, backlog, local, peer = line.split()[:5]
         processes = [read_process(int(pid)) for pid in re.findall(r",pid=(\d+),", line)]
         host = local.rpartition(":")[0].strip("[]")
         owners = [process for process in processes if process]
-        sockets.append(TcpSocket(state == "LISTEN", host, peer.rpartition(":")[2], owners))
+        is_listening = state == "LISTEN"
+        # Of a listening socket, ss prints the connections that wait and their limit.
+        is_full = is_listening and int(waiting) >= int(backlog)
+        sockets.append(TcpSocket(is_listening, is_full, host, peer.rpartition(":")[2], owners))
     return sockets
 
 
