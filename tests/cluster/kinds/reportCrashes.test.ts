@@ -25,8 +25,8 @@ import {
 const units = {
   // It ignores SIGTERM, so every requested stop ends with SIGKILL. SIGHUP is a clean exit for systemd.
   "app-one": `ExecStart=/bin/sh -c "trap '' TERM; exec sleep infinity"
-TimeoutStopSec=1
-User=nobody
+TimeoutStopSec=10
+User=daemon
 PrivateNetwork=yes
 PrivateDevices=yes
 ProtectSystem=strict
@@ -79,6 +79,10 @@ for (const suite of suitesOr("bookworm"))
       await sh(active, "systemctl restart app-one");
       await sh(passive, "systemctl start app-one");
       await end(passive, "KILL");
+      await sh(passive, "systemctl stop pacemaker; systemctl start app-one");
+      await end(passive, "KILL");
+      await sh(passive, "systemctl start pacemaker");
+      await waitOnline(lab());
       await sh(active, `pcs node maintenance ${active}`);
       await settle();
       await end(active, "KILL");

@@ -22,6 +22,7 @@ import {
   everywhere,
   filesOnNodes,
   installed,
+  loggedReports,
   reportedFailures,
 } from "../harness/crashReport";
 
@@ -51,6 +52,19 @@ async function crash(t: TestContext, lab: Lab, node: string) {
   t.diagnostic(`a killed master: ${prober.outage().toFixed(2)} s of outage`);
   assert.equal(await reportedFailures(lab, "smtp_service"), 1);
   return banner;
+}
+
+/** Moves the service by a standby of its node, which must not count as a failure. Its outage is printed for comparison. */
+async function move(t: TestContext, lab: Lab, node: string) {
+  const prober = Prober.every(lab, 20);
+  t.after(() => prober.stop());
+  await prober.answered();
+  await onNode(lab, node, "pcs", "node", "standby", node, "--wait");
+  await prober.answered();
+  await prober.stop();
+  t.diagnostic(`a planned move: ${prober.outage().toFixed(2)} s of outage`);
+  await onNode(lab, node, "pcs", "node", "unstandby", node, "--wait");
+  assert.equal(await loggedReports(lab, node), 0);
 }
 
 for (const suite of suitesOr("bookworm"))
@@ -104,7 +118,8 @@ for (const suite of suitesOr("bookworm"))
       assert.equal(await onNode(lab(), node, ...show), `${master}\n`);
       nothingChanged(await project.up(["--expect-no-changes"]));
 
-      await crash(t, lab(), node);
+      await move(t, lab(), node);
+      await crash(t, lab(), await smtpStack.serves(lab()));
 
       await onNode(lab(), "node-02", "rm", dropIn);
       assert.match(
@@ -143,9 +158,10 @@ for (const suite of suitesOr("trixie"))
         program: program(service, "hot"),
       });
       succeeded(await project.up());
-      const node = await eventually("Postfix on all nodes", () =>
-        servesHot(lab()),
-      );
+      const activeNode = () =>
+        eventually("Postfix on all nodes", () => servesHot(lab()));
+      await move(t, lab(), await activeNode());
+      const node = await activeNode();
       nothingChanged(await project.refresh(["--expect-no-changes"]));
 
       assert.doesNotMatch(await crash(t, lab(), node), new RegExp(node));
