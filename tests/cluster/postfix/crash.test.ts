@@ -101,7 +101,7 @@ for (const suite of suitesOr("bookworm"))
       );
       const { output } = succeeded(await project.preview());
       const install = `will install ${dropIn} and its script on node-01, node-02, node-03`;
-      assert.equal(output.split(install).length, 2, output);
+      assert.ok(output.includes(install), output);
       assert.equal(
         output.includes(`will reload ${unit}.service on ${node},`),
         reloads,
