@@ -20,14 +20,10 @@ export function installed(resource: string, unit: string): string {
   return `${folder}\n${file}.conf\n${file}.sh\n`;
 }
 
-/** The number of failures that Pacemaker has counted from reports, as opposed to monitors. */
-export async function reportedFailures(lab: Lab, resource: string) {
+/** Whether Pacemaker has a fail count from a report, as opposed to a monitor. Its value depends on Pacemaker's version. */
+export async function hasReportedFailure(lab: Lab, resource: string) {
   const status = await onNode(lab, "node-01", "cibadmin", "-Q", "-o", "status");
-  const counts = new RegExp(
-    `name="fail-count-${resource}#asyncmon_0" value="(\\d+)"`,
-    "g",
-  );
-  return [...status.matchAll(counts)].reduce((sum, [, n]) => sum + +n!, 0);
+  return status.includes(`name="fail-count-${resource}#asyncmon_0"`);
 }
 
 /** The number of reports that the script has logged on a node. */

@@ -17,9 +17,9 @@ import {
 import {
   everywhere,
   filesOnNodes,
+  hasReportedFailure,
   installed,
   loggedReports,
-  reportedFailures,
 } from "../harness/crashReport";
 
 const units = {
@@ -100,8 +100,7 @@ for (const suite of suitesOr("bookworm"))
       );
       await eventually(
         "a report",
-        async () =>
-          assert.equal(await reportedFailures(lab(), "app"), 1) ?? true,
+        async () => (await hasReportedFailure(lab(), "app")) || undefined,
       );
       await settle();
       await sh(await whereAre(lab(), ["app"]), "systemctl is-active app-one");

@@ -21,9 +21,9 @@ import {
 import {
   everywhere,
   filesOnNodes,
+  hasReportedFailure,
   installed,
   loggedReports,
-  reportedFailures,
 } from "../harness/crashReport";
 
 const program = (service: object, standby = "cold") => `
@@ -50,7 +50,8 @@ async function crash(t: TestContext, lab: Lab, node: string) {
   const { banner } = await prober.answered(undefined, 60);
   await prober.stop();
   t.diagnostic(`a killed master: ${prober.outage().toFixed(2)} s of outage`);
-  assert.equal(await reportedFailures(lab, "smtp_service"), 1);
+  assert.ok(await hasReportedFailure(lab, "smtp_service"));
+  assert.equal(await loggedReports(lab, node), 1);
   return banner;
 }
 
