@@ -26,6 +26,16 @@ for program in $(printf '%s\n' "$words" | awk '!/^[^ ]*postconf: / && /^[^ ]/ { 
     bad=1
   fi
 done
+# "postfix check" creates what is missing in these two directories, and repairs the queue: it gets empty ones of its own.
+queue=$(/usr/sbin/postconf -c "$folder.check" -hx queue_directory 2>/dev/null)
+if [ ! -d "$queue" ]; then
+  echo "queue_directory names $queue, which is no folder: create it on each node"
+  exit 1
+fi
+mkdir -p "$folder.queue" || exit 1
+# Debian 13 would otherwise fill the chroot jail anew, and print a line for each file.
+[ ! -d "$queue/etc" ] || cp -a "$queue/etc" "$folder.queue/" || exit 1
+/usr/sbin/postconf -c "$folder.check" -e "queue_directory=$folder.queue" "data_directory=$folder.data" || exit 1
 # On a terminal it says what is wrong; anywhere else that goes to the log.
 run_python -c 'import pty, sys
 sys.exit(pty.spawn(sys.argv[1:]) != 0)' /usr/sbin/postfix -c "$folder.check" check || bad=1

@@ -7,6 +7,7 @@ import { restartByCluster, startWaiting } from "../cluster/change/restart";
 import { cannotStop } from "../cluster/change/stop";
 import { clusterOf } from "../cluster/nodes/members";
 import { noInstance } from "../cluster/nodes/postfix";
+import { warnOnce } from "../cluster/report";
 import { previewWasSeen } from "../engine";
 import { PacemakerError } from "../errors";
 import { parseAddresses, sameAddress, showAddresses } from "../model/network";
@@ -31,6 +32,7 @@ import {
   type DeclaredPostfix,
 } from "../postfix/wanted";
 import { comparison } from "../postfix/maps";
+import { postfixTrial } from "../postfix/trial";
 import type {
   PostfixConfigurationArgs,
   PostfixConfigurationOutputs,
@@ -39,8 +41,9 @@ import { gateSchema } from "./common";
 import { define, inputsOf } from "./define";
 import { withFullModes } from "./fileInputs";
 import { filesLife, permitUpTo, type DeclaredFiles } from "./files";
-import { connection, id, unit } from "./inputs";
+import { connection, flag, id, unit } from "./inputs";
 import { postfixSchema, refuseSameFile } from "./postfixInputs";
+import { filesDeclared } from "./program";
 
 const schema = inputsOf<PostfixConfigurationArgs>()({
   connection,
@@ -50,6 +53,7 @@ const schema = inputsOf<PostfixConfigurationArgs>()({
   unit: unit.optional(),
   ...gateSchema,
   ...postfixSchema,
+  trial: flag.optional(),
 }).superRefine((inputs, context) =>
   refuseSameFile(folderOf(instanceIn(inputs.unit)), inputs, context),
 );
@@ -141,8 +145,22 @@ function declared(inputs: Inputs): DeclaredFiles {
         ...[`{${folder}}`, ...names],
       ],
     ],
+    trial:
+      inputs.trial === false
+        ? undefined
+        : postfixTrial({
+            folder,
+            paths: pathsOf(postfix),
+            pathsOfOthers: filesDeclared(cluster).flatMap(([, files]) =>
+              Object.keys(files ?? {}),
+            ),
+            warn: warnOnce(cluster),
+          }),
     reports: [bindingsIn(`{${folder}}`), showAddresses],
-    activation: (node, reports) => activation(inputs, node, reports),
+    activation: (node, reports) => ({
+      ...activation(inputs, node, reports),
+      isServing: isServing(service, node.at),
+    }),
     permit: permitUpTo(resourceId, inputs.maxDisruption, service),
   };
 }
@@ -241,6 +259,15 @@ const isPacemakers = (instance: string, { agents }: FilesNode): boolean =>
     const found = instanceOf(agent.replace(/^.*:/, ""));
     return found !== undefined && folderOf(found) === folderOf(instance);
   });
+
+/** A Postfix that runs beside the cluster's service does not count: it is stopped before that service starts. */
+function isServing(service: string | undefined, at: FilesNode): boolean {
+  const [, , , , status] = at.looked.reports;
+  return (
+    status?.code === 0 &&
+    (service === undefined || at.runs(service).includes(at.node))
+  );
+}
 
 function activation(
   { connection, resourceId, address, service, unit }: Inputs,

@@ -289,6 +289,23 @@ def try_out(root):
     return files, failed, reports
 
 
+def findings_of(argv):
+    """Runs a command of a trial (trial.ts). Only the lines that it quotes can hold a secret."""
+    result = command(argv, seconds=60)
+    last = result["words"].strip().split("\n")[-1]
+    try:
+        answer = json.loads(last)
+    except ValueError:
+        answer = {"findings": [{"kind": "incomplete", "subject": "", "lines": [last]}]}
+    for finding in answer["findings"]:
+        finding["lines"] = shown({"code": 0, "words": "\n".join(finding["lines"])})["words"].splitlines()
+    return answer
+
+
+def probe():
+    return findings_of(request["argv"])
+
+
 def stage():
     for file in request["files"] + [{"path": one["makes"]} for one in request["builds"]]:
         look_at(file["path"])
@@ -296,6 +313,8 @@ def stage():
     try:
         files, failed, reports = try_out(root)
         answer = {"failed": [without_root(one, root) for one in failed], "reports": [without_root(one, root) for one in reports]}
+        if not failed and request.get("trial"):
+            answer["findings"] = findings_of(filled(request["trial"], root))["findings"]
         if failed or request["isTrial"]:
             return answer
         create_folders()
@@ -492,7 +511,7 @@ def look():
 
 def run():
     try:
-        return {"look": look, "stage": stage, "commit": commit, "revert": revert, "unstage": unstage, "finish": finish, "delete": delete}[request["do"]]()
+        return {"look": look, "stage": stage, "commit": commit, "revert": revert, "unstage": unstage, "finish": finish, "delete": delete, "probe": probe}[request["do"]]()
     except Problem as problem:
         return {"problems": [problem.told]}
     except OSError as error:

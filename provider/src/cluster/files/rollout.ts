@@ -13,6 +13,13 @@ import {
   type Failed,
   type Report,
 } from "./script";
+import {
+  recordService,
+  refusalsIn,
+  warnOfFindings,
+  type Finding,
+  type Trial,
+} from "./trial";
 
 /** What is to be done on one node. */
 export interface NodeRollout {
@@ -33,6 +40,8 @@ export interface Activation {
   readonly isRestart?: boolean;
   /** What else is run where the old files are put back: what reads them may have ended over the new ones. */
   readonly onReturn?: readonly (readonly string[])[];
+  /** Whether the service runs there and serves clients: the trial then compares its answers before and after. */
+  readonly isServing?: boolean;
   /** What only the cluster may do, after that. */
   readonly byCluster?: () => Promise<void>;
 }
@@ -44,6 +53,7 @@ export interface Rollout {
   readonly folders?: readonly string[] | undefined;
   /** Commands that have to succeed on each node before anything is replaced on any. */
   readonly checks: readonly (readonly string[])[];
+  readonly trial?: Trial | undefined;
   /** Commands that tell of the copy what the activation has to know. */
   readonly reports?: readonly (readonly string[])[];
   readonly activation: (
@@ -97,7 +107,7 @@ export async function rollOut(
   done: readonly NodeRollout[] = [],
   lost: readonly string[] = [],
 ): Promise<readonly string[]> {
-  const { resource } = rollout;
+  const { resource, trial } = rollout;
   const reports = await stageEverywhere(rollout, nodes, false);
   try {
     permitAll(rollout, nodes, reports);
@@ -112,6 +122,10 @@ export async function rollOut(
       const activation = rollout.activation(node, reports.get(node) ?? []);
       const wasBegun = hasRemains(node) && !ended.includes(node);
       const one: Begun = { node, activation, byCluster: wasBegun };
+      const refuseWorse =
+        trial && activation.isServing
+          ? await recordService(resource, trial, node)
+          : undefined;
       begun.push(one);
       const failed = await commitFiles(node.at.who, node.at.node, {
         files: node.files,
@@ -126,9 +140,11 @@ export async function rollOut(
           `${resource}: the new files could not be put to use on ${node.at.node}:\n${inWords(failed)}`,
           node.at.who.host.address,
         );
-      if (!activation.byCluster) continue;
-      one.byCluster = true;
-      await activation.byCluster();
+      if (activation.byCluster) {
+        one.byCluster = true;
+        await activation.byCluster();
+      }
+      await refuseWorse?.();
     } catch (error) {
       const others = nodes.slice(begun.length);
       await unstage(others);
@@ -203,7 +219,7 @@ interface Begun {
 }
 
 async function stageEverywhere(
-  { resource, folders, checks, reports = [] }: Rollout,
+  { resource, folders, checks, trial, reports = [] }: Rollout,
   nodes: readonly NodeRollout[],
   isTrial: boolean,
 ): Promise<ReadonlyMap<NodeRollout, readonly Report[]>> {
@@ -211,25 +227,40 @@ async function stageEverywhere(
     nodes.map(({ at, files, paths, builds }) =>
       stageFiles(at.who, at.node, {
         ...{ files, paths, folders, builds, checks, reports, isTrial },
+        trial: trial?.staged,
       }),
     ),
   );
   const found = new Map<NodeRollout, readonly Report[]>();
   const refused: string[] = [];
+  const findings = new Map<string, readonly Finding[]>();
+  let advice = "Correct the files.";
   let first: unknown;
   outcomes.forEach((outcome, index) => {
     const node = nodes[index]!;
-    if (outcome.status === "rejected") first ??= outcome.reason;
-    else if (outcome.value.failed.length === 0)
-      found.set(node, outcome.value.reports);
-    else refused.push(`On ${node.at.node}:\n${inWords(outcome.value.failed)}`);
+    if (outcome.status === "rejected") {
+      first ??= outcome.reason;
+      return;
+    }
+    const { failed, reports, findings: told = [] } = outcome.value;
+    const ofNode = trial && isTrial ? told.map(trial.inPreview) : told;
+    findings.set(node.at.node, ofNode);
+    const refusals = trial ? refusalsIn(trial, ofNode) : [];
+    if (trial && refusals.length > 0)
+      advice = `Correct the files. ${trial.howToSkip}`;
+    if (failed.length > 0) refusals.push(inWords(failed));
+    if (refusals.length === 0) found.set(node, reports);
+    else refused.push(`On ${node.at.node}:\n${refusals.join("\n")}`);
   });
-  if (first === undefined && refused.length === 0) return found;
+  if (first === undefined && refused.length === 0) {
+    if (trial) warnOfFindings(resource, trial, findings);
+    return found;
+  }
   if (!isTrial) await unstage(nodes);
   if (first !== undefined) throw first;
   throw new PacemakerError(
     "cluster",
-    `${resource}: the check of its files failed. Nothing was changed on any node.\n${refused.join("\n")}\nCorrect the files.`,
+    `${resource}: the check of its files failed. Nothing was changed on any node.\n${refused.join("\n")}\n${advice}`,
   );
 }
 

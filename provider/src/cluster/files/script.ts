@@ -17,6 +17,20 @@ export interface Failed extends Report {
   readonly argv: readonly string[];
 }
 
+/** What a trial of the service has found. */
+export interface Finding {
+  readonly kind: string;
+  /** The part of the service that it is about, or empty. */
+  readonly subject: string;
+  /** Quoted replies and log lines, without the words of files that only some may read. */
+  readonly lines: readonly string[];
+}
+
+export interface Probed {
+  readonly findings: readonly Finding[];
+  readonly state?: unknown;
+}
+
 /** Why a file cannot be what it shall be on a node. */
 export interface Problem {
   readonly kind: string;
@@ -57,6 +71,8 @@ export interface StageRequest {
   readonly builds: readonly Build[];
   readonly checks: readonly (readonly string[])[];
   readonly reports: readonly (readonly string[])[];
+  /** The command that tries out the copy once the checks have passed. */
+  readonly trial?: readonly string[] | undefined;
   /** Only checks: nothing is left beside any file. */
   readonly isTrial: boolean;
 }
@@ -64,6 +80,7 @@ export interface StageRequest {
 export interface Staged {
   readonly failed: readonly Failed[];
   readonly reports: readonly Report[];
+  readonly findings?: readonly Finding[];
 }
 
 export interface ActivateRequest {
@@ -136,6 +153,22 @@ export async function stageFiles(
   );
   refuseProblems(who.resource, [{ node, problems: answer.problems ?? [] }]);
   return answer;
+}
+
+/** Runs the command of a trial that asks the running service. */
+export async function probeService(
+  who: Who,
+  node: string,
+  request: Pick<ActivateRequest, "files"> & { argv: readonly string[] },
+): Promise<Probed> {
+  const answer = await run<Partial<Probed> & Refusal>(
+    who,
+    { do: "probe", ...request },
+    true,
+    90,
+  );
+  refuseProblems(who.resource, [{ node, problems: answer.problems ?? [] }]);
+  return { findings: answer.findings ?? [], state: answer.state };
 }
 
 export async function commitFiles(

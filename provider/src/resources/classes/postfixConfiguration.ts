@@ -70,6 +70,13 @@ export interface PostfixArgs {
   files?: pulumi.Input<
     Record<string, pulumi.Input<SynchronizedFileArgs>> | undefined
   >;
+  /**
+   * Whether a change is tried before it goes live. Each node runs a throw-away Postfix on the new files and holds an
+   * SMTP dialogue with each of its services, also in the preview. After the rollout, the running Postfix gets the same
+   * dialogue, and the old files are restored if it answers worse. With false, both are skipped, and `postfix check`
+   * still runs. Default true.
+   */
+  trial?: pulumi.Input<boolean | undefined>;
 }
 
 export interface PostfixConfigurationArgs extends PostfixArgs, GateArgs {

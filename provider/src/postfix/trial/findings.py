@@ -1,0 +1,33 @@
+"""What the trial reports. cluster/files/trial.ts describes the format, and postfix/trial/index.ts has the wording."""
+
+import json
+import re
+from typing import List, NamedTuple
+
+MOST_LINES = 12
+
+
+class Finding(NamedTuple):
+    kind: str
+    subject: str
+    lines: List[str]
+
+
+def is_complaint(line: str) -> bool:
+    """Whether a line of Postfix's log reports a problem."""
+    return re.search(r": (warning|error|fatal|panic): ", line) is not None
+
+
+def print_findings(findings: List[Finding], state: object = None) -> None:
+    printed = [dict(finding._asdict(), lines=quotable(finding.lines)) for finding in findings]
+    print(json.dumps({"findings": printed, "state": state}), flush=True)
+
+
+def quotable(lines: List[str]) -> List[str]:
+    """Drops repeated lines, and the passwords in the URIs of databases."""
+    kept: List[str] = []
+    for line in lines:
+        line = re.sub(r"(://[^\s:/@]*:)\S+@", r"\1[secret]@", re.sub(r"^(\S+)\[\d+\]:", r"\1:", line))
+        if line not in kept:
+            kept.append(line)
+    return kept[:MOST_LINES]
