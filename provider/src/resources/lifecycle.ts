@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { z } from "zod";
 import { clusterOf, type Cluster } from "../cluster/nodes/members";
-import { whyForbidden } from "../cluster/preview/examine";
+import { boundOf, whyForbidden } from "../cluster/preview/examine";
 import { hasMoved } from "../cluster/outcome/known";
 import { downOf } from "../cluster/outcome/start";
 import { warn } from "../cluster/report";
@@ -139,6 +139,8 @@ export interface Kind<Inputs extends CommonInputs, Outputs> {
    * @throws PacemakerError that says why.
    */
   readonly examine: (inputs: Inputs, previous?: Inputs) => Promise<void>;
+  /** How long `examine` may take before the preview goes on without it. Default 30. */
+  readonly examineSeconds?: number;
   /** Tells the person what `apply` will make the cluster do, or what replacing it will. It throws nothing. */
   readonly foretell: (
     inputs: Inputs,
@@ -320,15 +322,15 @@ export function handlers<Inputs extends CommonInputs, Outputs>(
   ): Promise<PacemakerError | undefined> => {
     const inputs = news as unknown as Inputs;
     const cluster = clusterOf(inputs.connection);
-    const looked = whyForbidden(cluster, () =>
+    const examine = () =>
       forgivingWhatComes(cluster, kind.name, news, () =>
         kind.examine(
           inputs,
           (Object.keys(previous).length > 0 ? previous : replacedBy(news)) as
             Inputs | undefined,
         ),
-      ),
-    );
+      );
+    const looked = whyForbidden(cluster, examine, boundOf(kind.examineSeconds));
     noteLook(cluster, inputs as CommonInputs & { group?: unknown }, looked);
     return looked;
   };

@@ -82,6 +82,8 @@ export const postfixConfiguration = define<PostfixConfigurationOutputs>()({
     ...(files === undefined ? {} : { files: withFullModes(files) }),
   }),
   ...filesLife(declared),
+  // The trial waits 20 s for a greeting, and ends after 50 s.
+  examineSeconds: 120,
 });
 
 const postconf = "/usr/sbin/postconf";

@@ -204,6 +204,7 @@ interface Postfix {
   master?: Record<string, unknown>;
   maps?: Record<string, unknown>;
   tls?: Record<string, string>;
+  trial?: boolean;
 }
 
 const stackOf = (postfix: Postfix, ip?: string): string =>
@@ -361,7 +362,12 @@ for (const suite of suitesOr("trixie"))
       const misspelt = declared({ message_size_limit: 2048000 });
       const service = { "submision/inet": "n - y - - smtpd" };
       project.writeProgram(
-        stackOf({ ...misspelt, master: { ...misspelt.master, ...service } }),
+        stackOf({
+          ...misspelt,
+          master: { ...misspelt.master, ...service },
+          // The trial would refuse it first.
+          trial: false,
+        }),
       );
       texts.set(
         "master.cf",

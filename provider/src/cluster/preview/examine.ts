@@ -36,6 +36,12 @@ const ofNodes: Bound = {
     ),
 };
 
+/** The usual bound with another length, for a look that runs programs on the nodes. */
+export const boundOf = (seconds: number | undefined): Bound =>
+  seconds === undefined
+    ? ofNodes
+    : { ...ofNodes, milliseconds: seconds * 1000 };
+
 const told = new WeakSet<Cluster>();
 
 /**

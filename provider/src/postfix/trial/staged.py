@@ -130,7 +130,9 @@ def main() -> None:
     except subprocess.CalledProcessError as error:
         print_findings([Finding("incomplete", "", [str(error)])])
     except OSError as error:
-        print_findings([Finding("no-sandbox" if isinstance(error, PermissionError) else "incomplete", "", [str(error)])])
+        print_findings(
+            [Finding("no-sandbox" if isinstance(error, PermissionError) else "incomplete", "", [str(error)])]
+        )
 
 
 def supervise(child: int) -> None:
