@@ -129,6 +129,16 @@ const refused: [string, object, RegExp][] = [
     /reject_unauth_destinaton/,
   ],
   [
+    "a fault behind a database that does not run",
+    {
+      main: {
+        relay_domains: "socketmap:inet:127.0.0.1:10041:domains",
+        smtpd_recipient_restrictions: typo,
+      },
+    },
+    /reject_unauth_destinaton/,
+  ],
+  [
     "a fault of the queue manager",
     { main: { qmgr_message_active_limit: "many" } },
     /qmgr: fatal: bad numerical configuration/,
@@ -187,6 +197,10 @@ const passed: [string, object, RegExp?][] = [
           "reject_rbl_client list.example.invalid, reject_unknown_sender_domain, reject_unknown_client_hostname, reject_unverified_recipient",
       },
     },
+  ],
+  [
+    "a service whose name refers to a parameter",
+    { main: { where: "192.0.2.25:2525" }, master: { "$where/inet": smtpd() } },
   ],
   [
     "a refusal by policy",
@@ -271,8 +285,13 @@ const passed: [string, object, RegExp?][] = [
   ],
   [
     "a database of domains that does not run",
-    { main: { virtual_alias_maps: "socketmap:inet:127.0.0.1:10041:aliases" } },
-    /needs a database that does not answer.*\n +socketmap:inet:127\.0\.0\.1:10041:aliases$/,
+    {
+      main: {
+        relay_domains: "socketmap:inet:127.0.0.1:10041:domains",
+        virtual_alias_maps: "proxy:socketmap:inet:127.0.0.1:10041:aliases",
+      },
+    },
+    /^(?=[^]*:10041:domains)(?=[^]*:10041:aliases).*needs a database that does not answer/,
   ],
   [
     "a fault, with the trial turned off",
@@ -386,7 +405,7 @@ for (const suite of suitesOr("trixie"))
 
     test("leaves no process when the command on the node is ended", async () => {
       // smtpd waits for ever to open a FIFO.
-      await shell("mkfifo /srv/fifo");
+      await shell("rm -f /srv/fifo; mkfifo /srv/fifo");
       const checked = refusalOf({ main: access("texthash:/srv/fifo") });
       await eventually(
         "the trial's smtpd",
@@ -424,11 +443,10 @@ for (const suite of suitesOr("trixie"))
           inputsOf({
             main: {
               smtpd_milters: "inet:localhost:8891",
-              milter_default_action: "tempfail",
             },
           }),
         ),
-        /smtp\/inet answers worse than before the change:\n +MAIL: 451 [^]*connect to Milter service inet:localhost:8891[^]*The old files are back on every node/,
+        /smtp\/inet answers worse than before the change:\n[^]*(MAIL: 451|greeting: 421) [^]*connect to Milter service inet:localhost:8891[^]*The old files are back on every node/,
       );
       assert.equal(await shell("cat /etc/postfix/main.cf"), files);
     });

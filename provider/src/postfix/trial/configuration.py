@@ -32,7 +32,7 @@ class Service(NamedTuple):
     columns: List[str]
     program: str
     arguments: str
-    # The values of PARAMETERS, and of the service's own "-o" options.
+    # The values of PARAMETERS, of those that main.cf sets, and of the service's own "-o" options.
     settings: Dict[str, str]
 
 
@@ -55,13 +55,16 @@ def read_configuration(folder: str) -> Configuration:
         return postconf(folder, "-omynetworks=", *arguments)
 
     settings = dict.fromkeys(PARAMETERS, "")
-    settings.update(assignments(read("-x", *PARAMETERS)))
+    settings.update(assignments(read("-nx") + read("-x", *PARAMETERS)))
     options = assignments(read("-Px"))
     services = []
     for line in read("-M"):
         name, kind, *columns, program, arguments = (line.split(None, 8) + [""])[:9]
         prefix = f"{name}/{kind}/"
         own = {key[len(prefix) :]: value for key, value in options.items() if key.startswith(prefix)}
+        if "$" in name:
+            # The master expands the name of a service. postconf expands only parameters, so we lend it one.
+            name = "".join(read("-osmtpd_banner=" + name, "-hx", "smtpd_banner"))
         if not is_disabled(name, kind, settings["master_service_disable"]):
             services.append(Service(name, kind, columns, program, arguments, {**settings, **own}))
     return Configuration(settings, services)

@@ -28,7 +28,6 @@ class Dependency(NamedTuple):
     kind: str
     endpoint: str
     is_chrooted: bool
-    line: str
     bypass: Dict[str, str]
 
 
@@ -38,7 +37,7 @@ def dependencies_in(log: List[str], service: Service) -> List[Dependency]:
         for kind, pattern, bypass in PATTERNS:
             match = re.search(": warning: .*?" + pattern, line)
             if match:
-                found.append(Dependency(kind, match.group(1), service.columns[2] == "y", line, bypass))
+                found.append(Dependency(kind, match.group(1), service.columns[2] == "y", bypass))
     return found
 
 

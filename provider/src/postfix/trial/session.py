@@ -14,7 +14,7 @@ MOST_REPLY_LINES = 100
 # The replies by which Postfix reports a problem of its own: a table, a restriction, the disk or a milter. Any other 4xx
 # is policy, such as greylisting, an unknown domain or defer_unauth_destination.
 SERVER_PROBLEM = re.compile(
-    r"4(21|51|52)[ -]4\.3\.[015] |451[ -]4\.7\.1 Service unavailable|421[ -]4\.7\.0 Server closing connection"
+    r"4(21|51|52)[ -]4\.3\.[015] |4(21|51)[ -].*(Service unavailable - try again later|Server closing connection)"
 )
 
 Address = Union[str, Tuple[str, int]]

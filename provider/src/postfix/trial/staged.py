@@ -61,16 +61,19 @@ def try_session(
         needed.extend(missing)
         if not replies and not has_errors(postfix.log):
             return None
-        bypass = {name: value for dependency in missing for name, value in dependency.bypass.items()}
-        if bypass.keys() <= postfix.options[label(service)].keys():
-            lacks_database = any(dependency.kind == "database" for dependency in missing)
-            is_lookup = all("451 4.3." in reply for reply in replies)
-            if lacks_database and is_lookup and not has_errors(postfix.log):
+        options_before = repr(postfix.options)
+        for dependency in missing:
+            if dependency.kind == "database":
+                postfix.replace_table(dependency.endpoint)
+            for one in [service, *servers]:
+                postfix.options[label(one)].update(dependency.bypass)
+        if repr(postfix.options) == options_before:
+            # A database that is named in another table cannot be replaced.
+            lacks_database = any(dependency.kind == "database" for dependency in dependencies_in(postfix.log, service))
+            if lacks_database and all("451 4.3." in reply for reply in replies) and not has_errors(postfix.log):
                 return None
             # An smtpd reports a bad certificate when it starts, which may have been for an earlier session.
             return failure(label(service), log if any(map(is_complaint, log)) else postfix.log, replies)
-        for one in [service, *servers]:
-            postfix.options[label(one)].update(bypass)
         if not postfix.start():
             return failure("master", postfix.log, [])
 

@@ -101,12 +101,21 @@ class ThrowawayPostfix:
         if service.type == "inet":
             port = name.rpartition(":")[2]
             # A port that has no number stays, so that the master reports it.
-            is_valid = "$" in port or (port_number(port) or 65536) < 65536
+            is_valid = (port_number(port) or 65536) < 65536
             name = f"[{self.loopback}]:{self.address_of(service)[1] if is_valid else port}"
         options = {key: value for key, value in OVERRIDES.items() if key in service.arguments}
         options.update(self.options[label(service)])
-        added = [f"-o {key}={value}" for key, value in options.items()]
+        added = [f"-o {{{key}={value}}}" for key, value in options.items()]
         return " ".join([name, service.type, *service.columns, service.program, service.arguments, *added])
+
+    def replace_table(self, table: str) -> None:
+        """From the next start on, every service has a table without useful entries in the place of this one."""
+        pattern = re.compile(r"(?:proxy:)?" + re.escape(table) + r"(?![^\s,}])")
+        for service in self.services:
+            options = self.options[label(service)]
+            for name, value in {**service.settings, **options}.items():
+                if pattern.search(value):
+                    options[name] = pattern.sub("inline:{unused=unused}", value)
 
     def start(self) -> bool:
         """Starts the master with an empty log, ending the one before. Returns whether it runs."""
