@@ -33,19 +33,29 @@ const masterKey = text(
   (value) => /^[^\s/#]+\/(inet|unix|unix-dgram|fifo|pass)$/.test(value),
 );
 
+const masterWords = `must be the fields after the type, such as "n - y - - smtpd", or null`;
+
+/** The fields may have continuation lines, comment lines and blank lines, as in master(5). */
+function masterProblem(value: string): string | undefined {
+  const lines = value
+    .split(/\r?\n/)
+    .map((line, index) => ({ line, number: index + 1 }))
+    .filter(({ line }) => !/^[ \t]*(#|$)/.test(line));
+  const unindented = lines.slice(1).find(({ line }) => !/^[ \t]/.test(line));
+  if (unindented)
+    return `would begin another service in line ${unindented.number}: indent that line, or declare that service under its own key`;
+  const fields = lines.map(({ line }) => line.replaceAll("\t", " ")).join("");
+  return !control.test(fields) && /^ *([yn-] +){3}\S+ +\S+ +\S/.test(fields)
+    ? undefined
+    : masterWords;
+}
+
 const masterFields = z
-  .string({
-    error: `must be the fields after the type, such as "n - y - - smtpd", or null`,
+  .string({ error: masterWords })
+  .superRefine((value, context) => {
+    const message = masterProblem(value);
+    if (message) context.addIssue({ code: "custom", message });
   })
-  .refine(
-    (value) =>
-      !control.test(value) &&
-      value.trim().split(/\s+/).length >= 6 &&
-      /^([yn-]\s+){3}/.test(value.trim()),
-    {
-      error: `must be the fields after the type, such as "n - y - - smtpd", or null`,
-    },
-  )
   .nullable();
 
 const mapType = text(`a type of map such as "lmdb"`, (value) =>
