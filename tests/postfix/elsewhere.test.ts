@@ -10,9 +10,9 @@ import { readLog } from "../../provider/src/cluster/drill/fault";
 import { script } from "../../provider/src/cluster/lint/questions";
 import type { Member } from "../../provider/src/cluster/nodes/members";
 import { settingsOn } from "../../provider/src/cluster/nodes/postfix";
+import { ownWords } from "../../provider/src/model/files";
 import { checkScript } from "../../provider/src/postfix/check";
 import { queueCommand } from "../../provider/src/postfix/queues";
-import { buildOf } from "../../provider/src/postfix/maps";
 import { pythonSetup } from "../../provider/src/postfix/sync";
 import { postfixConfiguration } from "../../provider/src/resources/postfixConfiguration";
 
@@ -52,7 +52,6 @@ esac`;
 const tools = {
   ...{ postconf, postfix: "exit 0", smtpd: "exit 0", systemctl: "exit 3" },
   journalctl: `echo "Result of $*"`,
-  postmap: `for map; do :; done; case "$(cat "\${map#*:}")" in *": "*) echo 'postmap: warning: x, line 1: record is in "key: value" format; is this an alias file?' >&2;; esac`,
 };
 for (const [name, text] of Object.entries(tools))
   writeFileSync(join(bin, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
@@ -135,32 +134,11 @@ describe("where inet_interfaces names an address that is elsewhere", () => {
       ...["/bin/sh", "-c", checkScript(), "check", folder, ...names],
     ]);
     assert.equal(
-      stdout.trim(),
+      stdout.replaceAll(ownWords, "").trim(),
       "typing is no parameter of this Postfix, and nothing refers to it: check the spelling",
     );
     assert.equal(code, 1);
   });
-});
-
-test("a map with the lines of an alias file is refused, with what to write", () => {
-  const path = join(root, "aliases");
-  const file = {
-    path,
-    content: "",
-    owner: "root",
-    group: "root",
-    mode: "0644",
-  };
-  const node = { name: "node-01", types: ["hash"], altered: [] };
-  const { argv = [] } = buildOf("x", file, "hash", node, folder) ?? {};
-  const build = (content: string) => {
-    writeFileSync(path, content);
-    return run(argv.map((word) => word.replace(/[{}]/g, "")));
-  };
-  assert.equal(build("root admin@example.org\n").code, 0);
-  const { code, stdout } = build("root: admin@example.org\n");
-  assert.equal(code, 1);
-  assert.match(stdout, /without the colon .*: "root admin@example\.org"$/m);
 });
 
 test("the check works with the Python 3.6 of RHEL 8", () => {

@@ -23,6 +23,19 @@ export interface Build {
   readonly isAltered?: boolean;
 }
 
+/** A command that has to succeed on a node before one of the paths is replaced there. */
+export interface FileCheck {
+  /** `{PATH}` in it stands for the copy of PATH that it works on. */
+  readonly argv: readonly string[];
+  readonly paths: readonly string[];
+}
+
+/**
+ * A script of ours prints this character before a message of its own. Words of secret files are hidden in the output of a command,
+ * except from this character to the end of the line, so no content of a file may stand there.
+ */
+export const ownWords = "\x1e";
+
 /** A file as it was found. Without `sha256` there is none. */
 export interface SeenFile {
   /** Whether a rollout that replaced it was broken off: what reads it may not know of it yet. */

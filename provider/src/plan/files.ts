@@ -2,6 +2,7 @@ import {
   buildDifferences,
   differences,
   type Build,
+  type FileCheck,
   type SeenFiles,
   type WantedFile,
 } from "../model/files";
@@ -10,6 +11,7 @@ import {
 export interface WantedFiles {
   readonly files: readonly WantedFile[];
   readonly builds: readonly Build[];
+  readonly checks?: readonly FileCheck[];
 }
 
 /** What is to be done on a node. */
@@ -54,4 +56,14 @@ export function planFiles(
 /** Whether there is nothing to do. */
 export function isDone({ paths, isUnfinished }: FilesPlan): boolean {
   return paths.length === 0 && !isUnfinished;
+}
+
+/** The commands that check the files which the plan replaces. */
+export function checksFor(
+  { checks = [] }: WantedFiles,
+  plan: FilesPlan,
+): (readonly string[])[] {
+  return checks
+    .filter(({ paths }) => paths.some((path) => plan.paths.includes(path)))
+    .map(({ argv }) => argv);
 }

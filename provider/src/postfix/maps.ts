@@ -1,6 +1,7 @@
 import { PacemakerError } from "../errors";
 import type { Build, WantedFile } from "../model/files";
-import { noNetworks } from "./instance";
+import { runPython } from "../python";
+import { shipped } from "../shipped";
 
 /** The types that postmap builds a file for, and how that is called: postmap(1), DATABASE_README. */
 const endings: Readonly<Record<string, string>> = {
@@ -10,53 +11,47 @@ const endings: Readonly<Record<string, string>> = {
   lmdb: ".lmdb",
 };
 
-/**
- * With an address in inet_interfaces that is on another node now, postmap would refuse to work. Of lines as aliases(5) has them, it
- * takes the colon for a part of the key and only warns, so that nothing would be found in the table. As the owner of a file that is not
- * root's (-o), it could write no table into the folder; the table gets that owner afterwards.
- */
-const build = `mkdir -p "$2.build" && cp "$2/main.cf" "$2.build/" &&
-  /usr/sbin/postconf -c "$2.build" -e inet_interfaces=loopback-only || exit
-words=$(/usr/sbin/postmap -o -c "$2.build" "$1" 2>&1)
-code=$?
-printf '%s\\n' "$words"
-case "$words" in *"is this an alias file"*)
-  echo 'Write the lines of a map without the colon after the key, those of aliases too: "root admin@example.org"'
-  exit 1;;
-esac
-exit "$code"`;
+/** The types whose source Postfix reads line by line, each time that it opens the table. */
+const textTypes: readonly string[] = ["cidr", "pcre", "regexp", "texthash"];
 
-/**
- * compare.sh FOLDER PATH...: for each table that was built from one of the files, whether its entries are those of the file: a line
- * "TYPE:PATH" where not. Both are listed by postmap itself; a cdb cannot be listed, and is taken for right.
- * The configuration in the folder decides how keys are folded, and which lines count (smtputf8_enable).
- */
-const compare = `configuration=$(mktemp -d) && echo inet_interfaces=loopback-only >"$configuration/main.cf" || exit
-utf8=$(/usr/sbin/postconf -c "$1" ${noNetworks} -hx smtputf8_enable 2>/dev/null)
-[ -z "$utf8" ] || echo "smtputf8_enable=$utf8" >>"$configuration/main.cf"
-shift
-list() { /usr/sbin/postmap -c "$configuration" -s "$1" 2>/dev/null && echo; }
-for path; do
-  [ -r "$path" ] || continue
-  for type in ${Object.entries(endings)
-    .filter(([type]) => type !== "cdb")
-    .map(([type, ending]) => `${type}${ending}`)
-    .join(" ")}; do
-    [ -e "$path.\${type#*.}" ] || continue
-    source=$(list "texthash:$path" | sort)
-    built=$(list "\${type%%.*}:$path" | sort)
-    [ "$source" = "$built" ] || echo "\${type%%.*}:$path"
-  done
-done
-rm -r "$configuration"`;
+/** The program that builds a table. */
+export type TableTool = "postmap" | "postalias";
 
-/** The command that lists the tables whose entries are not their sources' any more. */
-export function comparison(folder: string, paths: readonly string[]): string[] {
-  return [
-    ...["/bin/sh", "-c", compare, "the comparison of tables"],
-    ...[folder, ...paths],
-  ];
+export interface TableNode {
+  readonly name: string;
+  /** The types of maps that its Postfix has. */
+  readonly types: readonly string[];
+  /** The lines that `comparison` has printed. */
+  readonly altered: readonly string[];
 }
+
+/** Runs tables.py on a node. An error calls the command by the name. */
+function tablesCommand(name: string, ...words: readonly string[]): string[] {
+  const script = shipped(__dirname, "tables.py");
+  return ["/bin/sh", "-c", `exec ${runPython} -c "$@"`, name, script, ...words];
+}
+
+/** The command that prints "TOOL TYPE:PATH" for each built table whose entries are not what TOOL makes of its source. */
+export function comparison(folder: string, paths: readonly string[]): string[] {
+  return paths.length === 0
+    ? ["true"]
+    : tablesCommand("the comparison of tables", "compare", folder, ...paths);
+}
+
+/** The command that fails if a table has a bad line; undefined for a type that is not read line by line. */
+export function lineCheck(
+  folder: string,
+  type: string,
+  path: string,
+): string[] | undefined {
+  return textTypes.includes(type)
+    ? tablesCommand("postmap", "check", `{${folder}}`, `${type}:{${path}}`)
+    : undefined;
+}
+
+/** Whether Postfix reads a table of this type from a file that is built. */
+export const isBuiltType = (type: string | undefined): boolean =>
+  type !== undefined && Object.hasOwn(endings, type);
 
 /** What a map can be built to. */
 export const builtEndings = [...new Set(Object.values(endings))];
@@ -71,13 +66,9 @@ export function buildOf(
   resource: string,
   file: WantedFile,
   type: string,
-  node: {
-    readonly name: string;
-    readonly types: readonly string[];
-    /** Those "TYPE:PATH" whose entries are not their sources'. */
-    readonly altered: readonly string[];
-  },
+  node: TableNode,
   folder: string,
+  tool: TableTool = "postmap",
 ): Build | undefined {
   if (!node.types.includes(type))
     throw new PacemakerError(
@@ -89,14 +80,17 @@ export function buildOf(
   if (ending === undefined) return undefined;
   const { path, owner, group, mode } = file;
   return {
-    argv: [
-      ...["/bin/sh", "-c", build, "postmap"],
-      ...[`${type}:{${path}}`, `{${folder}}`],
-    ],
+    argv: tablesCommand(
+      tool,
+      "build",
+      `{${folder}}`,
+      tool,
+      `${type}:{${path}}`,
+    ),
     from: path,
     makes: path + ending,
     ...{ owner, group, mode },
-    isAltered: node.altered.includes(`${type}:${path}`),
+    isAltered: node.altered.includes(`${tool} ${type}:${path}`),
   };
 }
 

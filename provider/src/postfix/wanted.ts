@@ -2,7 +2,10 @@ import { PacemakerError } from "../errors";
 import type { SeenFiles, WantedFile } from "../model/files";
 import { editMain, mainValues } from "./mainCf";
 import { editMaster } from "./masterCf";
-import { buildOf, builtEndings, typesIn } from "./maps";
+import { builtEndings, typesIn } from "./maps";
+import { normalizeMap } from "./mapText";
+import { tableUses } from "./tableUses";
+import { wantedTable } from "./wantedTable";
 
 /** A value of main.cf: a list is joined by ", "; null is Postfix's own default; or one for each node. */
 export type MainValue =
@@ -38,7 +41,7 @@ export interface PostfixNode {
   /** The types of maps that its Postfix has. */
   readonly types: readonly string[];
   readonly defaultType: string;
-  /** Those tables, "TYPE:PATH", whose entries are not their sources'. */
+  /** The lines that `comparison` has printed. */
   readonly altered: readonly string[];
   readonly seen: SeenFiles;
 }
@@ -77,14 +80,18 @@ export function pathsOf(declared: DeclaredPostfix): string[] {
   ];
 }
 
-/** The files that are the same on each node, whatever is there. */
+/** The declared files other than main.cf and master.cf. `wantedOn` adds the colons to a table of aliases. */
 export function plainFiles(declared: DeclaredPostfix): WantedFile[] {
   const { folder, tls, files, maps } = declared;
   const { key, cert } = ownFiles(folder);
   const ours = { owner: "root", group: "root" };
   return [
     ...Object.entries(maps).map(([name, { content, owner, group, mode }]) => ({
-      ...{ path: pathOf(folder, name), content, owner, group, mode },
+      path: pathOf(folder, name),
+      content: normalizeMap(content),
+      owner,
+      group,
+      mode,
     })),
     ...(tls
       ? [
@@ -140,25 +147,44 @@ export function wantedOn(
   const defaultType =
     mainValues(newMain).get("default_database_type") ?? node.defaultType;
   const plain = plainFiles(declared);
-  const builds = Object.entries(declared.maps).flatMap(([name, map]) => {
-    const file = plain.find(({ path }) => path === pathOf(folder, name))!;
-    const type = map.type ?? defaultType;
-    const build = buildOf(resource, file, type, node, folder);
+  const own = [
+    kept(mainPath, newMain, main),
+    kept(masterPath, editMaster(master.text, declared.master), master),
+  ];
+  // `files` may declare main.cf or master.cf as a whole.
+  const [nextMain = "", nextMaster = ""] = own.map(
+    (file) => (plain.find(({ path }) => path === file.path) ?? file).content,
+  );
+  const defaults = {
+    config_directory: folder,
+    default_database_type: node.defaultType,
+  };
+  const context = {
+    ...{ resource, node, folder, defaultType },
+    configuration: [mainPath, masterPath],
+    uses: tableUses(nextMain, nextMaster, defaults),
+    oldUses: tableUses(main.text, master.text, defaults),
+  };
+  const maps = new Map(
+    Object.entries(declared.maps).map(([name, map]) => [
+      pathOf(folder, name),
+      map,
+    ]),
+  );
+  const tables = plain.map((file) =>
+    wantedTable(context, file, maps.get(file.path)),
+  );
+  for (const { file, build } of tables)
     if (build && isForSni(newMain, file.path))
       throw new PacemakerError(
         "conflict",
         `${resource}: ${file.path} is the table of tls_server_sni_maps, which finds no paths of certificates in a table that is ` +
           `built in the ordinary way. Set its type to "texthash", and write "texthash:${file.path}" in main. Nothing was changed.`,
       );
-    return build ?? [];
-  });
   return {
-    files: [
-      kept(mainPath, newMain, main),
-      kept(masterPath, editMaster(master.text, declared.master), master),
-      ...plain,
-    ],
-    builds,
+    files: [...own, ...tables.map(({ file }) => file)],
+    builds: tables.flatMap(({ build }) => build ?? []),
+    checks: tables.flatMap(({ checks }) => checks),
   };
 }
 

@@ -1,0 +1,194 @@
+import assert from "node:assert/strict";
+import test, { describe } from "node:test";
+import { digestOf } from "../../provider/src/model/files";
+import { checksFor, planFiles } from "../../provider/src/plan/files";
+import {
+  normalizeMap,
+  withAliasColons,
+} from "../../provider/src/postfix/mapText";
+import { wantedOn } from "../../provider/src/postfix/wanted";
+
+describe("the text of a map", () => {
+  for (const [what, given, written = given] of [
+    [
+      "loses its common indentation",
+      "\n  a b\n  c\n    d\n  ",
+      "\na b\nc\n  d\n",
+    ],
+    [
+      "loses tabs, and keeps CRLF",
+      "\r\n\ta b\r\n\r\n\tc d\r\n",
+      "\r\na b\r\n\r\nc d\r\n",
+    ],
+    [
+      "is dedented whatever its comments are",
+      "# x\n  a b\n # y\n",
+      "# x\na b\n# y\n",
+    ],
+    [
+      "loses each byte order mark",
+      "\uFEFF# x\na b\n\uFEFFc d\n",
+      "# x\na b\nc d\n",
+    ],
+    ["loses a mark and indentation", "\uFEFF  a b\n  \uFEFFc d", "a b\nc d"],
+    ["keeps continuation lines", "a b\n  c d\n  # e\n  \n"],
+    ["keeps indentation that is not common", "\ta b\n  c d\n"],
+    ["may be empty", ""],
+  ] as const)
+    test(what, () => assert.equal(normalizeMap(given), written));
+});
+
+describe("an alias", () => {
+  for (const [given, written] of [
+    ["root admin@example.org", "root: admin@example.org"],
+    ["root\ta, b\r\n", "root:\ta, b\r\n"],
+    ["root\n# c\n  a,\n  b\nx: y", "root:\n# c\n  a,\n  b\nx: y"],
+    ["list :include:/etc/list", "list: :include:/etc/list"],
+    ["list a, :include:/etc/list", "list: a, :include:/etc/list"],
+    ['"a: b" "|/bin/c d:e"', '"a: b": "|/bin/c d:e"'],
+    ["root a@[IPv6:2001:db8::1]", "root: a@[IPv6:2001:db8::1]"],
+  ] as const)
+    test(`${JSON.stringify(given)} gets its colon, once`, () => {
+      assert.equal(withAliasColons(given), written);
+      assert.equal(withAliasColons(written), written);
+    });
+
+  test("keeps each spelling that aliases(5) allows", () => {
+    const text =
+      "a:b\nc : d\ne\n  : f\ng::include:/h\ni : :include:/j\nJohn Doe: k\n# l m\n";
+    assert.equal(withAliasColons(text), text);
+  });
+});
+
+const folder = "/etc/postfix";
+const owned = { owner: "root", group: "root", mode: "0644" };
+const seenFile = (text: string) => ({
+  ...owned,
+  isUnfinished: false,
+  sha256: digestOf(text),
+  text,
+});
+
+/** What is wanted on a node that has the main.cf and master.cf given, and nothing else. */
+function wanted(
+  declared: object,
+  main = "",
+  master = "",
+  altered: string[] = [],
+) {
+  const seen = {
+    [`${folder}/main.cf`]: seenFile(main),
+    [`${folder}/master.cf`]: seenFile(master),
+  };
+  const types = ["hash", "regexp", "pcre", "cidr", "texthash"];
+  return {
+    seen,
+    ...wantedOn(
+      "p",
+      { folder, main: {}, master: {}, maps: {}, files: {}, ...declared },
+      { name: "node-01", types, defaultType: "hash", altered, seen },
+    ),
+  };
+}
+
+describe("a table is built with", () => {
+  const smtpd = "smtp inet n - y - - smtpd";
+  for (const [tool, name, main, master = "", content = "a b\n"] of [
+    ["postalias", "/etc/aliases", ""],
+    ["postalias", "t", "alias_database = /etc/postfix/t"],
+    [
+      "postalias",
+      "t",
+      "alias_maps = hash:/etc/aliases,proxy:hash:${config_directory}/t",
+    ],
+    [
+      "postalias",
+      "t",
+      "x = $default_database_type:/etc/postfix/t $x\nalias_maps = $(x)",
+    ],
+    ["postalias", "t", "", `${smtpd}\n  -o alias_maps=hash:/etc/postfix/t`],
+    [
+      "postalias",
+      "t",
+      "",
+      `${smtpd} -o { alias_maps = hash:\${config_directory}/t } -o a=b`,
+    ],
+    ["postmap", "t", "alias_maps = hash:/etc/postfix/t2"],
+    ["postmap", "aliases", "virtual_alias_maps = hash:/etc/postfix/aliases"],
+    [
+      "postmap",
+      "t",
+      "alias_maps = hash:/etc/postfix/t",
+      "",
+      "a b\nc@example.org d\n",
+    ],
+  ] as const)
+    test(`${tool}: ${name} in ${JSON.stringify(main + master)}`, () => {
+      const maps = { [name]: { ...owned, content } };
+      const { files, builds } = wanted({ maps }, main, master);
+      assert.equal(builds[0]?.argv[3], tool);
+      assert.equal(
+        files.at(-1)?.content,
+        tool === "postalias" ? "a: b\n" : content,
+      );
+    });
+});
+
+test("a main.cf that is declared as a file can name a table of aliases", () => {
+  const { builds } = wanted({
+    maps: { t: { ...owned, content: "a: b\n" } },
+    files: {
+      "main.cf": { ...owned, content: "alias_maps = hash:/etc/postfix/t" },
+    },
+  });
+  assert.equal(builds[0]?.argv[3], "postalias");
+});
+
+test("a table of aliases has drifted only if it differs from what postalias builds", () => {
+  const maps = { "/etc/aliases": { ...owned, content: "a: b\n" } };
+  const isAltered = (tool: string) =>
+    wanted({ maps }, "", "", [`${tool} hash:/etc/aliases`]).builds[0]
+      ?.isAltered;
+  assert.equal(isAltered("postmap"), false);
+  assert.equal(isAltered("postalias"), true);
+});
+
+describe("a table that Postfix reads as text", () => {
+  const content = "/a/ OK\n";
+  const t = { ...owned, content };
+  const path = `${folder}/t`;
+  const used = `header_checks = pcre:${path}\n`;
+
+  test("is checked and not built, by its type or by its use", () => {
+    for (const { builds, checks } of [
+      wanted({ maps: { t: { ...t, type: "pcre" } } }),
+      wanted({ maps: { t } }, used),
+      wanted({ files: { t } }, used),
+    ]) {
+      assert.deepEqual(builds, []);
+      assert.deepEqual(
+        checks.map(({ argv }) => argv.at(-1)),
+        [`pcre:{${path}}`],
+      );
+    }
+  });
+
+  test("is neither checked nor built if it is a plain list", () => {
+    const { builds, checks } = wanted(
+      { maps: { t } },
+      `relay_domains = ${path}`,
+    );
+    assert.deepEqual([builds, checks], [[], []]);
+  });
+
+  test("is checked when it changes or comes into use, and not with other changes", () => {
+    const count = (main: object, oldMain: string, oldContent: string) => {
+      const { seen, ...files } = wanted({ main, maps: { t } }, oldMain);
+      const plan = planFiles(files, { ...seen, [path]: seenFile(oldContent) });
+      return checksFor(files, plan).length;
+    };
+    assert.equal(count({}, used, "other"), 1);
+    assert.equal(count({ header_checks: `pcre:${path}` }, "", content), 1);
+    assert.equal(count({ biff: "no" }, used, content), 0);
+  });
+});
