@@ -1,35 +1,49 @@
-/** A logical line of main.cf or master.cf: a line and the lines that go on with it, or a comment or blank line. */
+/** A logical line of main.cf or master.cf: a line with its continuation lines, or text that Postfix does not read. */
 export interface LogicalLine {
   readonly text: string;
-  /** The words without line breaks; empty for comments and blank lines. */
+  /** The words without line breaks. Empty for comments, blank lines, and indented lines that continue nothing. */
   readonly words: string;
 }
 
+/** For Postfix, only ASCII has white space. JavaScript's `\s` also matches a byte order mark and a no-break space. */
+const whiteSpace = /[ \t\n\v\f\r]+/;
+
 /**
  * Splits a file as postconf(5) says: a line that begins with white space continues the one before it; comments and blank
- * lines between them belong to nobody.
+ * lines between them belong to nobody. Postfix ignores indented lines before the first line that is not indented.
  */
 export function logicalLines(text: string): LogicalLine[] {
   const lines: { text: string; words: string }[] = [];
   let last: { text: string; words: string } | undefined;
   let between = "";
   for (const line of text.split(/(?<=\n)/)) {
-    if (/^\s*(#|$)/.test(line)) {
-      if (last) between += line;
-      else lines.push({ text: line, words: "" });
-    } else if (/^\s/.test(line) && last) {
-      last.text += between + line;
-      last.words += ` ${line.trim()}`;
-      between = "";
-    } else {
+    const words = plain(line);
+    const isComment = words === "" || words.startsWith("#");
+    if (!isComment && line.search(whiteSpace) !== 0) {
       if (between !== "") lines.push({ text: between, words: "" });
       between = "";
-      last = { text: line, words: line.trim() };
+      last = { text: line, words };
       lines.push(last);
+    } else if (!last) {
+      lines.push({ text: line, words: "" });
+    } else if (isComment) {
+      between += line;
+    } else {
+      last.text += between + line;
+      last.words += ` ${words}`;
+      between = "";
     }
   }
   if (between !== "") lines.push({ text: between, words: "" });
   return lines;
+}
+
+/**
+ * Removes a byte order mark that stands before a comment or white space: Postfix cannot read such a file at all. One that
+ * stands before a name stays, because removing it would put a setting into effect that nobody has declared.
+ */
+export function withoutFatalMark(text: string): string {
+  return text.replace(/^\uFEFF(?=[#\s]|$)/, "");
 }
 
 /** The file with a line break at its end, so that something can follow. */
@@ -39,5 +53,5 @@ export function ended(text: string): string {
 
 /** One blank between words, as Postfix reads them. */
 export function plain(words: string): string {
-  return words.trim().replace(/\s+/g, " ");
+  return words.split(whiteSpace).filter(Boolean).join(" ");
 }

@@ -1,4 +1,4 @@
-import { ended, logicalLines, plain } from "./logicalLines";
+import { ended, logicalLines, plain, withoutFatalMark } from "./logicalLines";
 
 /** What Postfix uses after a stop and a start only: postconf(5) of 3.7 and 3.10. */
 export const boundAtStart = ["inet_interfaces", "inet_protocols"];
@@ -12,7 +12,7 @@ interface Setting {
 }
 
 function settingOf(words: string): Setting | undefined {
-  const [, name, value] = /^([^\s=]+)\s*=\s*(.*)$/s.exec(words) ?? [];
+  const [, name, value] = /^([^ =]+) ?=(.*)$/s.exec(words) ?? [];
   return name === undefined ? undefined : { name, value: plain(value ?? "") };
 }
 
@@ -26,27 +26,48 @@ export function mainValues(text: string): ReadonlyMap<string, string> {
   );
 }
 
+/** The names of the parameters that do not have their declared values. */
+export function differingNames(
+  values: ReadonlyMap<string, string>,
+  changes: MainChanges,
+): string[] {
+  return Object.entries(changes).flatMap(([name, value]) =>
+    values.get(name) === (value === null ? undefined : plain(value))
+      ? []
+      : [name],
+  );
+}
+
 /**
  * Sets and takes out parameters of a main.cf. Whatever else stands there stays, letter by letter; so does a parameter that has
  * its value already.
+ *
+ * @param ineffective the parameters that do not have their declared values according to postconf, whatever the text seems to say
  */
-export function editMain(text: string, changes: MainChanges): string {
-  const values = mainValues(text);
-  const differing = Object.entries(changes).filter(([name, value]) =>
-    value === null ? values.has(name) : values.get(name) !== plain(value),
+export function editMain(
+  original: string,
+  changes: MainChanges,
+  ineffective: readonly string[] = [],
+): string {
+  if (Object.keys(changes).length === 0) return original;
+  const text = withoutFatalMark(original);
+  const differing = differingNames(mainValues(text), changes);
+  const changed = new Set([...differing, ...ineffective]);
+  if (changed.size === 0) return text;
+  const left = new Map(
+    Object.entries(changes).filter(([name]) => changed.has(name)),
   );
-  if (differing.length === 0) return text;
-  const left = new Map(differing);
-  const lines = logicalLines(ended(text));
   const kept: string[] = [];
   // From the end, since the last one counts: the others of that name go.
-  for (const { text: line, words } of lines.reverse()) {
-    const name = settingOf(words)?.name;
-    const isChanged = differing.some(([changed]) => changed === name);
-    if (name === undefined || !isChanged) {
+  for (const { text: line, words } of logicalLines(ended(text)).reverse()) {
+    const name = settingOf(plain(line.replace(/^\uFEFF/, "")))?.name;
+    if (name === undefined || !changed.has(name)) {
       kept.push(line);
       continue;
     }
+    // A line that Postfix does not take for this parameter is removed, and the parameter is appended. A new line in its place
+    // would be continued by the ignored lines after it.
+    if (settingOf(words)?.name !== name || !differing.includes(name)) continue;
     const value = left.get(name);
     left.delete(name);
     if (typeof value === "string") kept.push(setting(name, value));
@@ -58,5 +79,5 @@ export function editMain(text: string, changes: MainChanges): string {
 }
 
 function setting(name: string, value: string): string {
-  return `${name} = ${value}`.trimEnd() + "\n";
+  return `${name} = ${value}`.replace(/ +$/, "") + "\n";
 }
