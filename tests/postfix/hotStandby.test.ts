@@ -154,3 +154,64 @@ test("whether Postfix would listen at an address that is there", () => {
   for (const value of ["loopback-only", "localhost", "192.0.2.9"])
     assert.match(why(value).join(), /^inet_interfaces is/, value);
 });
+
+describe("references to declared parameters", () => {
+  const sender = (options: string) => ({
+    "out/unix": `- - y - - smtp ${options}`,
+  });
+  const main = { vip: ip, one: "${vip}", two: "$(one)", loop: "$loop" };
+
+  for (const options of [
+    "-o smtp_bind_address=$vip",
+    "-osmtp_bind_address=$two",
+    "\n  -o { smtp_bind_address = ${two} }\n  -o a=b",
+    "-o smtp_bind_address6=::1 -o smtp_bind_address=$vip",
+    "-o smtp_bind_address=$own -o own=$one",
+  ])
+    test(`${JSON.stringify(options)} is refused like the address`, () => {
+      assert.deepEqual(whyDeclaredNotHot(main, sender(options), ip), [
+        `the service out in master.cf sends from ${ip} (smtp_bind_address), which fails where that is not: leave it out there`,
+      ]);
+    });
+
+  for (const options of [
+    "-o smtp_bind_address=$two -o vip=192.0.2.11",
+    "-o smtp_bind_address=$loop",
+    "-o smtp_bind_address=$undeclared",
+    "\n  # -o smtp_bind_address=$vip",
+  ])
+    test(`${JSON.stringify(options)} passes`, () => {
+      assert.deepEqual(whyDeclaredNotHot(main, sender(options), ip), []);
+    });
+
+  test("a name with a parameter is refused, whatever address that stands for", () => {
+    const reasons = (vip: string) =>
+      whyDeclaredNotHot(
+        { vip },
+        { "$vip:25/inet": "n - y - - smtpd" },
+        ip,
+      ).join();
+    assert.match(
+      reasons(ip),
+      /^the service \$vip:25 in master\.cf is bound to 192\.0\.2\.25,/,
+    );
+    assert.match(reasons("127.0.0.1"), /has a parameter in its name/);
+  });
+
+  test("values of main.cf are expanded for each node", () => {
+    const source = { perNode: { "node-01": "192.0.2.11", "node-02": "$two" } };
+    assert.match(
+      whyDeclaredNotHot(
+        { ...main, source, smtp_bind_address: "$source" },
+        {},
+        ip,
+      ).join(),
+      /^smtp_bind_address is 192\.0\.2\.25,/,
+    );
+    for (const inet_interfaces of ["$every", "$undeclared", "${every?all}"])
+      assert.deepEqual(
+        whyDeclaredNotHot({ every: "all", inet_interfaces }, {}, ip),
+        [],
+      );
+  });
+});

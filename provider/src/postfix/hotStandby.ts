@@ -1,5 +1,8 @@
 import { isIP, isIPv6 } from "node:net";
+import { PacemakerError } from "../errors";
 import { sameAddress } from "../model/network";
+import { joinFields, overridesOf } from "./masterCf";
+import { expandReferences } from "./references";
 
 /**
  * What only a Postfix that stands by hot is given. Once it has failed on a node, the address leaves that node at once, and
@@ -7,19 +10,28 @@ import { sameAddress } from "../model/network";
  */
 export const hotMeta = { "migration-threshold": 1, "failure-timeout": "60s" };
 
-/** What a node's Postfix says of itself: `postconf NAME...`, and `postconf -M`. */
+/** What a node's Postfix says of itself: `postconf -x NAME...`, and `postconf -M -x`. */
 export interface PostfixSettings {
   readonly parameters: ReadonlyMap<string, string>;
   /** The lines of master.cf that stand for services. */
   readonly services: readonly string[];
+  /** By the name of a service that refers to parameters: that name with their values. postconf does not expand names. */
+  readonly expandedNames?: ReadonlyMap<string, string>;
 }
+
+/** The parameters that give a delivery agent the address to send from. */
+const sourceParameters = [
+  "smtp_bind_address",
+  "smtp_bind_address6",
+  "lmtp_bind_address",
+  "lmtp_bind_address6",
+] as const;
 
 /** The parameters that decide whether Postfix can stand by hot. */
 export const hotParameters = [
   "inet_interfaces",
   "inet_protocols",
-  "smtp_bind_address",
-  "smtp_bind_address6",
+  ...sourceParameters,
 ] as const;
 
 /** The parameters that decide where Postfix listens, and as whom it answers. */
@@ -48,7 +60,7 @@ export function parseParameters(text: string): Map<string, string> {
  * sentence each, with what to set. Source: postconf(5), master(5).
  */
 export function whyNotHot(
-  { parameters, services }: PostfixSettings,
+  { parameters, services, expandedNames }: PostfixSettings,
   ip: string,
 ): string[] {
   const interfaces = words(parameters.get("inet_interfaces") ?? "all");
@@ -65,30 +77,64 @@ export function whyNotHot(
     ...(protocols.includes("all") || protocols.includes(needed)
       ? []
       : [notInProtocols(protocols, ip)]),
-    ...(["smtp_bind_address", "smtp_bind_address6"] as const)
+    ...sourceParameters
       .filter((name) => isAddress(parameters.get(name) ?? "", ip))
       .map(
         (name) =>
           `${name} is ${ip}, from which it cannot send where that is not: set it to nothing`,
       ),
-    ...services.flatMap((line) => {
-      const [service = "", kind] = line.trim().split(/\s+/);
-      const host = service.slice(0, service.lastIndexOf(":"));
-      if (kind === "inet" && isAddress(host, ip))
-        return [
-          `the service ${service} in master.cf is bound to ${ip}, and where that is not, Postfix does not start: leave the ` +
-            `address out there`,
-        ];
-      const [, bound] =
-        /-o\s*(?:smtp_bind_address6?)\s*=\s*([^\s,]+)/.exec(line) ?? [];
-      return bound !== undefined && isAddress(bound, ip)
-        ? [
-            `the service ${service} in master.cf sends from ${ip} (smtp_bind_address), which fails where that is not: leave ` +
-              `it out there`,
-          ]
-        : [];
-    }),
+    ...services.flatMap((line) => whyServiceNotHot(line, ip, expandedNames)),
   ];
+}
+
+function whyServiceNotHot(
+  line: string,
+  ip: string,
+  expandedNames: PostfixSettings["expandedNames"],
+): string[] {
+  const [service = "", kind] = line.trim().split(/\s+/);
+  const subject = `the service ${service} in master.cf`;
+  const name = expandedNames?.get(service) ?? service;
+  if (kind === "inet" && isAddress(name.slice(0, name.lastIndexOf(":")), ip))
+    return [
+      `${subject} is bound to ${ip}, and where that is not, Postfix does not start: leave the address out there`,
+    ];
+  if (kind === "inet" && service.includes("$"))
+    return [
+      `${subject} has a parameter in its name, with which Postfix does not start: leave the parameter out there`,
+    ];
+  const overrides = overridesOf(line);
+  const namesAddress = (parameter: string): boolean =>
+    words(overrides.get(parameter) ?? "").some((one) => isAddress(one, ip));
+  return [
+    ...sourceParameters
+      .filter(namesAddress)
+      .map(
+        (parameter) =>
+          `${subject} sends from ${ip} (${parameter}), which fails where that is not: leave it out there`,
+      ),
+    ...(namesAddress("inet_interfaces")
+      ? [
+          `${subject} names ${ip} (inet_interfaces), and does not start where that is not: leave it out there`,
+        ]
+      : []),
+  ];
+}
+
+/** The error that refuses hot standby. @param nodes by reason: the nodes for which it holds */
+export function notHotError(
+  resource: string,
+  nodes: ReadonlyMap<string, readonly string[]>,
+): PacemakerError {
+  const lines = [...nodes].map(
+    ([reason, where]) => `- on ${[...where].sort().join(", ")}: ${reason}`,
+  );
+  return new PacemakerError(
+    "conflict",
+    `${resource}: Postfix cannot stand by hot:\n` +
+      lines.join("\n") +
+      `\nOr set standby to "cold". Nothing was changed.`,
+  );
 }
 
 /** Why Postfix would not listen at an address that its node holds when it starts: one sentence each, with what to set. */
@@ -158,7 +204,8 @@ const notInProtocols = (protocols: readonly string[], ip: string): string =>
   `inet_protocols is "${protocols.join(" ")}", so it would not listen at ${ip}: set inet_protocols = all`;
 
 /**
- * The same of what is declared of main.cf and master.cf, whatever the nodes have now.
+ * The same of what is declared of main.cf and master.cf, whatever the nodes have now. A value that refers to a parameter which is
+ * not declared passes here: the nodes are asked about it.
  *
  * @param main a value, null for Postfix's own, or `{ perNode: { NODE: value } }`
  */
@@ -167,38 +214,59 @@ export function whyDeclaredNotHot(
   master: Readonly<Record<string, string | null>>,
   ip: string,
 ): string[] {
-  const valuesOf = (name: string): unknown[] => {
-    const value = main[name];
-    return typeof value === "object" && value !== null && "perNode" in value
-      ? Object.values(value.perNode as object)
-      : [value];
-  };
-  const services = Object.entries(master).flatMap(([key, fields]) =>
-    fields === null
-      ? []
-      : [
-          `${key.slice(0, key.lastIndexOf("/"))} ${key.slice(key.lastIndexOf("/") + 1)} ${fields}`,
-        ],
+  const nodes = new Set(
+    Object.values(main).flatMap((value) => Object.keys(perNodeOf(value) ?? {})),
   );
-  const reasons = hotParameters.flatMap((name) =>
-    valuesOf(name).flatMap((value) =>
-      value === undefined || value === null
+  const reasons = (nodes.size > 0 ? [...nodes] : [""]).flatMap((node) =>
+    whyNotHot(declaredSettings(declaredValues(main, node), master), ip),
+  );
+  return [...new Set(reasons)];
+}
+
+/** The program's inputs have not been validated yet. */
+function perNodeOf(value: unknown): Record<string, unknown> | undefined {
+  return (value as { perNode?: Record<string, unknown> } | null)?.perNode;
+}
+
+function declaredValues(
+  main: Readonly<Record<string, unknown>>,
+  node: string,
+): Map<string, string> {
+  return new Map(
+    Object.entries(main).flatMap(([name, given]) => {
+      const value = perNodeOf(given) ? perNodeOf(given)![node] : given;
+      return value === undefined || value === null
         ? []
-        : whyNotHot(
-            {
-              parameters: new Map([[name, [value].flat().join(", ")]]),
-              services: [],
-            },
-            ip,
-          ),
-    ),
+        : [[name, [value].flat().join(", ").trim()] as const];
+    }),
   );
-  return [
-    ...new Set([
-      ...reasons,
-      ...whyNotHot({ parameters: new Map(), services }, ip),
-    ]),
-  ];
+}
+
+function declaredSettings(
+  values: ReadonlyMap<string, string>,
+  master: Readonly<Record<string, string | null>>,
+): PostfixSettings {
+  const parameters = hotParameters.flatMap((name) => {
+    const value = expandReferences(`$${name}`, values);
+    return value === undefined ? [] : [[name, value] as const];
+  });
+  const expandedNames = new Map<string, string>();
+  const services = Object.entries(master).flatMap(([key, fields]) => {
+    if (typeof fields !== "string") return [];
+    const slash = key.lastIndexOf("/");
+    const [name, kind] = [key.slice(0, slash), key.slice(slash + 1)];
+    const expanded = expandReferences(name, values);
+    if (expanded === undefined) return [];
+    expandedNames.set(name, expanded);
+    const overrides = overridesOf(joinFields(fields));
+    const visible = new Map([...values, ...overrides]);
+    const options = [...overrides].map(
+      ([parameter, value]) =>
+        `-o {${parameter}=${expandReferences(value, visible) ?? ""}}`,
+    );
+    return [[name, kind, ...options].join(" ")];
+  });
+  return { parameters: new Map(parameters), services, expandedNames };
 }
 
 function words(text: string): string[] {

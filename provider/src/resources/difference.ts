@@ -14,6 +14,9 @@ const manners = [
   "survives",
 ];
 
+/** Inputs that only restrict what a change of other inputs may be. A change of these alone is not an update. */
+const restrictions = ["hotAddresses"];
+
 /** In state: the resource exists, but its outcome was not reached. */
 export const incomplete = "incomplete";
 
@@ -31,7 +34,8 @@ export function changedInputs(
 ): string[] {
   return inputNames.filter(
     (name) =>
-      holdsUnknown(news[name]) || !isDeepStrictEqual(olds[name], news[name]),
+      !restrictions.includes(name) &&
+      (holdsUnknown(news[name]) || !isDeepStrictEqual(olds[name], news[name])),
   );
 }
 

@@ -5,6 +5,7 @@ import {
   boundTo,
   hotParameters,
   inSteps,
+  notHotError,
   parseParameters,
   whyNotHot,
   type PostfixSettings,
@@ -19,6 +20,7 @@ import {
   shortInstance,
   usualInstance,
 } from "../../postfix/instance";
+import { expansionArguments } from "../../postfix/references";
 import { sayNothing, warn } from "../report";
 import {
   asPacemakerError,
@@ -106,17 +108,7 @@ export async function checkStandsHot(
   for (const { node, reasons } of found)
     for (const reason of reasons)
       nodes.set(reason, [...(nodes.get(reason) ?? []), node]);
-  if (nodes.size > 0)
-    throw new PacemakerError(
-      "conflict",
-      `${resource}: Postfix cannot stand by hot:\n` +
-        [...nodes]
-          .map(
-            ([reason, where]) => `- on ${where.sort().join(", ")}: ${reason}`,
-          )
-          .join("\n") +
-        `\nOr set standby to "cold". Nothing was changed.`,
-    );
+  if (nodes.size > 0) throw notHotError(resource, nodes);
 }
 
 /**
@@ -184,12 +176,23 @@ export async function settingsOn(
       member.host.address,
     );
   };
-  const [parameters, services] = await Promise.all([
+  const [parameters, master] = await Promise.all([
     ask("-x", noNetworks, ...names),
-    ask("-M", noNetworks),
+    ask("-M", "-x", noNetworks),
   ]);
+  const services = master.split("\n").filter((line) => line.trim() !== "");
+  const expandedNames = await Promise.all(
+    services
+      .map((line) => line.split(/\s/)[0]!)
+      .filter((name) => name.includes("$"))
+      .map(async (name) => {
+        const expanded = await ask(noNetworks, ...expansionArguments(name));
+        return [name, expanded.trim()] as const;
+      }),
+  );
   return {
     parameters: parseParameters(parameters),
-    services: services.split("\n").filter((line) => line.trim() !== ""),
+    services,
+    expandedNames: new Map(expandedNames),
   };
 }
