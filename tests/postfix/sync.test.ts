@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import test from "node:test";
+import test, { describe } from "node:test";
+import { perNodeIn } from "../../provider/src/cli/perNode";
 import { differences, type Setup } from "../../provider/src/postfix/sync";
 
 const certificate = readFileSync(
@@ -97,4 +98,61 @@ test("a password in master.cf is not shown, and a name that is in many values do
     (node) => [node, setup(node, { main })] as const,
   );
   assert.deepEqual(differences(new Map(alike)), []);
+});
+
+describe("a parameter that is declared with perNode", () => {
+  const main = {
+    smtpd_tls_cert_file: { perNode: { a: "/a.pem", b: "/b.pem" } },
+    biff: { perNode: { a: true, b: null } },
+  };
+  const perNode = perNodeIn([
+    {
+      name: "mail",
+      kind: "postfixConfiguration",
+      state: { main },
+      secrets: [],
+    },
+  ]).get("/etc/postfix");
+  const file = (digit: string) => ({
+    sha256: digit.repeat(64),
+    certificates: [],
+  });
+  const against = (b: Partial<Setup>) =>
+    differences(
+      new Map([
+        [
+          "a",
+          setup("node-01", {
+            main: { smtpd_tls_cert_file: "/a.pem", biff: "yes" },
+            files: { "/a.pem": file("a"), "/both": file("c") },
+          }),
+        ],
+        [
+          "b",
+          setup("node-02", {
+            main: { smtpd_tls_cert_file: "/b.pem" },
+            files: { "/b.pem": file("b"), "/both": file("c") },
+            ...b,
+          }),
+        ],
+      ]),
+      perNode,
+    );
+
+  test("is no difference, and neither are the files that it names", () => {
+    assert.deepEqual(against({}), []);
+  });
+
+  test("is reported if a node has another value than the declared one", () => {
+    assert.deepEqual(
+      against({ main: { smtpd_tls_cert_file: "/b.pem", biff: "no" } }),
+      ['main.cf, biff: "yes" on a; "no" on b'],
+    );
+  });
+
+  test("does not hide a file that both nodes name and one lacks", () => {
+    assert.deepEqual(against({ files: { "/both": null } }), [
+      "/both: content cccccccccccc on a; nothing on b",
+    ]);
+  });
 });

@@ -14,7 +14,7 @@ import type { ClusterStatus } from "../model/status";
 import type { Unit } from "../model/unit";
 import { child, children } from "../model/xml";
 import type { PostfixSettings } from "../postfix/hotStandby";
-import type { Setup } from "../postfix/sync";
+import type { PerNodeValues, Setup } from "../postfix/sync";
 
 /** The cluster at one moment, and its nodes, as far as they were asked. */
 export interface Evidence {
@@ -29,6 +29,8 @@ export interface Evidence {
   readonly quorumFlags?: readonly string[];
   /** The longest outage that is promised to the users of the services, in milliseconds. */
   readonly longestOutage?: number | undefined;
+  /** By the folder of a Postfix instance: what the stack declares with `perNode`. */
+  readonly perNode?: ReadonlyMap<string, PerNodeValues>;
 }
 
 /** The milliseconds of an outage that somebody promises; undefined where the text is no time, or none at all. */

@@ -22,7 +22,7 @@ import { isUnderWay } from "../model/status";
 import { instancesBehind, shortName } from "../model/unit";
 import { parsePrefix } from "../model/values";
 import { whyNotListening } from "../postfix/hotStandby";
-import { byHand, instanceOf } from "../postfix/instance";
+import { byHand, folderOf, instanceOf } from "../postfix/instance";
 import { differences } from "../postfix/sync";
 import {
   commandFor,
@@ -346,7 +346,7 @@ function differentVersions(evidence: Evidence): Remark[] {
   });
 }
 
-function differentPostfix({ cib, nodes }: Evidence): Remark[] {
+function differentPostfix({ cib, nodes, perNode }: Evidence): Remark[] {
   const instances = [...nodes.values()].flatMap(({ postfix }) => [
     ...postfix.keys(),
   ]);
@@ -359,7 +359,10 @@ function differentPostfix({ cib, nodes }: Evidence): Remark[] {
       const look = postfix.get(instance);
       return look ? [[node, look.setup] as const] : [];
     });
-    const lines = differences(new Map(setups));
+    const lines = differences(
+      new Map(setups),
+      perNode?.get(folderOf(instance)),
+    );
     const [service] = servicesOf([instance]);
     return lines.length === 0
       ? []

@@ -1,6 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { shipped } from "../shipped";
 import { findFolder } from "./instance";
+import { differingNames, type MainChanges } from "./mainCf";
 
 /** What one node's Postfix works with. */
 export interface Setup {
@@ -28,22 +29,47 @@ export interface SetupFile {
 export const pythonSetup = (instance: string): string =>
   `find = ${JSON.stringify(findFolder(instance))}\n${shipped(__dirname, "setup.py")}`;
 
+/** By node: the parameters that a program declares with `perNode`, with the values for that node. */
+export type PerNodeValues = ReadonlyMap<string, MainChanges>;
+
+/** The parameters that are declared for each of the nodes, and have their declared values on all of them. */
+function asDeclared(
+  setups: ReadonlyMap<string, Setup>,
+  perNode: PerNodeValues,
+): string[] {
+  const [first, ...others] = [...setups].map(([node, { main }]) => {
+    const declared = perNode.get(node) ?? {};
+    const differing = differingNames(new Map(Object.entries(main)), declared);
+    return Object.keys(declared).filter((name) => !differing.includes(name));
+  });
+  return (first ?? []).filter((name) =>
+    others.every((names) => names.includes(name)),
+  );
+}
+
 /**
  * What differs between the nodes, a line each: by parameter, service and file, with the nodes of each value.
  *
  * @param setups by node
+ * @param perNode differences that are intended, and are left out
  */
-export function differences(setups: ReadonlyMap<string, Setup>): string[] {
-  const nodes = [...setups.keys()].sort();
+export function differences(
+  setups: ReadonlyMap<string, Setup>,
+  perNode: PerNodeValues = new Map(),
+): string[] {
+  const allNodes = [...setups.keys()].sort();
+  const intended = asDeclared(setups, perNode);
   const compare = (
     what: (key: string) => string,
     part: (setup: Setup) => Readonly<Record<string, string>>,
     shown: (key: string, value: string) => string,
+    nodesFor: (key: string) => string[] = () => allNodes,
   ): string[] => {
     const keys = new Set(
-      nodes.flatMap((node) => Object.keys(part(setups.get(node)!))),
+      allNodes.flatMap((node) => Object.keys(part(setups.get(node)!))),
     );
     return [...keys].sort().flatMap((key) => {
+      const nodes = nodesFor(key);
       // A node may be called "mail", and that is in many values.
       const isSame =
         new Set(nodes.map((node) => part(setups.get(node)!)[key])).size < 2;
@@ -72,6 +98,7 @@ export function differences(setups: ReadonlyMap<string, Setup>): string[] {
       (name) => `main.cf, ${name}`,
       ({ main }) => main,
       (_, value) => (maySay(value) ? `"${value}"` : "another value"),
+      (name) => (intended.includes(name) ? [] : allNodes),
     ),
     ...compare(
       (name) => `master.cf, ${name}`,
@@ -87,6 +114,11 @@ export function differences(setups: ReadonlyMap<string, Setup>): string[] {
           ),
         ),
       (_, text) => fileInWords(JSON.parse(text) as SetupFile),
+      // A value for each node may name a file for each node. If another parameter does that, it is reported itself.
+      (path) =>
+        allNodes.filter(
+          (node) => intended.length === 0 || path in setups.get(node)!.files,
+        ),
     ),
   ];
 }
