@@ -24,6 +24,7 @@ import {
   validateHealthCheck,
   type HealthCheckArgs,
 } from "./healthCheck";
+import { withoutFrames } from "./withoutFrames";
 
 export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
   /** How to reach the cluster. Default: the stack's configuration `pacemaker:connection`. */
@@ -253,6 +254,7 @@ export class SmtpStack extends pulumi.ComponentResource {
         {
           ...args.postfix,
           main: mainFor(name, args),
+          hotAddresses: hotService(args).addresses,
           connection,
           resourceId: idOf("_postfix"),
           service: ids.service,
@@ -376,8 +378,10 @@ function mainFor(
           ? whyDeclaredNotHot(parameters ?? {}, services ?? {}, address)
           : [];
       if (reasons.length > 0)
-        throw new pulumi.RunError(
-          `${name}: postfix: Postfix cannot stand by hot: ${reasons.join("; ")}. Or set standby to "cold".`,
+        throw withoutFrames(
+          new pulumi.RunError(
+            `${name}: postfix: Postfix cannot stand by hot: ${reasons.join("; ")}. Or set standby to "cold".`,
+          ),
         );
       return parameters;
     });
@@ -408,14 +412,18 @@ function inOrder(
       ({ place }) => ![undefined, "before", "after"].includes(place),
     );
     if (wrong)
-      throw new pulumi.RunError(
-        `${name}: members: the place of ${wrong.id} is ${JSON.stringify(wrong.place)}, but must be "before" or "after", or left out.`,
+      throw withoutFrames(
+        new pulumi.RunError(
+          `${name}: members: the place of ${wrong.id} is ${JSON.stringify(wrong.place)}, but must be "before" or "after", or left out.`,
+        ),
       );
     const after = members.find(({ place }) => place !== "before");
     if (kind === "hot" && after)
-      throw new pulumi.RunError(
-        `${name}: members: ${after.id} would start after Postfix, and with standby "hot" Postfix runs on every node, which ` +
-          `${after.id} does not. Further addresses can be there, with place "before"; for anything else set standby to "cold".`,
+      throw withoutFrames(
+        new pulumi.RunError(
+          `${name}: members: ${after.id} would start after Postfix, and with standby "hot" Postfix runs on every node, which ` +
+            `${after.id} does not. Further addresses can be there, with place "before"; for anything else set standby to "cold".`,
+        ),
       );
     const placed = (before: boolean): string[] =>
       members

@@ -5,7 +5,7 @@ import { configuredConnection } from "./configuration";
 import { schema } from "./package";
 import { configuredVersion } from "./service";
 
-const postfixParts = ["main", "master", "maps", "tls", "files"];
+const postfixParts = ["main", "master", "maps", "tls", "files", "trial"];
 const healthCheckParts = ["interval", "timeout", "failures", "port"];
 
 /**

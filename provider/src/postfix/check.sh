@@ -1,6 +1,8 @@
 # check.sh FOLDER NAME...: whether a configuration can work on this node. NAMEs are the parameters that were declared.
 folder=$1 bad=0
 shift
+# A message of ours is not censored: `ownWords` in model/files.ts.
+say() { printf '\036%s\n' "$1"; }
 # An address that only the active node has would fail the check on all the others.
 cp -a "$folder" "$folder.check" || exit 1
 /usr/sbin/postconf -c "$folder.check" -e inet_interfaces=loopback-only || exit 1
@@ -9,7 +11,7 @@ unused() { /usr/sbin/postconf "$@" -n 2>&1 >/dev/null | sed -n 's/.*unused param
 for name in $({ unused -c "$folder" -o mynetworks=; unused -c "$folder.check"; } | sort | uniq -d); do
   case " $* " in
   *" $name "*)
-    echo "$name is no parameter of this Postfix, and nothing refers to it: check the spelling"
+    say "$name is no parameter of this Postfix, and nothing refers to it: check the spelling"
     bad=1
     ;;
   esac
@@ -22,14 +24,14 @@ programs=$(/usr/sbin/postconf -c "$folder.check" -hx daemon_directory)
 # A warning begins with the program as it was called.
 for program in $(printf '%s\n' "$words" | awk '!/^[^ ]*postconf: / && /^[^ ]/ { print $8 }' | sort -u); do
   if [ ! -x "$programs/$program" ]; then
-    echo "master.cf names the program $program, which is not in $programs"
+    say "master.cf names the program $program, which is not in $programs"
     bad=1
   fi
 done
 # "postfix check" creates what is missing in these two directories, and repairs the queue: it gets empty ones of its own.
 queue=$(/usr/sbin/postconf -c "$folder.check" -hx queue_directory 2>/dev/null)
 if [ ! -d "$queue" ]; then
-  echo "queue_directory names $queue, which is no folder: create it on each node"
+  say "queue_directory names $queue, which is no folder: create it on each node"
   exit 1
 fi
 mkdir -p "$folder.queue" || exit 1

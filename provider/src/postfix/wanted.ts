@@ -1,5 +1,6 @@
 import { PacemakerError } from "../errors";
 import type { SeenFiles, WantedFile } from "../model/files";
+import { ineffectiveNames, type Effective } from "./effective";
 import { editMain, mainValues } from "./mainCf";
 import { editMaster } from "./masterCf";
 import { builtEndings, typesIn } from "./maps";
@@ -44,6 +45,8 @@ export interface PostfixNode {
   /** The lines that `comparison` has printed. */
   readonly altered: readonly string[];
   readonly seen: SeenFiles;
+  /** What postconf says of the files that are there now. */
+  readonly effective?: Effective | undefined;
 }
 
 /** The files of Postfix's own in the folder of its configuration. */
@@ -143,7 +146,8 @@ export function wantedOn(
           `${resource}: ${name} names a map of the type "${type}", and the Postfix of ${node.name} has only ` +
             `${node.types.join(", ")}. ${wayToType(type)} Nothing was changed.`,
         );
-  const newMain = editMain(main.text, values);
+  const ineffective = ineffectiveNames(node.effective, values);
+  const newMain = editMain(main.text, values, ineffective);
   const defaultType =
     mainValues(newMain).get("default_database_type") ?? node.defaultType;
   const plain = plainFiles(declared);

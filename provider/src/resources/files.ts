@@ -19,6 +19,7 @@ import { previewWasSeen } from "../engine";
 import { beyondGate, mostFor } from "./gate";
 import type { CommonInputs, Kind } from "./lifecycle";
 import {
+  checksFor,
   isDone,
   planFiles,
   type FilesPlan,
@@ -234,6 +235,7 @@ function rolloutsOf({ look }: DeclaredFiles, { planned }: Seen) {
     files: wanted.files,
     paths: plan.paths,
     builds: plan.builds,
+    fileChecks: checksFor(wanted, plan),
     all: [
       ...new Set([
         // Also of a table that had another type.

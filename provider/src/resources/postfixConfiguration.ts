@@ -1,4 +1,4 @@
-import type { z } from "zod";
+import { z } from "zod";
 import type { FilesNode } from "../cluster/files/everywhere";
 import type { NodeRollout } from "../cluster/files/rollout";
 import type { Report } from "../cluster/files/script";
@@ -10,8 +10,14 @@ import { noInstance } from "../cluster/nodes/postfix";
 import { warnOnce } from "../cluster/report";
 import { previewWasSeen } from "../engine";
 import { PacemakerError } from "../errors";
+import { ownWords } from "../model/files";
 import { parseAddresses, sameAddress, showAddresses } from "../model/network";
 import { checkScript } from "../postfix/check";
+import {
+  askEffective,
+  checkEffective,
+  effectiveIn,
+} from "../postfix/effective";
 import { addressesIn, inSteps } from "../postfix/hotStandby";
 import { boundAtStart } from "../postfix/mainCf";
 import {
@@ -24,6 +30,7 @@ import {
   usualInstance,
 } from "../postfix/instance";
 import {
+  mainOn,
   mapsOf,
   ownFiles,
   pathsOf,
@@ -41,7 +48,7 @@ import { gateSchema } from "./common";
 import { define, inputsOf } from "./define";
 import { withFullModes } from "./fileInputs";
 import { filesLife, permitUpTo, type DeclaredFiles } from "./files";
-import { connection, flag, id, unit } from "./inputs";
+import { connection, flag, id, ip, unit } from "./inputs";
 import { postfixSchema, refuseSameFile } from "./postfixInputs";
 import { filesDeclared } from "./program";
 
@@ -50,6 +57,7 @@ const schema = inputsOf<PostfixConfigurationArgs>()({
   resourceId: id,
   service: id.optional(),
   address: id.optional(),
+  hotAddresses: z.array(ip).optional(),
   unit: unit.optional(),
   ...gateSchema,
   ...postfixSchema,
@@ -105,6 +113,7 @@ const looksAt = (instance: string, folder: string): string[][] => [
   // Without a folder, it would speak for all instances.
   ["/usr/sbin/postfix", "-c", folder, "status"],
   findService(instance),
+  askEffective(folder),
 ];
 
 function declared(inputs: Inputs): DeclaredFiles {
@@ -158,7 +167,21 @@ function declared(inputs: Inputs): DeclaredFiles {
             ),
             warn: warnOnce(cluster),
           }),
-    reports: [bindingsIn(`{${folder}}`), showAddresses],
+    reports: [
+      bindingsIn(`{${folder}}`),
+      showAddresses,
+      askEffective(`{${folder}}`),
+    ],
+    accept: (node, reports) =>
+      checkEffective(
+        {
+          resource: resourceId,
+          node,
+          main: mainOn(resourceId, postfix, node),
+          hotAddresses: inputs.hotAddresses ?? [],
+        },
+        effectiveIn(reports),
+      ),
     activation: (node, reports) => ({
       ...activation(inputs, node, reports),
       isServing: isServing(service, node.at),
@@ -213,17 +236,19 @@ function postfixOn(resource: string, { node, who, looked }: FilesNode) {
     types: types.words.split(/\s+/).filter(Boolean),
     altered: altered?.words.split("\n").filter(Boolean) ?? [],
     seen: looked.files,
+    effective: effectiveIn(looked.reports),
   };
 }
 
-/** Warnings come before it. */
+/** postconf warns before its answer, and of an unused parameter after it. */
 function lastLine(words: string): string {
-  return words.trim().split("\n").at(-1) ?? "";
+  const lines = words.trim().split("\n");
+  return lines.filter((line) => !/^\S*postconf: /.test(line)).at(-1) ?? "";
 }
 
 const stillRuns = `sleep 1
 /usr/sbin/postfix -c "$1" status >/dev/null 2>&1 && exit
-echo 'Postfix has ended since: "journalctl -t postfix/master" there says why, such as a service in master.cf that is unknown.'
+echo '${ownWords}Postfix has ended since: "journalctl -t postfix/master" there says why, such as a service in master.cf that is unknown.'
 exit 1`;
 
 /**

@@ -45,7 +45,7 @@ function masterProblem(value: string): string | undefined {
   if (unindented)
     return `would begin another service in line ${unindented.number}: indent that line, or declare that service under its own key`;
   const fields = lines.map(({ line }) => line.replaceAll("\t", " ")).join("");
-  return !control.test(fields) && /^ *([yn-] +){3}\S+ +\S+ +\S/.test(fields)
+  return !control.test(fields) && /^\s*([yn-]\s+){3}\S+\s+\S+\s+\S/.test(fields)
     ? undefined
     : masterWords;
 }

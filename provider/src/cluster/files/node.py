@@ -12,6 +12,8 @@ staging_folder = "/run" if os.access("/run", os.W_OK) else tempfile.gettempdir()
 # The most that a folder may hold that is copied for a check.
 most_files, most_bytes = 5000, 64 * 1024 * 1024
 most_words = 6000
+# Starts a line that is a message of ours: `ownWords` in model/files.ts.
+own_words = "\x1e"
 
 
 class Problem(Exception):
@@ -152,16 +154,15 @@ def command(argv, seconds=60, umask=0o022):
             start_new_session=True, preexec_fn=lambda: os.umask(umask),
         )
     except FileNotFoundError:
-        return {"code": 127, "words": "%s: not found" % argv[0]}
+        return {"code": 127, "words": "%s: not found" % argv[0], "isOwn": True}
     except PermissionError:
-        return {"code": 126, "words": "%s: may not be run" % argv[0]}
+        return {"code": 126, "words": "%s: may not be run" % argv[0], "isOwn": True}
     try:
         code = process.wait(timeout=seconds)
         words = os.pread(said.fileno(), os.fstat(said.fileno()).st_size, 0).decode("utf-8", "replace")
     except subprocess.TimeoutExpired:
         os.killpg(process.pid, signal.SIGKILL)
-        words = "it did not end within %d s, and was ended" % seconds
-        code = 124
+        return {"code": 124, "words": "it did not end within %d s, and was ended" % seconds, "isOwn": True}
     return {"code": code, "words": words}
 
 
@@ -174,12 +175,31 @@ def secrets_of(file):
 
 
 def shown(result):
-    """The words of a tool may quote a file; what only some may read is not shown."""
-    words = result["words"]
+    """The words of a tool may quote a file; what only some may read is not shown. Our own messages quote none."""
+    if result.get("isOwn"):
+        return {"code": result["code"], "words": result["words"]}
     secret = set(word for file in request["files"] for word in secrets_of(file))
-    for word in sorted(secret, key=len, reverse=True):
-        words = words.replace(word, "[secret]")
-    return {"code": result["code"], "words": words[-most_words:]}
+    parts = re.split("(?m)^%s(.*)" % own_words, result["words"])
+    parts[::2] = [censored(part, secret) for part in parts[::2]]
+    return {"code": result["code"], "words": "".join(parts)[-most_words:]}
+
+
+def censored(text, secret):
+    """Hides the secret words, also where a tool has changed their case, or has cut one off with "..."."""
+    spans = []
+    lower = text.lower()
+    for word in secret:
+        if word.lower() in lower:
+            spans += [found.span() for found in re.finditer(re.escape(word), text, re.IGNORECASE)]
+    for found in re.finditer(r"(?<![^\s\"'])[^\s\"']+(?=\.\.\.)", text):
+        if any(word.startswith(found.group()) for word in secret):
+            spans.append(found.span())
+    result, end = "", 0
+    for start, stop in sorted(spans):
+        if start >= end:
+            result += text[end:start] + "[secret]"
+        end = max(end, stop)
+    return result + text[end:]
 
 
 def make(name, folder, content, uid, gid, mode):

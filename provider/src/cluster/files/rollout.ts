@@ -29,6 +29,8 @@ export interface NodeRollout {
   /** The paths to replace. */
   readonly paths: readonly string[];
   readonly builds: readonly Build[];
+  /** Checks of single files, which run before those of the whole rollout. */
+  readonly fileChecks?: readonly (readonly string[])[];
   /** Every path that is ours there: a rollout that was broken off may have left something beside any of them. */
   readonly all: readonly string[];
 }
@@ -56,6 +58,12 @@ export interface Rollout {
   readonly trial?: Trial | undefined;
   /** Commands that tell of the copy what the activation has to know. */
   readonly reports?: readonly (readonly string[])[];
+  /**
+   * Is given each node's reports before anything is replaced on any.
+   *
+   * @throws PacemakerError if they show that the new files must not be used.
+   */
+  readonly accept?: (node: string, reports: readonly Report[]) => void;
   readonly activation: (
     node: NodeRollout,
     reports: readonly Report[],
@@ -82,11 +90,12 @@ export async function tryEverywhere(
 
 /** @throws PacemakerError where the new files could not be put to use, or must not. */
 function permitAll(
-  { activation, permit }: Rollout,
+  { accept, activation, permit }: Rollout,
   nodes: readonly NodeRollout[],
   reports: ReadonlyMap<NodeRollout, readonly Report[]>,
 ): void {
   for (const node of nodes) {
+    accept?.(node.at.node, reports.get(node) ?? []);
     const found = activation(node, reports.get(node) ?? []);
     permit?.(node.at, found);
   }
@@ -224,9 +233,10 @@ async function stageEverywhere(
   isTrial: boolean,
 ): Promise<ReadonlyMap<NodeRollout, readonly Report[]>> {
   const outcomes = await Promise.allSettled(
-    nodes.map(({ at, files, paths, builds }) =>
+    nodes.map(({ at, files, paths, builds, fileChecks = [] }) =>
       stageFiles(at.who, at.node, {
-        ...{ files, paths, folders, builds, checks, reports, isTrial },
+        ...{ files, paths, folders, builds, reports, isTrial },
+        checks: [...fileChecks, ...checks],
         trial: trial?.staged,
       }),
     ),

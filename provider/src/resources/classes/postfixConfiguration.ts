@@ -16,9 +16,15 @@ export type PostfixSetting =
 
 /** A lookup table. */
 export interface PostfixMapArgs {
-  /** The lines of the table, as postmap(1) reads them. Marked as a secret and encrypted in Pulumi's state. */
+  /**
+   * The lines of the table. Indentation that all entries share is removed. An alias may have a colon after its name or
+   * not. A line that Postfix would drop is refused. Marked as a secret and encrypted in Pulumi's state.
+   */
   content: pulumi.Input<string>;
-  /** The type of the built table, such as "lmdb". Default: the node's own `default_database_type`. */
+  /**
+   * The type of the table, such as "lmdb" or "regexp". Default: the node's own `default_database_type`, unless the
+   * configuration only reads the file as text.
+   */
   type?: pulumi.Input<string | undefined>;
   /** The user who owns the file. Default "root". */
   owner?: pulumi.Input<string | undefined>;
@@ -91,6 +97,11 @@ export interface PostfixConfigurationArgs extends PostfixArgs, GateArgs {
   service?: pulumi.Input<string | undefined>;
   /** The id of the address that clients use. The node that holds it is changed last. Default: `service`. */
   address?: pulumi.Input<string | undefined>;
+  /**
+   * The IP addresses for which Postfix is in hot standby. A change of the configuration is refused if Postfix could then
+   * not run on a node without them. A change of this input alone is not an update. `SmtpStack` sets it. Default: none.
+   */
+  hotAddresses?: pulumi.Input<pulumi.Input<string>[] | undefined>;
   /**
    * The systemd service of a further instance of Postfix (postmulti), such as "postfix@mx". Everything said here
    * about /etc/postfix then applies to /etc/postfix-mx. Default: the usual instance.

@@ -1,0 +1,57 @@
+/** What an error shows of a command's output when files are secret. */
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { mkdtempSync, realpathSync, rmSync } from "node:fs";
+import { tmpdir, userInfo } from "node:os";
+import { join } from "node:path";
+import test from "node:test";
+import { scriptFor } from "../../provider/src/cluster/files/script";
+import { ownWords } from "../../provider/src/model/files";
+
+const folder = realpathSync(mkdtempSync(join(tmpdir(), "pacemaker-secret-")));
+test.after(() => rmSync(folder, { recursive: true }));
+
+function shown(content: string, check: string[]): string {
+  const { uid, gid } = userInfo();
+  const file = {
+    path: join(folder, "map"),
+    content,
+    mode: "0600",
+    owner: `${uid}`,
+    group: `${gid}`,
+  };
+  const { stdout } = spawnSync("/usr/bin/python3", ["-I", "-"], {
+    encoding: "utf8",
+    input: scriptFor({
+      ...{ do: "stage", id: "p", isTrial: true, paths: [], builds: [] },
+      ...{ files: [file], checks: [check], reports: [] },
+    }),
+  });
+  return JSON.parse(stdout).failed[0].words;
+}
+
+const printing = (text: string) => [
+  "/bin/sh",
+  "-c",
+  'printf %s "$0"; exit 1',
+  text,
+];
+
+test("our own message stays whole, and the same words of a tool are hidden", () => {
+  const line = "write root admin@example.org\n";
+  assert.equal(
+    shown("root admin@example.org\n", printing(line + ownWords + line + line)),
+    `write root [secret]\n${line}write root [secret]\n`,
+  );
+  assert.equal(shown("found\n", ["/no/tool"]), "/no/tool: not found");
+});
+
+test("a secret is hidden also in another case, and where it is cut off", () => {
+  assert.equal(
+    shown(
+      "Canary-Key secret\n",
+      printing('"canary-key" "Canary-K..." wait...'),
+    ),
+    '"[secret]" "[secret]..." wait...',
+  );
+});
