@@ -73,6 +73,29 @@ const mail = primitive("mail", "systemd:postfix@-");
 const oracle = primitive("db", "ocf:heartbeat:oracle");
 const stack = `<group id="stack">${address("ip", "192.0.2.25")}${mail}</group>`;
 
+/** A cold stack with a health check. `operations` are those of Postfix. */
+export function checkedStack({
+  operations = monitor(),
+  values = {},
+} = {}): Given {
+  const service = primitive("mail", "systemd:postfix@-", { operations });
+  const ip = primitive("ip", "ocf:heartbeat:IPaddr2", {
+    options: { ip: "192.0.2.25" },
+    operations: `<op id="ip-m" name="monitor" interval="5s" timeout="5s"/>`,
+  });
+  const check = primitive("check", "ocf:pulumi-pacemaker:check", {
+    options: { service: "mail", address: "ip", timeout: "3", failures: "3" },
+    values: {},
+    operations: `<op id="check-m" name="monitor" interval="5s" timeout="120s"/>`,
+  });
+  return {
+    resources: `${device()}<group id="stack">${ip}${service}</group>${clone("check-clone", check, values)}`,
+    constraints:
+      `<rsc_location id="location-check-banned" rsc="ip"><rule id="ban" score="-INFINITY">` +
+      `<expression id="ban-e" attribute="check" operation="eq" value="banned"/></rule></rsc_location>`,
+  };
+}
+
 export const cases: Readonly<Record<string, Case>> = {
   "no-fencing": {
     has: [
@@ -320,6 +343,15 @@ export const cases: Readonly<Record<string, Case>> = {
   },
   "slow-monitor": {
     has: [
+      ["mail", undefined, { ...checkedStack(), longestOutage: 20_000 }],
+      [
+        "mail",
+        "pcs resource update mail op monitor interval=5s timeout=10s",
+        {
+          ...checkedStack({ values: { "target-role": "Stopped" } }),
+          longestOutage: 30_000,
+        },
+      ],
       [
         "web",
         undefined,
@@ -1000,6 +1032,30 @@ export const cases: Readonly<Record<string, Case>> = {
             ],
           },
         },
+      },
+    ],
+  },
+  "no-health-check": {
+    has: [
+      ["mail", undefined, { resources: device() + stack }],
+      [
+        "mail",
+        undefined,
+        {
+          resources: address("ip", "192.0.2.25") + clone("mail-clone", mail),
+          constraints: beside("ip", "mail-clone"),
+        },
+      ],
+    ],
+    hasNot: [
+      checkedStack(),
+      { resources: mail },
+      {
+        resources: `<group id="g">${address("ip", "192.0.2.25")}${web()}</group>`,
+      },
+      // An SmtpStack cannot declare a group that begins with something else.
+      {
+        resources: `<group id="g">${oracle}${address("ip", "192.0.2.25")}${mail}</group>`,
       },
     ],
   },

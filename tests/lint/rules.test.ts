@@ -2,14 +2,20 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { describe } from "node:test";
-import { findingsIn, rules } from "../../provider/src/lint/rules";
-import { cases } from "./cases";
+import {
+  findingsIn,
+  recommendationsIn,
+  rules,
+} from "../../provider/src/lint/rules";
+import { cases, checkedStack } from "./cases";
 import { evidence, type Given } from "./given";
 
 const only = (name: string, given: Given) =>
-  findingsIn(
-    evidence(given),
-    Object.keys(rules).filter((one) => one !== name),
+  [findingsIn, recommendationsIn].flatMap((find) =>
+    find(
+      evidence(given),
+      Object.keys(rules).filter((one) => one !== name),
+    ),
   );
 
 describe("what lint finds", () => {
@@ -40,6 +46,17 @@ describe("what lint finds", () => {
 
   test("a healthy cluster has none", () => {
     assert.deepEqual(findingsIn(evidence({})), []);
+  });
+
+  test("a missing health check is no finding, and a health check causes none", () => {
+    const [[, , unchecked]] = cases["no-health-check"]!.has as [
+      [string, undefined, Given],
+    ];
+    assert.deepEqual(findingsIn(evidence(unchecked)), []);
+    assert.deepEqual(
+      findingsIn(evidence({ ...checkedStack(), longestOutage: 30_000 })),
+      [],
+    );
   });
 });
 

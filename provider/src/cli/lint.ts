@@ -4,7 +4,12 @@ import { lookAtCluster } from "../cluster/lint/look";
 import { clusterOf } from "../cluster/nodes/members";
 import type { Connection } from "../connection";
 import { outageIn } from "../lint/evidence";
-import { findingsIn, rules, type Finding } from "../lint/rules";
+import {
+  findingsIn,
+  recommendationsIn,
+  rules,
+  type Finding,
+} from "../lint/rules";
 import { command, type Output } from "./command";
 import {
   connectionOptions,
@@ -18,7 +23,7 @@ export const lintCommand = command({
   usage: "[--json] [--ignore NAME]... [--longest-outage TIME] [CONNECTION]",
   help: `lint says what an expert would remark about the cluster: each finding with its name,
 what it is about, why it matters, and what ends it. It only looks. docs/lint.md has a
-part for each name.
+part for each name. Recommendations do not count for the exit code.
 
   --ignore NAME        do not look for it; may be given several times. In the folder of
                        a project, the stack's pacemaker:ignore counts as well
@@ -59,8 +64,12 @@ async function lint(
 ): Promise<number> {
   const { evidence, unseen } = await lookAtCluster(clusterOf(connection));
   const findings = findingsIn({ ...evidence, longestOutage }, ignored);
-  if (json) out(`${JSON.stringify({ findings, ignored }, undefined, 2)}\n`);
-  else out(asText(findings));
+  const recommendations = recommendationsIn(evidence, ignored);
+  if (json)
+    out(
+      `${JSON.stringify({ findings, recommendations, ignored }, undefined, 2)}\n`,
+    );
+  else out(asText(findings, recommendations));
   for (const { node, error } of unseen)
     err(`${node} was not looked at: ${error.message}\n`);
   return findings.length > 0 || unseen.length > 0 ? 1 : 0;
@@ -124,9 +133,19 @@ function check(from: string, names: readonly string[]): void {
     );
 }
 
-export function asText(findings: readonly Finding[]): string {
-  if (findings.length === 0) return "Nothing to remark.\n";
-  return findings
+export function asText(
+  findings: readonly Finding[],
+  recommendations: readonly Finding[] = [],
+): string {
+  const all = [
+    ...findings,
+    ...recommendations.map((one) => ({
+      ...one,
+      object: `${one.object} (a recommendation)`,
+    })),
+  ];
+  if (all.length === 0) return "Nothing to remark.\n";
+  return all
     .map(({ name, object, why, command, on, otherwise }) =>
       [
         `${name}: ${object}`,

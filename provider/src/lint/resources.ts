@@ -3,6 +3,7 @@ import { heldAddress } from "../model/addresses";
 import type { Operation, Primitive } from "../model/cib";
 import { parseDuration } from "../model/duration";
 import { failCount } from "../model/failures";
+import { isHealthCheck } from "../model/healthCheck";
 import { isClone, metaOf } from "../model/inherited";
 import { chainOf, isFalse, isTrue, primitivesIn } from "../model/placement";
 import { holds, type RuleContext } from "../model/rule";
@@ -18,6 +19,7 @@ import {
   type Remark,
   type Rule,
 } from "./evidence";
+import { noticedByCheckAfter } from "./healthCheck";
 import { attractedTogether, isPreferred } from "./links";
 
 export const resourceRules = {
@@ -97,6 +99,7 @@ export const resourceRules = {
 
   "no-monitor": (evidence) =>
     servicesIn(evidence).flatMap((found): Remark[] => {
+      if (noticedByCheckAfter(evidence, found) !== undefined) return [];
       const { id, operations } = found;
       const monitors = operations.filter(isMonitor);
       const active = monitors.filter(
@@ -154,6 +157,10 @@ export const resourceRules = {
 
   "slow-monitor": (evidence) =>
     servicesIn(evidence).flatMap((one): Remark[] => {
+      // The times of a health check are judged as those of the service that it checks.
+      if (isHealthCheck(one)) return [];
+      const byCheck = noticedByCheckAfter(evidence, one);
+      if (byCheck !== undefined) return slowHealthCheck(evidence, one, byCheck);
       const timeout = defaultTimeout(evidence) ?? "20s";
       const found = {
         ...one,
@@ -218,6 +225,27 @@ export const resourceRules = {
 
 /** Twice what pcs itself gives the slowest of them, and some more: 60 s between the looks, and 100 s for one. In milliseconds. */
 const latestNotice = 180_000;
+
+/** @param time how long the health check of the service may take to notice a failure, in milliseconds */
+function slowHealthCheck(
+  { longestOutage }: Evidence,
+  { id }: Primitive,
+  time: number,
+): Remark[] {
+  const latest = longestOutage ?? latestNotice;
+  if (time <= latest) return [];
+  return [
+    {
+      object: id,
+      why:
+        `A hang may stay unnoticed for ${seconds(time)}: its health check takes that long.` +
+        (longestOutage === undefined
+          ? ""
+          : ` The longest outage that is promised is ${seconds(longestOutage)}.`),
+      otherwise: `Declare a "healthCheck" in which failures times the sum of interval and timeout is at most ${seconds(latest)}.`,
+    },
+  ];
+}
 
 /** Whether a look takes no time, so that there is no reason to look seldom, or to wait long for the answer. */
 function isQuickAgent(found: Primitive): boolean {

@@ -2,17 +2,25 @@
 import { clusterRules } from "./cluster";
 import { constraintRules } from "./constraints";
 import type { Evidence, Remark, Rule } from "./evidence";
+import { healthCheckRules } from "./healthCheck";
 import { nodeRules } from "./nodes";
 import { resourceRules } from "./resources";
 import { unitStarterRules } from "./unitStarters";
 
-export const rules: Readonly<Record<string, Rule>> = {
+type Rules = Readonly<Record<string, Rule>>;
+
+const findingRules: Rules = {
   ...clusterRules,
   ...resourceRules,
   ...constraintRules,
   ...nodeRules,
   ...unitStarterRules,
 };
+
+/** These propose an optional feature. They do not count for the exit code, so a cluster that passed lint still passes it. */
+const recommendationRules: Rules = healthCheckRules;
+
+export const rules: Rules = { ...findingRules, ...recommendationRules };
 
 /** What a rule has found, under the name of the rule. */
 export interface Finding extends Remark {
@@ -24,7 +32,23 @@ export function findingsIn(
   evidence: Evidence,
   ignored: readonly string[] = [],
 ): Finding[] {
-  return Object.entries(rules).flatMap(([name, rule]) =>
+  return applyRules(findingRules, evidence, ignored);
+}
+
+/** @param ignored the names of rules that are not asked */
+export function recommendationsIn(
+  evidence: Evidence,
+  ignored: readonly string[] = [],
+): Finding[] {
+  return applyRules(recommendationRules, evidence, ignored);
+}
+
+function applyRules(
+  chosen: Rules,
+  evidence: Evidence,
+  ignored: readonly string[],
+): Finding[] {
+  return Object.entries(chosen).flatMap(([name, rule]) =>
     ignored.includes(name)
       ? []
       : rule(evidence).map((remark) => ({ name, ...remark })),

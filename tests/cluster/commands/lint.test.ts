@@ -128,6 +128,13 @@ onLab("bookworm", "lint", (lab) => {
       for (const node of command === undefined ? [] : on)
         await sh(lab(), node, command!);
     assert.deepEqual(namesOf(await lint(lab())), []);
-    assert.equal((await ours(lab(), ["lint"])).stdout, "Nothing to remark.\n");
+    assert.match(
+      (await ours(lab(), ["lint"])).stdout,
+      /^no-health-check: mail_service \(a recommendation\)\n.+\n.+\n$/,
+    );
+    assert.equal(
+      (await ours(lab(), ["lint", "--ignore", "no-health-check"])).stdout,
+      "Nothing to remark.\n",
+    );
   });
 });
