@@ -1,7 +1,8 @@
 import { clusterOf } from "../cluster/nodes/members";
+import { probeSmtp, smtpTargetsIn } from "../cluster/outcome/greetings";
 import { lookAround } from "../cluster/outcome/situation";
 import type { Connection } from "../connection";
-import { answersTo, askable } from "../onCall/answer";
+import { answersTo, askable, primitivesAsked } from "../onCall/answer";
 import { answersAsText } from "../onCall/answerText";
 import { command, type Output } from "./command";
 import { connectionOptions, withConnection } from "./connection";
@@ -10,7 +11,8 @@ import { WrongUsage } from "./usage";
 export const explainCommand = command({
   usage: "[RESOURCE...] [--json] [CONNECTION]",
   help: `explain says why something does not run: the cause, what else there is to see, and
-the commands that end it. Of what runs, it says why it is on that node.
+the commands that end it. Of what runs, it says why it is on that node. It
+connects to the address of each Postfix stack, from a node.
 
   RESOURCE             the id of a resource, group, clone, fencing device or tag (all)
   --json               for programs
@@ -29,14 +31,23 @@ async function explain(
   { ids, json }: { readonly ids: readonly string[]; readonly json: boolean },
   { out }: Output,
 ): Promise<number> {
-  const situation = await lookAround(clusterOf(connection));
+  const cluster = clusterOf(connection);
+  const situation = await lookAround(cluster);
   const known = askable(situation);
   const unknown = ids.find((id) => !known.includes(id));
   if (unknown !== undefined)
     throw new WrongUsage(
       `the cluster has no resource "${unknown}"; it has ${known.join(", ") || "none"}`,
     );
-  const answers = answersTo(situation, ids);
+  const asked = primitivesAsked(situation, ids);
+  const targets = smtpTargetsIn(situation).filter(
+    ({ service, addressId }) => asked.has(service) || asked.has(addressId),
+  );
+  const answers = answersTo(
+    situation,
+    ids,
+    await probeSmtp(cluster, situation, targets),
+  );
   if (ids.length > 0 && answers.answers.length === 0)
     throw new WrongUsage(
       `${ids.join(", ")} holds no resource: there is nothing that could run`,

@@ -4,6 +4,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { clusterOf, type Cluster } from "../cluster/nodes/members";
 import { isSameHost, readQueues } from "../cluster/nodes/queues";
 import { unitIn } from "../cluster/nodes/stranded";
+import {
+  probeSmtp,
+  smtpTargetsIn,
+  type SmtpProbe,
+} from "../cluster/outcome/greetings";
 import { lookAround, type Situation } from "../cluster/outcome/situation";
 import type { Connection } from "../connection";
 import { PacemakerError } from "../errors";
@@ -23,7 +28,8 @@ export const statusCommand = command({
   usage: "[--watch | --json] [CONNECTION]",
   help: `status shows the nodes, what runs where, the addresses, the last failovers as far as
 Pacemaker remembers them, failures, and Postfix's queues; in the folder of a
-Pulumi project also how the cluster differs from the stack's state.
+Pulumi project also how the cluster differs from the stack's state. It connects to
+the address of each Postfix stack, from a node.
 
   --watch              looks every 2 s, until Ctrl-C
   --json               for programs
@@ -63,6 +69,9 @@ const queuesServe = 10_000;
 /** The same for what differs from the stack: "pulumi up" ends that, and writes the state after it has changed the cluster. */
 const driftServes = 10_000;
 
+/** The same for the connections to Postfix, while no stack moves: each of them leaves lines in its log. */
+const probesServe = 10_000;
+
 async function status(
   connection: Connection,
   { watch, json, stack }: StatusOptions,
@@ -89,8 +98,19 @@ export function looker(
   let drift:
     { epoch: number; at: number; found: StatusReport["drift"] } | undefined;
   let queues: { at: number; found: StatusReport["queues"] } | undefined;
+  let probes:
+    { at: number; of: string; found: Promise<SmtpProbe[]> } | undefined;
   return async () => {
     const situation = await lookAround(cluster);
+    const targets = smtpTargetsIn(situation);
+    const of = JSON.stringify(targets);
+    // It runs while the state and the queues are read.
+    if (probes?.of !== of || Date.now() - probes.at > probesServe)
+      probes = {
+        at: Date.now(),
+        of,
+        found: probeSmtp(cluster, situation, targets),
+      };
     const { epoch } = situation.cib.version;
     const isOld =
       drift?.epoch !== epoch ||
@@ -101,7 +121,11 @@ export function looker(
       drift = { epoch, at: Date.now(), found: await differences(declared) };
     if (!queues || Date.now() - queues.at > queuesServe)
       queues = { at: Date.now(), found: await queuesOf(cluster, situation) };
-    return statusOf(situation, { drift: drift?.found, queues: queues.found });
+    return statusOf(situation, {
+      drift: drift?.found,
+      queues: queues.found,
+      smtp: await probes.found,
+    });
   };
 }
 

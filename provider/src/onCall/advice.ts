@@ -8,7 +8,7 @@ export interface Advice {
 
 /** A command in a sentence. It may hold quotes itself: only what follows the last one ends it. */
 const quoted =
-  /"((?:pcs|cibadmin|booth|crm_\w+|stonith_admin|journalctl|npx|pulumi) .*?)"(?=[ ,;:.)]|$)/g;
+  /"((?:pcs|cibadmin|attrd_updater|booth|crm_\w+|stonith_admin|journalctl|npx|pulumi) .*?)"(?=[ ,;:.)]|$)/g;
 
 /** A sentence that ends with its one command: `...: "pcs resource enable web" ends it`. */
 const atTheEnd = /^(.*?)(?:; left so\.|:| \()(?: | ?(?="))"([^]*)"[ a-z]*\)?$/;

@@ -1,5 +1,6 @@
 /** Why is it not running? What a look at the cluster tells of each resource, as data. */
 import { findingsOf, describeFailure } from "../cluster/outcome/explain";
+import type { SmtpProbe } from "../cluster/outcome/greetings";
 import { failureCauses } from "../cluster/outcome/reasons/capacity";
 import {
   listed,
@@ -20,6 +21,13 @@ import { causesIn, causesNotPromoted, causesOf } from "./causes";
 import { listedFailuresOf, pastOperationsOf } from "./history";
 import { isUnknown, missingOn } from "./missing";
 import { isUp, lostWith, placesOf } from "./places";
+import {
+  healthRemarks,
+  healthVerdictsIn,
+  smtpFault,
+  smtpRemarks,
+  type HealthVerdict,
+} from "./smtp";
 import { atTime } from "./time";
 
 /** Why a resource runs, or does not. */
@@ -51,6 +59,9 @@ export interface Answers {
   readonly answers: readonly Answer[];
   /** What concerns the cluster as a whole, though all may run. */
   readonly remarks: readonly Advice[];
+  /** What a connection to the address of each running Postfix stack has shown. */
+  readonly smtp: readonly SmtpProbe[];
+  readonly healthChecks: readonly HealthVerdict[];
 }
 
 /** The ids that can be asked about: whatever runs, or holds what runs, and the tags of these. */
@@ -59,19 +70,50 @@ export function askable({ evidence }: Situation): string[] {
   return [...objects.keys(), ...tags.keys()];
 }
 
-/** @param asked the ids; none: all that stands by itself */
+function idsAnswered(
+  { evidence: { placement } }: Situation,
+  asked: readonly string[],
+): string[] {
+  return asked.length > 0
+    ? [...new Set(asked.flatMap((id) => resolve(placement, id)))]
+    : [...placement.objects.values()]
+        .filter(({ parent }) => parent === undefined)
+        .map(({ id }) => id);
+}
+
+/** The primitives that the answers to these ids are about. */
+export function primitivesAsked(
+  situation: Situation,
+  asked: readonly string[],
+): Set<string> {
+  return new Set(
+    idsAnswered(situation, asked).flatMap((id) =>
+      partsOf(situation.evidence, id),
+    ),
+  );
+}
+
+/**
+ * @param asked the ids; none: all that stands by itself
+ * @param smtp the probes of the Postfix stacks among these
+ */
 export function answersTo(
   situation: Situation,
   asked: readonly string[] = [],
+  smtp: readonly SmtpProbe[] = [],
 ): Answers {
-  const { placement } = situation.evidence;
-  const ids =
-    asked.length > 0
-      ? [...new Set(asked.flatMap((id) => resolve(placement, id)))]
-      : [...placement.objects.values()]
-          .filter(({ parent }) => parent === undefined)
-          .map(({ id }) => id);
-  const answers = ids.map((id) => answerTo(situation, id, asked.length > 0));
+  const answers = idsAnswered(situation, asked).map((id) =>
+    answerTo(situation, id, asked.length > 0),
+  );
+  const primitives = primitivesAsked(situation, asked);
+  const healthChecks = healthVerdictsIn(situation).filter(
+    ({ check, service }) =>
+      [
+        check,
+        service,
+        situation.cib.primitives.get(check)?.options.address ?? "",
+      ].some((id) => primitives.has(id)),
+  );
   const told = new Set(
     answers.flatMap(({ causes }) => causes.map(({ why }) => why)),
   );
@@ -80,6 +122,8 @@ export function answersTo(
     .flatMap(({ id }) => partsOf(situation.evidence, id));
   const remarks = [
     ...aboutCluster(situation, running),
+    ...healthRemarks(situation, healthChecks),
+    ...smtp.flatMap(smtpRemarks),
     ...(asked.length > 0
       ? []
       : [
@@ -90,12 +134,38 @@ export function answersTo(
     ...pastFailures(situation, running),
   ];
   return {
-    answers,
+    answers: answers.map((answer) => withSmtpFaults(situation, answer, smtp)),
     remarks: remarks.filter(({ why }) => {
       const isNew = !told.has(why);
       told.add(why);
       return isNew;
     }),
+    smtp,
+    healthChecks,
+  };
+}
+
+/** A Postfix that does not answer has failed, and so has its address, whatever Pacemaker says of them. */
+export function withSmtpFaults(
+  situation: Situation,
+  answer: Answer,
+  smtp: readonly SmtpProbe[],
+): Answer {
+  const parts = partsOf(situation.evidence, answer.id);
+  const faults = smtp.flatMap((probe) => {
+    const ids = [probe.addressId, probe.service].filter((id) =>
+      parts.includes(id),
+    );
+    const cause = ids.length > 0 && smtpFault(situation, probe);
+    return cause ? [{ ids, cause }] : [];
+  });
+  if (faults.length === 0) return answer;
+  return {
+    ...answer,
+    state: answer.state === "runs" ? "failed" : answer.state,
+    wrong: [...new Set([...answer.wrong, ...faults.flatMap(({ ids }) => ids)])],
+    causes: [...answer.causes, ...faults.map(({ cause }) => cause)],
+    elsewhere: [],
   };
 }
 

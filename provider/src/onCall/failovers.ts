@@ -9,6 +9,7 @@ import { chainOf, primitivesIn } from "../model/placement";
 import { adviceIn } from "./advice";
 import { listedFailuresOf, pastOperationsOf } from "./history";
 import { lostBefore, reaction } from "./lost";
+import { healthVerdictsIn } from "./smtp";
 
 export interface Failover {
   /** The group, or the resource that stands by itself. */
@@ -146,15 +147,24 @@ function wordsOf(
 
 /** What still speaks against the old node, or for the new one. */
 function causeNow(
-  { evidence }: Situation,
+  situation: Situation,
   id: string,
   from: string,
   to: string,
 ): string | undefined {
+  const { evidence } = situation;
   const state = evidence.simulated.nodes.find(({ name }) => name === from);
   const isIdle = state && (!state.online || state.standby || state.maintenance);
   if (isIdle)
     return whyIdle(evidence, from).map((line) => adviceIn(line).why)[0];
+  const members = primitivesIn(evidence.placement, id);
+  const ban = situation.cib
+    .memo(healthVerdictsIn, situation)
+    .find(
+      ({ service, node, result }) =>
+        result === "banned" && node === from && members.includes(service),
+    );
+  if (ban) return `${ban.check}: no answer`;
   const [liked] = preferencesFor(evidence, [id], to);
   return liked && `${liked.id} prefers ${to}`;
 }

@@ -1,11 +1,13 @@
 /** How the cluster is at one look, as data: what `status` prints is made from it. */
+import type { SmtpProbe } from "../cluster/outcome/greetings";
 import { whyIdle } from "../cluster/outcome/reasons/places";
 import type { Situation } from "../cluster/outcome/situation";
 import type { Queue } from "../postfix/queues";
 import type { Drift } from "../resources/drift";
 import { adviceIn, type Advice } from "./advice";
-import { answersTo, answerTo, type Answer } from "./answer";
+import { answersTo, answerTo, withSmtpFaults, type Answer } from "./answer";
 import { failoversIn, type Failover } from "./failovers";
+import type { HealthVerdict } from "./smtp";
 
 export interface StatusReport {
   /** Milliseconds since the epoch. */
@@ -23,6 +25,9 @@ export interface StatusReport {
   readonly failovers: readonly Failover[];
   /** What is not as it should be, though all may run. */
   readonly remarks: readonly Advice[];
+  /** What a connection to the address of each running Postfix stack has shown. */
+  readonly smtp: readonly SmtpProbe[];
+  readonly healthChecks: readonly HealthVerdict[];
   /** Where Postfix is managed: by node; undefined where its queue could not be read. */
   readonly queues?: Readonly<Record<string, Queue | undefined>> | undefined;
   /** What the cluster has otherwise than the stack's state; undefined where there is no stack. */
@@ -45,11 +50,14 @@ export interface Row {
 
 export function statusOf(
   situation: Situation,
-  more: Pick<StatusReport, "queues" | "drift"> = {},
+  {
+    smtp = [],
+    ...more
+  }: Partial<Pick<StatusReport, "queues" | "drift" | "smtp">> = {},
 ): StatusReport {
   const { evidence, status, from } = situation;
   const { simulated, now } = evidence;
-  const { answers, remarks } = answersTo(situation);
+  const { answers, remarks, healthChecks } = answersTo(situation, [], smtp);
   const idle = simulated.nodes.map(({ name }) => ({
     name,
     idle: whyIdle(evidence, name).map((line) => adviceIn(line).why),
@@ -58,16 +66,27 @@ export function statusOf(
   return {
     ...{ at: now, from, controller: status.dc, quorate: status.quorate },
     nodes: idle,
-    resources: answers.flatMap(({ id }) => rowsOf(situation, id, 0)),
+    resources: answers.flatMap(({ id }) => rowsOf(situation, smtp, id, 0)),
     failovers: failoversIn(situation),
     remarks: remarks.filter(({ why }) => !told.has(why)),
+    smtp,
+    healthChecks,
     ...more,
   };
 }
 
-function rowsOf(situation: Situation, id: string, depth: number): Row[] {
+function rowsOf(
+  situation: Situation,
+  smtp: readonly SmtpProbe[],
+  id: string,
+  depth: number,
+): Row[] {
   const found = situation.evidence.placement.objects.get(id)!;
-  const { state, nodes, kind, causes } = answerTo(situation, id, false);
+  const { state, nodes, kind, causes } = withSmtpFaults(
+    situation,
+    answerTo(situation, id, false),
+    smtp,
+  );
   const primitive = situation.cib.primitives.get(id);
   const address = primitive?.options.ip ?? primitive?.options.ipv6addr;
   return [
@@ -77,6 +96,6 @@ function rowsOf(situation: Situation, id: string, depth: number): Row[] {
       ...(primitive ? { agent: primitive.agent } : {}),
       ...(causes[0] ? { why: causes[0].why } : {}),
     },
-    ...found.children.flatMap((one) => rowsOf(situation, one, depth + 1)),
+    ...found.children.flatMap((one) => rowsOf(situation, smtp, one, depth + 1)),
   ];
 }

@@ -1,4 +1,5 @@
 import { isOfDrbd } from "../../../model/constraints";
+import { banConstraint } from "../../../model/healthCheck";
 import { holds } from "../../../model/rule";
 import { spellRule } from "../../../model/ruleText";
 import { infinity, formatScore, parseScore } from "../../../model/score";
@@ -219,6 +220,14 @@ function bansOf(
     scoresOn(evidence, constraint, name)
       .filter(({ score }) => score < 0)
       .map(({ score, rule }) => {
+        const check = rule && checkBanningBy(evidence, id, rule);
+        if (check !== undefined)
+          return {
+            key: `${subject} ${id} ${name}`,
+            nodes: [name],
+            text: () =>
+              healthBanText(constraint.attributes.rsc ?? subject, check, name),
+          };
         const details = [
           ...(pattern === undefined ? [] : [`rsc-pattern ${pattern}`]),
           ...(rule ? [spellRule(rule)] : []),
@@ -234,6 +243,30 @@ function bansOf(
             `${subject} is ${how} from ${names} by ${by} ${id}${more}; left so. "pcs constraint delete ${id}" ends it`,
         };
       }),
+  );
+}
+
+/** The health check whose bans this rule enforces, if it is one of these. */
+function checkBanningBy(
+  { placement }: Evidence,
+  constraint: string,
+  rule: XmlElement,
+): string | undefined {
+  const check = child(rule, "expression")?.attributes.attribute ?? "";
+  return banConstraint(check).id === constraint && placement.objects.has(check)
+    ? check
+    : undefined;
+}
+
+/** The constraint stays: the ban is the node attribute, and it is lifted there. */
+export function healthBanText(
+  address: string,
+  check: string,
+  node: string,
+): string {
+  return (
+    `the health check ${check} has banned ${address} from ${node} for ten minutes at most, because Postfix did not answer there: ` +
+    `"attrd_updater --name ${check} --delete --node ${node}" ends it`
   );
 }
 

@@ -1,0 +1,109 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { smtpTargetsIn } from "../../provider/src/cluster/outcome/greetings";
+import { answersTo } from "../../provider/src/onCall/answer";
+import { statusOf } from "../../provider/src/onCall/status";
+import type { Greeting } from "../../provider/src/postfix/greeting";
+import { nightOn } from "./situations";
+
+const stack = {
+  service: "mail_service",
+  addressId: "mail_ip",
+  address: "192.0.2.25",
+  node: "node-02",
+};
+const probed = (greeting: Greeting) => [
+  { ...stack, from: "node-02", ...greeting },
+];
+
+/** The night's cluster with a health check of `mail`, and its verdicts on node-01, node-02 and so on. */
+const withVerdicts = (...results: string[]) =>
+  nightOn("bookworm", (cib) =>
+    cib
+      .replace(
+        "</resources>",
+        `<clone id="check-clone"><primitive id="check" class="ocf" provider="pulumi-pacemaker" type="check">
+          <instance_attributes id="c"><nvpair id="c-s" name="service" value="mail_service"/>
+          <nvpair id="c-a" name="address" value="mail_ip"/><nvpair id="c-p" name="port" value="587"/></instance_attributes>
+        </primitive></clone></resources>`,
+      )
+      .replace(
+        "</constraints>",
+        `<rsc_location id="location-check-banned" rsc="mail_ip"><rule id="r" score="-INFINITY">
+          <expression id="e" attribute="check" operation="eq" value="banned"/></rule></rsc_location></constraints>`,
+      )
+      .replace(/<instance_attributes id="status-(\d)">/g, (start, node) =>
+        results[node - 1]
+          ? `${start}<nvpair id="v${node}" name="check" value="${results[node - 1]}"/>`
+          : start,
+      ),
+  );
+
+test("only the addresses of Postfix are probed, at the port of the health check", () => {
+  const target = { ...stack, instance: "-" };
+  assert.deepEqual(smtpTargetsIn(nightOn("bookworm")), [
+    { ...target, port: 25 },
+  ]);
+  assert.deepEqual(smtpTargetsIn(withVerdicts()), [{ ...target, port: 587 }]);
+});
+
+test("a stack that does not answer has failed, in explain and in status", () => {
+  const smtp = probed({ outcome: "silent", port: 25, seconds: 5 });
+  const [answer] = answersTo(nightOn("bookworm"), ["mail"], smtp).answers;
+  assert.equal(answer!.state, "failed");
+  assert.deepEqual(answer!.causes, [
+    {
+      why:
+        "Postfix does not answer at 192.0.2.25:25: no greeting within 5 s. Read its log on node-02 (journalctl -e " +
+        "SYSLOG_FACILITY=2), and restart it. Pacemaker notices this only with the input healthCheck",
+      commands: ["pcs resource restart mail_service"],
+    },
+  ]);
+  const { resources } = statusOf(nightOn("bookworm"), { smtp });
+  assert.deepEqual(
+    resources.slice(0, 4).map(({ id, state }) => `${id} ${state}`),
+    ["mail failed", "mail_ip failed", "mail_service failed", "web-clone runs"],
+  );
+});
+
+test("a probe that proves no fault is a remark", () => {
+  for (const [greeting, remark] of [
+    [{ outcome: "busy", port: 25, limit: 2 }, /is busy on node-02: all 2 /],
+    [{ outcome: "declined", port: 25, reply: "421 later" }, /"421 later"/],
+    [{ outcome: "not configured" }, /takes no mail at 192\.0\.2\.25/],
+    [{ outcome: "unknown", error: "why" }, /could not be checked .*: why$/],
+  ] as const) {
+    const { answers, remarks } = answersTo(
+      nightOn("bookworm"),
+      ["mail"],
+      probed(greeting),
+    );
+    assert.equal(answers[0]!.state, "runs");
+    assert.match(remarks[0]!.why, remark);
+  }
+});
+
+test("each verdict of a health check but passed is told", () => {
+  const told = (...results: string[]) =>
+    answersTo(withVerdicts(...results), ["mail"])
+      .remarks.map(({ why }) => why)
+      .filter((why) => why.includes("health check"));
+  assert.deepEqual(told("passed", "passed"), []);
+  assert.deepEqual(told("passed", "failing"), [
+    "the health check check is failing on node-02: if that goes on, the address moves to a node where mail_service answers",
+  ]);
+  assert.deepEqual(told("failed", "failed"), [
+    "the health check check has failed on node-01 and node-02, and no other node is better: mail_service stays where it is",
+  ]);
+});
+
+test("a ban is lifted by its attribute, and not by deleting the constraint", () => {
+  const ban = {
+    why: "the health check check has banned mail_ip from node-01 for ten minutes at most, because Postfix did not answer there",
+    commands: ["attrd_updater --name check --delete --node node-01"],
+  };
+  const found = answersTo(withVerdicts("banned"), ["mail"]);
+  assert.deepEqual(found.remarks[0], ban);
+  assert.deepEqual(found.answers[0]!.elsewhere[0]!.why[0], ban);
+  assert.doesNotMatch(JSON.stringify(found), /location-check-banned/);
+});
