@@ -343,7 +343,7 @@ export const cases: Readonly<Record<string, Case>> = {
   },
   "slow-monitor": {
     has: [
-      ["mail", undefined, { ...checkedStack(), longestOutage: 20_000 }],
+      ["mail", undefined, { ...checkedStack(), longestOutage: 13_000 }],
       [
         "mail",
         "pcs resource update mail op monitor interval=5s timeout=10s",

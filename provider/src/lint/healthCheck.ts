@@ -46,7 +46,9 @@ export function noticedByCheckAfter(
     timeout = healthCheckDefaults.timeout,
     failures = healthCheckDefaults.failures,
   } = check.options;
-  const round =
-    (parseDuration(monitor.interval) ?? 0) + (parseDuration(timeout) ?? 0);
-  return Number(failures) * round;
+  // One monitor makes all attempts.
+  return (
+    (parseDuration(monitor.interval) ?? 0) +
+    Number(failures) * (parseDuration(timeout) ?? 0)
+  );
 }

@@ -242,7 +242,7 @@ function slowHealthCheck(
         (longestOutage === undefined
           ? ""
           : ` The longest outage that is promised is ${seconds(longestOutage)}.`),
-      otherwise: `Declare a "healthCheck" in which failures times the sum of interval and timeout is at most ${seconds(latest)}.`,
+      otherwise: `Declare a "healthCheck" in which interval plus failures times timeout is at most ${seconds(latest)}.`,
     },
   ];
 }

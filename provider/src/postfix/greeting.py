@@ -1,5 +1,7 @@
 # Connects to the address of a Postfix stack and waits for its greeting. It needs no privileges. The first argument is a
 # GreetingRequest (greeting.ts) as JSON; a Greeting is printed as JSON.
+# These two rules ask for features of Python 3.7.
+# ruff: noqa: FA100, UP022
 import glob
 import json
 import re
@@ -186,8 +188,11 @@ def await_greeting(request: Result, listener: Listener, connection: socket.socke
 
 
 def connect(request: Result, listener: Listener) -> Result:
+    address = request["address"]
+    # smtpd looks up the client's name before it greets, and that of the loopback address needs no DNS server.
+    source = ("::1" if ":" in address else "127.0.0.1", 0) if request["isLocal"] and "%" not in address else None
     try:
-        connection = socket.create_connection((request["address"], listener.port), request["acceptSeconds"])
+        connection = socket.create_connection((address, listener.port), request["acceptSeconds"], source)
     except OSError as error:
         # Between two nodes, a firewall may be the reason.
         outcome = "unreachable" if request["isLocal"] else "unknown"
