@@ -70,6 +70,39 @@ function byPcs([interval, timeout]: readonly [string, string], meta = "") {
   return `<group id="mail">${vip}${postfix}${meta}</group>`;
 }
 
+/** The objects of `healthCheck`. @param monitor its interval and its timeout */
+function check({
+  id = "smtp_check",
+  options = {},
+  monitor = ["5s", "110s"],
+} = {}) {
+  const operations = `<operations>
+    <op id="${id}-m" name="monitor" interval="${monitor[0]}" timeout="${monitor[1]}" on-fail="restart"/>
+    <op id="${id}-a" name="start" interval="0s" timeout="60s" on-fail="restart"/>
+    <op id="${id}-z" name="stop" interval="0s" on-fail="ignore"/></operations>`;
+  const own = primitive(id, `ocf:pulumi-pacemaker:${id}`, {
+    options: {
+      ...{ service: "smtp_service", address: "smtp_ip", ip: "192.0.2.25" },
+      ...{ port: "25", timeout: "3", failures: "3", ...options },
+    },
+  }).replace("</primitive>", `${operations}</primitive>`);
+  return {
+    resources: `<clone id="${id}-clone">${own}</clone>`,
+    constraints: `<rsc_location id="location-${id}-banned" rsc="smtp_ip"><rule id="r" score="-INFINITY">
+      <expression id="e" attribute="${id}" operation="eq" value="banned"/></rule></rsc_location>`,
+  };
+}
+
+const cold = {
+  resources: group(ip, service("systemd:postfix")),
+  constraints: "",
+};
+
+const joined = (...parts: (typeof cold)[]) => ({
+  resources: parts.map(({ resources }) => resources).join(""),
+  constraints: parts.map(({ constraints }) => constraints).join(""),
+});
+
 const timesOf = { bookworm: ["60", "100"], trixie: ["60s", "100s"] } as const;
 
 const cases: Record<
@@ -145,6 +178,33 @@ const cases: Record<
   "with one other id": {
     resources: `<group id="smtp-stack">${ip}${primitive("postfix", "systemd:postfix", { monitor: "30s" })}</group>`,
     args: { ids: { service: "postfix" } },
+  },
+  "with a health check": {
+    ...joined(check(), cold),
+    args: { healthCheck: {} },
+  },
+  "hot, with a health check of other values and another id": {
+    ...joined(
+      hot,
+      check({
+        id: "probe",
+        options: { port: "587", timeout: "1", failures: "2" },
+        monitor: ["1s", "71s"],
+      }),
+    ),
+    args: {
+      standby: "hot",
+      healthCheck: { interval: "1s", timeout: "1s", failures: 2, port: 587 },
+      ids: { check: "probe" },
+    },
+  },
+  "with a health check whose monitor was changed": {
+    ...joined(cold, check({ monitor: ["5s", "20s"] })),
+    args: undefined,
+  },
+  "with a health check that lacks its constraint": {
+    ...joined(cold, { ...check(), constraints: "" }),
+    args: undefined,
   },
   "with Postfix before the address": {
     resources: group(service("systemd:postfix"), ip),
@@ -273,4 +333,51 @@ test("a constraint on the clone of a hot stack comes after the stack", () => {
   const all = statementsOf(sections.flatMap((one) => one.declarations));
   const { dependsOn } = all.find(({ name }) => name === "l")!;
   assert.deepEqual(dependsOn, ["smtp-stack"]);
+});
+
+function written({ resources, constraints }: typeof cold, ids: string[] = []) {
+  const cib = parseCib(cibWith(resources + dummy("other"), { constraints }));
+  const all = adopted(cib, new Map());
+  const { sections } = ids.length > 0 ? selected(cib, all, ids) : all;
+  return statementsOf(sections.flatMap((one) => one.declarations));
+}
+
+test("a stack and its health check are chosen together, by the id of either", () => {
+  for (const stack of [cold, hot])
+    for (const id of [
+      "smtp-stack",
+      "smtp_ip",
+      "smtp_check",
+      "smtp_check-clone",
+    ])
+      assert.deepEqual(
+        written(joined(stack, check()), [id]).map(({ className, inputs }) => [
+          className,
+          inputs.healthCheck,
+        ]),
+        [["SmtpStack", {}]],
+      );
+  assert.deepEqual(
+    written(joined(cold, check()), ["other"]).map(({ name }) => name),
+    ["other"],
+  );
+});
+
+test("the health check of a group that is no SmtpStack is declared by its objects", () => {
+  const sticky = `<meta_attributes id="m"><nvpair id="m-s" name="resource-stickiness" value="1"/></meta_attributes>`;
+  const resources = group(sticky, ip, service("systemd:postfix"));
+  const all = written(joined({ ...cold, resources }, check()), ["smtp-stack"]);
+  assert.deepEqual(
+    all.map(({ className }) => className),
+    [
+      "FloatingIp",
+      "SystemdResource",
+      "ResourceGroup",
+      "Primitive",
+      "Clone",
+      "LocationConstraint",
+    ],
+  );
+  assert.equal(all[1]!.inputs.reportCrashes, true);
+  assert.match(all[3]!.left.join(), /^the files of its agent on the nodes/);
 });

@@ -8,6 +8,7 @@ import {
   type Found,
   type Undeclared,
 } from "./declaration";
+import { withHealthChecks } from "./healthCheck";
 import { hotStacksIn } from "./hotStack";
 import type { AgentActions } from "./operations";
 import { alertDeclarations, roleDeclarations, tagDeclarations } from "./others";
@@ -62,15 +63,24 @@ export function adopted(cib: Cib, agents: AgentActions): Adopted {
     Resources: withHot(objects.Resources),
     Constraints: withHot(objects.Constraints),
   };
-  return {
+  const separate = {
     sections: Object.entries(all).map(([title, found]) => ({
       title,
-      declarations: asStacks(found.filter(isDeclaration)),
+      declarations: found.filter(isDeclaration),
     })),
     undeclared: Object.values(all)
       .flat()
       .filter((one): one is Undeclared => !isDeclaration(one)),
   };
+  const checked = changing(
+    separate,
+    withHealthChecks(declarationsOf(separate)),
+  );
+  return changing(checked, asStacks(declarationsOf(checked)));
+}
+
+export function declarationsOf({ sections }: Adopted): Declaration[] {
+  return sections.flatMap(({ declarations }) => declarations);
 }
 
 /** The same with some of the declarations changed. */

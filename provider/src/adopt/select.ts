@@ -5,6 +5,7 @@ import {
   type Constraint,
   type Reference,
 } from "../model/cib";
+import { isHealthCheck } from "../model/healthCheck";
 import { indexBy, indexById } from "../model/lookup";
 import { cloneOf } from "../model/standby";
 import type { Adopted } from "./index";
@@ -39,7 +40,7 @@ export function isThere(cib: Cib, id: string): boolean {
 }
 
 /**
- * Only what is named, with the group or clone that holds it, with what that holds, and with the constraints and the fencing levels that
+ * Only what is named, with the group or clone that holds it, with what that holds, with its health check, and with the constraints and the fencing levels that
  * are about nothing else. Of those that cannot be declared, also what is about more: no other program will have them.
  */
 export function selected(
@@ -52,14 +53,21 @@ export function selected(
     .filter(({ kind, inputs }) => kind === "resourceGroup" && inputs.standby)
     .map((one) => [...namesOf(one), ...(one.inputs.members as string[])]);
   const hotStacksWith = indexBy(hot, (all) => all);
-  const whole = new Set(
-    ids.flatMap((id) => hotStacksWith([id])[0] ?? wholeOf(cib, id)),
-  );
+  const around = (id: string): readonly string[] =>
+    hotStacksWith([id])[0] ?? wholeOf(cib, id);
+  const named = ids.flatMap(around);
+  const checkedStacks = [...cib.primitives.values()]
+    .filter(isHealthCheck)
+    .map(({ id, options: { service = id } }) => [id, service].flatMap(around));
+  const whole = new Set([
+    ...named,
+    ...indexBy(checkedStacks, (all) => all)(named).flat(),
+  ]);
   const isWithin = (id: string) => whole.has(id);
   const isChosen = (one: Declaration): boolean => {
     if (namesOf(one).some(isWithin)) return true;
-    const named = namedBy(cib, one);
-    return named.length > 0 && named.every(isWithin);
+    const subjects = namedBy(cib, one);
+    return subjects.length > 0 && subjects.every(isWithin);
   };
   return {
     sections: sections.map(({ title, declarations }) => ({

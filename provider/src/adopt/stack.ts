@@ -1,9 +1,15 @@
 /** Postfix and its address, as an SmtpStack declares them. */
 import { isDeepStrictEqual } from "node:util";
-import { indexById } from "../model/lookup";
+import { indexBy, indexById } from "../model/lookup";
 import { hotMeta } from "../postfix/hotStandby";
 import { usualInterval } from "../resources/common";
 import type { Declaration, Inputs } from "./declaration";
+import {
+  asHealthCheck,
+  checkedBy,
+  isCheck,
+  type HealthCheck,
+} from "./healthCheck";
 
 export interface Stack {
   /** What Pulumi calls it, and what its usual ids begin with. */
@@ -23,11 +29,13 @@ const usualPorts = [25];
 const isPostfix = ({ inputs }: Declaration) =>
   /^postfix(@|$)/.test(String(inputs.unit));
 
-/** Declares a group that an SmtpStack could have made just as that does; the others stay as they are. */
-export function asStacks(declarations: readonly Declaration[]): Declaration[] {
+/** Returns a function that declares a group that an SmtpStack could have made just as that does; the others stay as they are. */
+export function asStacks(
+  declarations: readonly Declaration[],
+): (one: Declaration) => Declaration {
   const isOnly = declarations.filter(isPostfix).length === 1;
   const changed = new Map(
-    partsIn(declarations).flatMap(({ address, service, group }) => {
+    partsIn(declarations).flatMap(({ address, service, group, check }) => {
       // Of several instances, which one it is must be said.
       const isUsual =
         isOnly &&
@@ -36,12 +44,15 @@ export function asStacks(declarations: readonly Declaration[]): Declaration[] {
         withInputs(service, isUsual ? usualService : { followWrapper: false }),
         withInputs(group, { listeningPorts: usualPorts }),
       ] as const;
-      return inputsOf(address, ...parts)
+      return inputsOf(address, ...parts, check)
         ? parts.map((one) => [one.id, one] as const)
         : [];
     }),
   );
-  return declarations.map((one) => changed.get(one.id) ?? one);
+  return (one) => {
+    const other = changed.get(one.id);
+    return other?.kind === one.kind ? other : one;
+  };
 }
 
 const withInputs = (one: Declaration, inputs: Inputs): Declaration => ({
@@ -52,8 +63,13 @@ const withInputs = (one: Declaration, inputs: Inputs): Declaration => ({
 /** The groups that begin with an address and have Postfix after it, under whatever ids. */
 function partsIn(
   declarations: readonly Declaration[],
-): Pick<Stack, "address" | "service" | "group">[] {
+): (Pick<Stack, "address" | "service" | "group"> & {
+  readonly check: HealthCheck | undefined;
+})[] {
   const withId = indexById(declarations);
+  const checksOf = indexBy(declarations.filter(isCheck), (one) => [
+    checkedBy(one),
+  ]);
   return declarations.flatMap((group) => {
     if (group.kind !== "resourceGroup") return [];
     const members = (group.inputs.members as string[]).map((member) =>
@@ -63,9 +79,10 @@ function partsIn(
     );
     const [address] = members;
     const service = members.find((one) => one && isPostfix(one));
-    return address?.kind === "floatingIp" && service
-      ? [{ address, service, group }]
-      : [];
+    if (address?.kind !== "floatingIp" || !service) return [];
+    const [found] = checksOf([service.id]);
+    const check = found && asHealthCheck(found, address, withId);
+    return [{ address, service, group, check }];
   });
 }
 
@@ -76,8 +93,8 @@ export function stacksIn(declarations: readonly Declaration[]): Stack[] {
       .filter(({ kind }) => kind === "resourceGroup")
       .map(({ id }) => id),
   );
-  return partsIn(declarations).flatMap(({ address, service, group }) => {
-    const inputs = inputsOf(address, service, group);
+  return partsIn(declarations).flatMap(({ address, service, group, check }) => {
+    const inputs = inputsOf(address, service, group, check);
     if (!inputs) return [];
     const short = group.id.replace(/(?<=.)-stack$/, "");
     const name = groups.has(short) ? group.id : short;
@@ -85,12 +102,13 @@ export function stacksIn(declarations: readonly Declaration[]): Stack[] {
       ...(address.id === `${name}_ip` ? {} : { ip: address.id }),
       ...(service.id === `${name}_service` ? {} : { service: service.id }),
       ...(group.id === `${name}-stack` ? {} : { group: group.id }),
+      ...(!check || check.id === `${name}_check` ? {} : { check: check.id }),
     };
     return [
       {
         ...{ name, address, service, group },
         inputs: Object.keys(ids).length > 0 ? { ...inputs, ids } : inputs,
-        parts: [address, service, group],
+        parts: [address, service, group, ...(check?.parts ?? [])],
       },
     ];
   });
@@ -101,6 +119,7 @@ function inputsOf(
   address: Declaration,
   service: Declaration,
   group: Declaration,
+  check: HealthCheck | undefined,
 ): Inputs | undefined {
   const {
     ip,
@@ -123,6 +142,7 @@ function inputsOf(
     isDeepStrictEqual(ofAddress, common) &&
     isDeepStrictEqual(ofService, {
       ...common,
+      ...(check ? { reportCrashes: true } : {}),
       ...(standby === undefined
         ? {}
         : { standby, meta: hotMeta, addresses: [ip] }),
@@ -146,6 +166,7 @@ function inputsOf(
         ? undefined
         : listeningPorts,
       members: further.length > 0 ? further : undefined,
+      healthCheck: check?.inputs,
     }).filter(([, value]) => value !== undefined),
   );
 }

@@ -2,6 +2,7 @@
 import { propertyNames } from "../model/propertyNames";
 import { isDeepStrictEqual } from "node:util";
 import type { Declaration, Inputs } from "./declaration";
+import { withAgentLeft } from "./healthCheck";
 import { typedOptions } from "./typedOptions";
 import { indexBy } from "../model/lookup";
 import { cloneOf } from "../model/standby";
@@ -98,7 +99,7 @@ function withStacks(declarations: readonly Declaration[]): Statement[] {
   );
   return declarations.flatMap((one) => {
     const stack = stacksWith([one.id]).find(({ parts }) => parts.includes(one));
-    if (!stack) return [single(one)];
+    if (!stack) return [single(withAgentLeft(one))];
     return one === stack.group ? [component(stack)] : [];
   });
 }

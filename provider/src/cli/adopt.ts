@@ -1,9 +1,18 @@
 /** `pulumi-pacemaker adopt`: the program that declares a cluster as it stands. */
-import { adopted, changing, keeping, type Adopted } from "../adopt";
+import {
+  adopted,
+  changing,
+  declarationsOf,
+  keeping,
+  type Adopted,
+} from "../adopt";
 import { headOf, type Told } from "../adopt/head";
 import type { Declaration } from "../adopt/declaration";
+import { isCheck } from "../adopt/healthCheck";
 import { programText } from "../adopt/program";
 import { isThere, selected, unknownIn } from "../adopt/select";
+import { stacksIn } from "../adopt/stack";
+import { nodesWithOtherAgent } from "../cluster/nodes/checkAgent";
 import { clusterOf, reachEach, type Cluster } from "../cluster/nodes/members";
 import { listensNow } from "../cluster/outcome/proof";
 import { disabledBy, runsTogether } from "../cluster/outcome/start";
@@ -112,10 +121,11 @@ async function adopt(
       `the cluster has no ${unknown.join(", ")}: "pcs config" shows what there is`,
     );
   const wanted = ids.length === 0 ? all : selected(cib, all, ids);
-  const { result, changes } = await proved(
+  const { result, changes: inCluster } = await proved(
     connection,
     await asItListens(cluster, seen, wanted),
   );
+  const changes = [...inCluster, ...(await agentChanges(cluster, result))];
   const program = programText(result.sections, result.undeclared, (secrets) =>
     headOf(connection, secrets, knownKeys, {
       ...files,
@@ -123,6 +133,27 @@ async function adopt(
     }),
   );
   return { program, changes };
+}
+
+/** An SmtpStack installs the agent of its health check, which the copy of the configuration does not show. */
+async function agentChanges(
+  cluster: Cluster,
+  result: Adopted,
+): Promise<string[]> {
+  const checks = stacksIn(declarationsOf(result)).flatMap(({ parts }) =>
+    parts.filter(isCheck),
+  );
+  const found = await Promise.all(
+    checks.map(async ({ id }) => {
+      const nodes = await nodesWithOtherAgent(cluster, id);
+      return nodes.length === 0
+        ? []
+        : [
+            `"pulumi up" would install the agent of ${id} on ${nodes.join(", ")}: it is missing there, or differs from that of this version`,
+          ];
+    }),
+  );
+  return found.flat();
 }
 
 /** An update looks at the ports that a group declares: of one where nothing listens there today, none are declared. */

@@ -155,7 +155,12 @@ export async function rehearseProgram(
         (other) =>
           other.outcome === "not looked at" &&
           !isElsewhere(paper.connection, other.operation.inputs) &&
-          makesWhatIsNamed(other.operation, operation),
+          makesWhatIsNamed(other.operation, operation) &&
+          // A resource that the cluster already has is taken over, which does not wait for its files.
+          !(
+            other.operation.kind === "synchronizedFiles" &&
+            cib.primitives.has(String(inputs.resourceId))
+          ),
       );
       if (unseen)
         return {

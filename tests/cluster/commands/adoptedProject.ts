@@ -94,7 +94,11 @@ export async function takenOverWhole(
   const { results, effects } = JSON.parse(previewed.stdout) as Report;
   assert.ok(results.length > 0);
   assert.deepEqual(
-    results.filter(({ outcome }) => outcome !== "taken over"),
+    // The preview does not look at files. adopt has compared those of a health check.
+    results.filter(
+      ({ kind, outcome }) =>
+        outcome !== "taken over" && kind !== "synchronizedFiles",
+    ),
     [],
   );
   assert.deepEqual(effects, []);

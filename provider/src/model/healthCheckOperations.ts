@@ -1,0 +1,28 @@
+/** The operations that an SmtpStack declares for its health check. */
+import { parseDuration } from "./duration";
+
+export interface CheckTimes {
+  readonly interval: string;
+  /** In seconds. */
+  readonly timeout: number;
+  readonly failures: number;
+}
+
+/** The explicit on-fail values keep operation defaults, and a failed stop, from fencing a node because of the check. */
+export function checkOperations(times: CheckTimes) {
+  return {
+    monitor: {
+      interval: times.interval,
+      timeout: monitorTimeout(times),
+      "on-fail": "restart",
+    },
+    start: { "on-fail": "restart" },
+    stop: { "on-fail": "ignore" },
+  } as const;
+}
+
+/** One monitor makes all attempts. Each waits for at most five replies, and the agent then waits for the other nodes. */
+function monitorTimeout({ interval, timeout, failures }: CheckTimes): string {
+  const forCommands = 60;
+  return `${failures * 5 * timeout + parseDuration(interval)! / 1000 + forCommands}s`;
+}
