@@ -7,6 +7,8 @@ const config = new pulumi.Config();
 const smtp = new pacemaker.SmtpStack("smtp", {
   ip: config.require("ip"),
   cidrNetmask: config.requireNumber("cidrNetmask"),
+  // The cluster itself notices when Postfix crashes or hangs.
+  healthCheck: {},
 });
 
 export const activeNode = smtp.activeNode;

@@ -44,7 +44,7 @@ const mail: Omit<Example, "folder" | "config"> = {
   port: 25,
   members: smtpStack.members,
   group: "smtp-stack",
-  count: 5,
+  count: 9,
   // Nothing declares it: README has ResourceDefaults for that.
   remarks: ["no-fencing cluster", "no-stickiness smtp-stack"],
   outputs: (activeNode) => ({

@@ -12,12 +12,22 @@ describe("examples/smtp-stack", () => {
     });
   });
 
-  test("registers the component and its three resources, and nothing else", () => {
+  test("registers the component and its three resources and its health check, and nothing else", () => {
     assert.deepEqual(
       [...example.registered].map(([name, { type }]) => [name, type]).sort(),
       [
         ["smtp", "pacemaker:index:SmtpStack"],
         ["smtp-stack", "pulumi-nodejs:dynamic/pacemaker:ResourceGroup"],
+        ["smtp_check", "pulumi-nodejs:dynamic/pacemaker:Primitive"],
+        [
+          "smtp_check-banned",
+          "pulumi-nodejs:dynamic/pacemaker:LocationConstraint",
+        ],
+        ["smtp_check-clone", "pulumi-nodejs:dynamic/pacemaker:Clone"],
+        [
+          "smtp_check_agent",
+          "pulumi-nodejs:dynamic/pacemaker:SynchronizedFiles",
+        ],
         ["smtp_ip", "pulumi-nodejs:dynamic/pacemaker:FloatingIp"],
         ["smtp_service", "pulumi-nodejs:dynamic/pacemaker:SystemdResource"],
       ],
@@ -36,6 +46,7 @@ describe("examples/smtp-stack", () => {
       resourceId: "smtp_service",
       unit: "postfix",
       followWrapper: true,
+      reportCrashes: true,
       monitorInterval: "30s",
       group: "smtp-stack",
     });
@@ -48,7 +59,14 @@ describe("examples/smtp-stack", () => {
       members: ["smtp_ip", "smtp_service"],
       listeningPorts: [25],
     });
-    assert.deepEqual(group.after.sort(), ["smtp_ip", "smtp_service"]);
+    assert.deepEqual(group.after.sort(), [
+      "smtp_check",
+      "smtp_check-banned",
+      "smtp_check-clone",
+      "smtp_check_agent",
+      "smtp_ip",
+      "smtp_service",
+    ]);
   });
 
   test("exports where mail is taken, and the node that does", () => {
