@@ -74,7 +74,7 @@ function byPcs([interval, timeout]: readonly [string, string], meta = "") {
 function check({
   id = "smtp_check",
   options = {},
-  monitor = ["5s", "110s"],
+  monitor = ["5s", "143s"],
 } = {}) {
   const operations = `<operations>
     <op id="${id}-m" name="monitor" interval="${monitor[0]}" timeout="${monitor[1]}" on-fail="restart"/>
@@ -189,7 +189,7 @@ const cases: Record<
       check({
         id: "probe",
         options: { port: "587", timeout: "1", failures: "2" },
-        monitor: ["1s", "71s"],
+        monitor: ["1s", "102s"],
       }),
     ),
     args: {

@@ -23,6 +23,7 @@ export function checkOperations(times: CheckTimes) {
 
 /** One monitor makes all attempts. Each waits for at most five replies, and the agent then waits for the other nodes. */
 function monitorTimeout({ interval, timeout, failures }: CheckTimes): string {
-  const forCommands = 60;
-  return `${failures * 5 * timeout + parseDuration(interval)! / 1000 + forCommands}s`;
+  const forSlowNodes = 90;
+  const forOtherNodes = parseDuration(interval)! / 1000 + timeout;
+  return `${failures * 5 * timeout + forOtherNodes + forSlowNodes}s`;
 }

@@ -1,7 +1,5 @@
 # Connects to the address of a Postfix stack and waits for its greeting. It needs no privileges. The first argument is a
 # GreetingRequest (greeting.ts) as JSON; a Greeting is printed as JSON.
-# These two rules ask for features of Python 3.7.
-# ruff: noqa: FA100, UP022
 import glob
 import json
 import re
