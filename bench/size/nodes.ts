@@ -60,12 +60,15 @@ function answersOf(cluster: GeneratedCluster, node: string): Answer {
         return argv[1] === "--show-metadata" ? "<resource-agent/>" : undefined;
       case "corosync-quorumtool":
         return "Flags: Quorate\n";
+      case "find":
+        return argv[1] === "/etc/systemd/system" ? "" : undefined;
       case "systemctl":
         return argv[1] === "show"
           ? show(argv.slice(argv.indexOf("--") + 1))
           : undefined;
     }
     if (stdin.startsWith("import json\njobs")) return forLint;
+    if (words.includes("greetSeconds")) return greeting;
     if (words.includes("/proc/net/tcp")) return `${addresses}\n${smtpListener}`;
     if (words.includes("echo queue")) return emptyQueue;
     if (words.includes("--list-options")) return "";
@@ -79,6 +82,7 @@ function answersOf(cluster: GeneratedCluster, node: string): Answer {
 }
 
 const smtpListener = "0: 00000000:0019 00000000:0000 0A\n";
+const greeting = JSON.stringify({ port: 25, outcome: "answered" });
 const emptyQueue = "folder /etc/postfix\nnow 1\nend\n";
 const postfixSettings = "inet_interfaces = all\ninet_protocols = all\n";
 

@@ -12,7 +12,12 @@ import { isCheck } from "../adopt/healthCheck";
 import { programText } from "../adopt/program";
 import { isThere, selected, unknownIn } from "../adopt/select";
 import { stacksIn } from "../adopt/stack";
-import { nodesWithOtherAgent } from "../cluster/nodes/checkAgent";
+import { dropInPath } from "../cluster/crashReport/dropIn";
+import {
+  dropInsOn,
+  nodesWithOtherAgent,
+} from "../cluster/nodes/installedFiles";
+import { unitIn } from "../cluster/nodes/stranded";
 import { clusterOf, reachEach, type Cluster } from "../cluster/nodes/members";
 import { listensNow } from "../cluster/outcome/proof";
 import { disabledBy, runsTogether } from "../cluster/outcome/start";
@@ -123,7 +128,7 @@ async function adopt(
   const wanted = ids.length === 0 ? all : selected(cib, all, ids);
   const { result, changes: inCluster } = await proved(
     connection,
-    await asItListens(cluster, seen, wanted),
+    await asItListens(cluster, seen, await withCrashReports(seen, wanted)),
   );
   const changes = [...inCluster, ...(await agentChanges(cluster, result))];
   const program = programText(result.sections, result.undeclared, (secrets) =>
@@ -133,6 +138,22 @@ async function adopt(
     }),
   );
   return { program, changes };
+}
+
+/** The CIB does not show `reportCrashes`: a service has it if the node has its drop-in. */
+async function withCrashReports(
+  { cib, member }: Observation,
+  wanted: Adopted,
+): Promise<Adopted> {
+  const isService = ({ kind }: Declaration): boolean =>
+    kind === "systemdResource";
+  if (!declarationsOf(wanted).some(isService)) return wanted;
+  const dropIns = await dropInsOn(member);
+  return changing(wanted, (one) =>
+    isService(one) && dropIns.has(dropInPath(one.id, unitIn(cib, one.id)!))
+      ? { ...one, inputs: { ...one.inputs, reportCrashes: true } }
+      : one,
+  );
 }
 
 /** An SmtpStack installs the agent of its health check, which the copy of the configuration does not show. */

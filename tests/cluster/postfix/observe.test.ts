@@ -187,5 +187,26 @@ for (const suite of suitesOr("bookworm"))
       succeeded(await project.up());
       assert.deepEqual(await linted(), ["no-fencing", "no-stickiness"]);
       await assertAdopted(/healthCheck: \{\},\s+ids: \{ check: "probe" \}/);
+
+      // An SmtpStack cannot declare a clone with a meta attribute, so the objects are written one by one.
+      await sh(lab(), node, "pcs resource meta probe-clone priority=1");
+      const separate = await ours(lab(), ["adopt", "probe"]);
+      assert.deepEqual([separate.code, separate.stderr], [0, ""]);
+      assert.match(separate.stdout, /reportCrashes: true/);
+      assert.match(separate.stdout, /agent: "ocf:pulumi-pacemaker:probe"/);
+      assert.doesNotMatch(separate.stdout, /SmtpStack\(/);
+
+      await sh(
+        lab(),
+        node,
+        "pcs resource meta probe-clone priority=; echo >>/usr/lib/ocf/lib/pulumi-pacemaker/probe/probe.py",
+      );
+      const stale = await ours(lab(), ["adopt"]);
+      assert.equal(stale.code, 1);
+      assert.match(
+        stale.stderr,
+        new RegExp(`would install the agent of probe on ${node}:`),
+      );
+      succeeded(await project.destroy());
     });
   });

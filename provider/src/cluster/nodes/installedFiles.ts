@@ -1,9 +1,9 @@
-/** Whether the nodes have the agent of a health check as this version of the package installs it. */
+/** What `healthCheck` and `reportCrashes` have installed on the nodes. Any login user can ask. */
 import { createHash } from "node:crypto";
 import { agentFiles } from "../../postfix/healthCheck/agentFiles";
-import { reachEach, type Cluster } from "./members";
+import { reachEach, type Cluster, type Member } from "./members";
 
-/** Returns the nodes where a file of the agent is missing or differs. Nodes that do not answer are left out. */
+/** Returns the nodes where a file of the agent is missing or is not that of this version. Nodes that do not answer are left out. */
 export async function nodesWithOtherAgent(
   cluster: Cluster,
   check: string,
@@ -25,4 +25,19 @@ export async function nodesWithOtherAgent(
     }),
   );
   return found.flat();
+}
+
+/** The paths of the node's own systemd drop-ins, by one command for all units. */
+export async function dropInsOn({ host }: Member): Promise<Set<string>> {
+  const argv = [
+    "/usr/bin/find",
+    "/etc/systemd/system",
+    "-maxdepth",
+    "2",
+    "-name",
+    "*.conf",
+  ];
+  // find goes on after a folder that it may not read, and ours are readable.
+  const { stdout } = await host.exec(argv, { reads: true });
+  return new Set(stdout.split("\n"));
 }
