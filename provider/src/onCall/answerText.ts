@@ -9,7 +9,7 @@ import { adviceLines, wrap } from "./lines";
  * @param isAsked whether single resources were asked about: then those that run say why they are where they are
  */
 export function answersAsText(
-  { answers, remarks }: Answers,
+  { answers, remarks }: Pick<Answers, "answers" | "remarks">,
   isAsked: boolean,
 ): string {
   const wrong = answers.filter(({ state }) => state !== "runs");
