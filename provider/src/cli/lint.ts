@@ -3,7 +3,7 @@ import { z } from "zod";
 import { lookAtCluster } from "../cluster/lint/look";
 import { clusterOf } from "../cluster/nodes/members";
 import type { Connection } from "../connection";
-import { outageIn } from "../lint/evidence";
+import { outageIn, type Evidence } from "../lint/evidence";
 import {
   findingsIn,
   recommendationsIn,
@@ -16,6 +16,7 @@ import {
   withConnection,
   type ConnectionValues,
 } from "./connection";
+import { perNodeInStack } from "./perNode";
 import { configuredIn, configuredText, pulumi } from "./pulumi";
 import { WrongUsage } from "./usage";
 
@@ -44,9 +45,11 @@ part for each name. Recommendations do not count for the exit code.
       promisedOutage(values),
     ]);
     const json = values.json === true;
-    return withConnection(values, (connection) =>
-      lint(connection, { json, ignored, longestOutage }, output),
-    );
+    return withConnection(values, async (connection) => {
+      const perNode = await perNodeInStack(values, connection);
+      const options = { json, ignored, longestOutage, perNode };
+      return lint(connection, options, output);
+    });
   },
 });
 
@@ -54,16 +57,17 @@ interface LintOptions {
   readonly json: boolean;
   readonly ignored: readonly string[];
   readonly longestOutage: number | undefined;
+  readonly perNode: NonNullable<Evidence["perNode"]>;
 }
 
 /** The exit code is 0 where nothing is found, and every node was looked at. */
 async function lint(
   connection: Connection,
-  { json, ignored, longestOutage }: LintOptions,
+  { json, ignored, ...declared }: LintOptions,
   { out, err }: Output,
 ): Promise<number> {
   const { evidence, unseen } = await lookAtCluster(clusterOf(connection));
-  const findings = findingsIn({ ...evidence, longestOutage }, ignored);
+  const findings = findingsIn({ ...evidence, ...declared }, ignored);
   const recommendations = recommendationsIn(evidence, ignored);
   if (json)
     out(
