@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
-import { createServer, type AddressInfo } from "node:net";
+import { createServer, type AddressInfo, type Socket } from "node:net";
 import test from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { startClient } from "../../provider/src/cluster/drill/client";
 
 /** Sends one message to a mail service that says this once it has all of it, and "221" to QUIT as Postfix does. */
@@ -40,4 +41,39 @@ test("what a drill's message came to is what was said of it, and not the farewel
   assert.deepEqual(await send(t, "451 4.3.0 queue file write error"), [
     { messageId, outcome: "refused" },
   ]);
+});
+
+test("a service that hangs fails the attempts and the held session, and none of their connections stays open", async (t) => {
+  const sockets: Socket[] = [];
+  let isHung = false;
+  // Like a stopped process, it never closes its side of a connection.
+  const server = createServer({ allowHalfOpen: true }, (socket) => {
+    sockets.push(socket);
+    socket.on("error", () => undefined).resume();
+    if (!isHung) socket.write("220 mail.example.org ESMTP\r\n");
+  });
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  const { port } = server.address() as AddressInfo;
+  const client = startClient({ ip: "127.0.0.1", port, greets: true }, "run");
+  t.after(async () => {
+    await client.stop();
+    for (const socket of sockets) socket.destroy();
+    server.close();
+  });
+  const reaches = async (condition: () => boolean) => {
+    for (let tries = 0; tries < 600 && !condition(); tries++) await sleep(50);
+    assert.ok(condition(), String(condition));
+  };
+  await reaches(() => client.served(0) >= 5);
+  isHung = true;
+  const [greeted, hung] = [[...sockets], Date.now() + 1];
+  await reaches(() => client.probes.some(({ began }) => began >= hung));
+  await reaches(() => client.resets() === 1);
+  assert.equal(client.served(hung), 0);
+  // Only a connection that the client has closed altogether answers a write with a reset.
+  await reaches(() => {
+    const open = greeted.filter((socket) => !socket.destroyed);
+    for (const socket of open) socket.write("\r\n");
+    return open.length === 0;
+  });
 });

@@ -172,6 +172,42 @@ detected                    at once: the cluster itself is told
   );
 });
 
+test("a report names what limits the detection of a hang, and of a crash that systemd reports", () => {
+  const lastLine = (kind: DrillReport["kind"], bounds: object) =>
+    asText({ ...report, kind, bounds: { ...report.bounds, ...bounds } })
+      .trimEnd()
+      .split("\n")
+      .at(-1)!
+      .replace(/ +/g, " ");
+  const healthCheck = { intervalMs: 5000, timeoutMs: 3000, failures: 3 };
+  assert.equal(
+    lastLine("hang", { healthCheck }),
+    "detected within 24.00 s: the health check (healthCheck: interval 5 s, timeout 3 s, failures 3)",
+  );
+  assert.equal(
+    lastLine("hang", {}),
+    "detected not by Pacemaker: systemd counts a hung service as active, and no health check runs (healthCheck)",
+  );
+  assert.equal(
+    lastLine("kill", { reportsCrashes: true, hasMainProcess: false }),
+    "detected at once: systemd reports the crash to Pacemaker",
+  );
+});
+
+test("a hang that nothing has ended is reported as no failover, in each form", () => {
+  const hung: DrillReport = {
+    ...{ ...report, kind: "hang", to: "node-01", phases: [] },
+    noFailoverWithinMs: 40_000,
+  };
+  assert.equal(
+    asText(hung).split("\n")[0],
+    "hang: smtp-stack (192.0.2.25:25) on node-01: no failover within 40 s",
+  );
+  assert.match(asSvg(hung, []), /on node-01: no failover within 40 s/);
+  const json = asJson(hung) as Record<string, unknown>;
+  assert.equal(json.noFailoverWithinMs, 40_000);
+});
+
 test("a picture has a bar for each phase, in one line of time, and what the client saw", () => {
   const seen = [
     ...[115_000, 115_200, 115_500].map((one) => probe(1795713e6 + one)),

@@ -59,6 +59,33 @@ test("of a killed service, the node forgets the failure by itself, and those of 
   );
 });
 
+test("a hang is taken back by SIGCONT, and its ban and failure go even if the unit has been stopped", (t) => {
+  const bin = newTools(t, {
+    systemctl: `echo "systemctl $*"; exit 1`,
+    attrd_updater: `echo "attrd_updater $*"`,
+    crm_resource: `echo "crm_resource $*"`,
+  });
+  const commands = (more: object): string[] => {
+    const place = { node: "node-01", unit: "postfix@-", service: "smtp" };
+    const text = takeBack("hang", { ...place, ...more });
+    const { stdout, status } = spawnSync("/bin/sh", ["-ec", text], {
+      env: { PATH: bin },
+      encoding: "utf8",
+    });
+    assert.equal(status, 0);
+    return stdout.trim().split("\n");
+  };
+  const [resume, lift, cleanUp] = [
+    "systemctl kill --signal=CONT postfix@-.service",
+    "attrd_updater --name check --delete --node node-01",
+    "crm_resource --cleanup --resource smtp --node node-01",
+  ];
+  assert.deepEqual(commands({}), [resume, cleanUp]);
+  assert.deepEqual(commands({ healthCheck: { id: "check" } }), [
+    ...[resume, lift, cleanUp],
+  ]);
+});
+
 test("no fault outlives its drill, whenever the script that makes it gets its turn", (t) => {
   const bin = newTools(t, {
     systemctl: "exit 0",

@@ -2,6 +2,7 @@ import { newCluster } from "../resources/fakeSsh";
 import assert from "node:assert/strict";
 import { createServer, type AddressInfo, type Socket } from "node:net";
 import test from "node:test";
+import { run as runCommand } from "../../provider/src/cli/run";
 import { drill } from "../../provider/src/cluster/drill/run";
 import { findTarget } from "../../provider/src/cluster/drill/target";
 import { clusterOf } from "../../provider/src/cluster/nodes/members";
@@ -33,6 +34,8 @@ interface Quorum {
   readonly besides?: string;
   /** The on-fail of all operations that have none. */
   readonly onFail?: string;
+  /** Further pcs commands that set the cluster up. */
+  readonly edits?: readonly string[];
 }
 
 /** As Debian 12 has postfix.service. */
@@ -43,7 +46,7 @@ let isWrapped = false;
 /** A stack on the first node, and a drill that is interrupted as soon as it has begun: the faults that it makes. */
 async function setting(
   t: test.TestContext,
-  { nodes, policy, fenced, besides, onFail }: Quorum,
+  { nodes, policy, fenced, besides, onFail, edits = [] }: Quorum,
 ) {
   const names = ["node-01", "node-02", "node-03"].slice(0, nodes);
   const { cluster, connection } = newCluster(names);
@@ -52,6 +55,7 @@ async function setting(
     "resource create smtp_service systemd:postfix op monitor interval=5s",
     "resource group add smtp-stack smtp_ip smtp_service",
   );
+  for (const edit of edits) cluster.edit(edit);
   if (fenced !== undefined) cluster.edit(fenced);
   if (besides !== undefined)
     cluster.edit(`resource create ${besides} systemd:cron`);
@@ -92,9 +96,9 @@ async function setting(
       return stdout === undefined ? undefined : { code: 0, stdout, stderr: "" };
     };
   const port = await greeting(t);
-  const run = (kind: Kind) =>
+  const run = (kind: Kind, options: object = {}) =>
     drill(clusterOf(connection), {
-      ...{ kind, port, greets: true, seconds: 10 },
+      ...{ kind, port, greets: true, seconds: 10, ...options },
       ...{ tell: () => undefined, signal: AbortSignal.abort() },
     });
   return { faults, run };
@@ -127,6 +131,10 @@ test("no service is killed behind a wrapper, which Pacemaker would take for aliv
   isWrapped = true;
   const { faults, run } = await setting(t, { nodes: 3, policy: "stop" });
   await assert.rejects(run("kill"), /empty wrapper/);
+  await assert.rejects(
+    run("hang", { allowsUncheckedHang: true }),
+    /empty wrapper: it has no process that could hang/,
+  );
   assert.deepEqual(faults, []);
 });
 
@@ -150,6 +158,67 @@ test("no service is killed whose failure nobody would notice in time", async (t)
   });
   await assert.rejects(never.run("kill"), /has no monitor that is enabled/);
   assert.deepEqual([...seldom.faults, ...never.faults], []);
+});
+
+const healthCheck = [
+  "resource create check ocf:pulumi-pacemaker:check service=smtp_service timeout=3 failures=3 op monitor interval=5s",
+  "resource clone check",
+];
+
+test("a hang that no health check would notice is made only on request", async (t) => {
+  const { run } = await setting(t, { nodes: 3 });
+  await assert.rejects(run("hang"), {
+    message:
+      'smtp-stack: no drill "hang": smtp_service has no health check, so nothing would fail over, and clients would get no ' +
+      "answer for 10 s. Set healthCheck on the SmtpStack. To make the hang anyway, give its length by --seconds. Nothing was done.",
+  });
+  await assert.rejects(
+    run("hang", { allowsUncheckedHang: true }),
+    /the drill was interrupted/,
+  );
+  const disabled = await setting(t, {
+    nodes: 3,
+    edits: [...healthCheck, "resource meta check-clone target-role=Stopped"],
+  });
+  await assert.rejects(
+    disabled.run("hang"),
+    /the health check check does not run on node-01, so nothing would fail over/,
+  );
+});
+
+test("a hang is refused if the check cannot notice it in time, or the stop of the hung service would time out", async (t) => {
+  const { run } = await setting(t, { nodes: 3, edits: healthCheck });
+  await assert.rejects(run("hang"), /needs up to 24 s to notice a hang/);
+  await assert.rejects(run("hang", { seconds: 60 }), /was interrupted/);
+  const hasty = await setting(t, {
+    nodes: 3,
+    edits: [...healthCheck, "resource update smtp_service op stop timeout=5s"],
+  });
+  await assert.rejects(
+    hasty.run("hang", { seconds: 60 }),
+    /the stop of smtp_service times out after 5 s, .* Set timeouts.stop to 10 s or more/,
+  );
+});
+
+test("with a health check, a kill does not depend on the monitor's interval", async (t) => {
+  const { run } = await setting(t, {
+    nodes: 3,
+    edits: [
+      ...healthCheck,
+      "resource update smtp_service op monitor interval=10min",
+    ],
+  });
+  await assert.rejects(run("kill"), /the drill was interrupted/);
+});
+
+test("a hang is refused for a client that waits for no greeting", async () => {
+  let said = "";
+  const code = await runCommand(["drill", "--kind", "hang", "--no-greeting"], {
+    out: assert.fail,
+    err: (text) => (said += text),
+  });
+  assert.equal(code, 2);
+  assert.match(said, /a hung service still accepts connections/);
 });
 
 test("no operation's default powers the node off either, and no service is locked to a node that is stopped", async (t) => {

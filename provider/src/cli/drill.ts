@@ -24,6 +24,8 @@ It is refused where Pacemaker's simulation says that the stack would not survive
 
   --kind KIND          standby: the node is sent into standby (the default)
                        kill: the service's process is killed; Pacemaker finds out
+                       hang: its processes are stopped by SIGSTOP; the stack's
+                       healthCheck finds out. Without one, only with --seconds
                        stop-node: Pacemaker and corosync are stopped in order
                        cut: corosync's traffic is dropped; not where fencing is on,
                        nor where the node would go on alone (a cluster of two)
@@ -56,6 +58,11 @@ It is refused where Pacemaker's simulation says that the stack would not survive
       throw new WrongUsage(
         `--kind ${kind}: must be one of ${kinds.join(", ")}`,
       );
+    const greets = values["no-greeting"] !== true;
+    if (kind === "hang" && !greets)
+      throw new WrongUsage(
+        "--kind hang does not work with --no-greeting: a hung service still accepts connections",
+      );
     const to = values["mail-to"];
     const from = values["mail-from"] ?? to;
     for (const address of [to, from])
@@ -80,7 +87,8 @@ It is refused where Pacemaker's simulation says that the stack would not survive
         connection,
         {
           ...{ kind: kind as Kind, group, port, seconds, json, svg, mail },
-          greets: values["no-greeting"] !== true,
+          greets,
+          allowsUncheckedHang: values.seconds !== undefined,
         },
         output,
       ),
@@ -106,5 +114,5 @@ async function runDrill(
   );
   // Last: a failover is not to be made again for a folder that is not there.
   if (svg !== undefined) writeText(svg, asSvg(report, probes));
-  return 0;
+  return report.noFailoverWithinMs === undefined ? 0 : 1;
 }

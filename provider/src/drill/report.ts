@@ -2,8 +2,25 @@ import { table } from "./table";
 import type { Outage } from "./outage";
 import type { Phase } from "./phases";
 
-export const kinds = ["standby", "kill", "stop-node", "cut"] as const;
+export const kinds = ["standby", "kill", "hang", "stop-node", "cut"] as const;
 export type Kind = (typeof kinds)[number];
+
+/** Whether the fault hits the service alone. All other kinds take the whole node away. */
+export function isServiceFault(kind: Kind): boolean {
+  return kind === "kill" || kind === "hang";
+}
+
+/** The settings of a stack's `healthCheck`. */
+export interface CheckSettings {
+  readonly intervalMs: number;
+  readonly timeoutMs: number;
+  readonly failures: number;
+}
+
+/** The longest time that the check needs to notice a hang. */
+export function hangDetectionMs(check: CheckSettings): number {
+  return check.failures * (check.intervalMs + check.timeoutMs);
+}
 
 /** What became of the messages that were sent during a drill. */
 export interface MailReport {
@@ -31,6 +48,8 @@ export interface DrillReport {
   /** Milliseconds since the epoch. */
   readonly fault: number;
   readonly outage?: Outage | undefined;
+  /** Set if nothing ended a hang for this long. The outage then lasted until the drill took the fault back. */
+  readonly noFailoverWithinMs?: number;
   /** The longest pause after it was put back. */
   readonly onReturn?: Outage | undefined;
   readonly phases: readonly Phase[];
@@ -45,6 +64,10 @@ export interface DrillReport {
     readonly consensusMs?: number | undefined;
     /** Whether systemd knows the service's main process, and so sees it end. */
     readonly hasMainProcess?: boolean | undefined;
+    /** Whether systemd tells Pacemaker when that process ends. */
+    readonly reportsCrashes?: boolean | undefined;
+    /** Of a health check that runs on the node. */
+    readonly healthCheck?: CheckSettings | undefined;
   };
 }
 
@@ -71,9 +94,17 @@ export function asJson(report: DrillReport): object {
 
 const seconds = (value: number): string => `${(value / 1000).toFixed(2)} s`;
 
+/** Where the stack went, for the title of a report. */
+export function describeMove(report: DrillReport): string {
+  const { from, to, noFailoverWithinMs } = report;
+  return noFailoverWithinMs === undefined
+    ? `from ${from} to ${to}`
+    : `on ${from}: no failover within ${noFailoverWithinMs / 1000} s`;
+}
+
 /** The report for a person. */
 export function asText(report: DrillReport): string {
-  const { kind, target, from, to, address, port, mail } = report;
+  const { kind, target, address, port, mail } = report;
   const rows = [
     ["outage, as a client saw it", seconds(milliseconds(report.outage))],
     ...report.phases.map(({ name, from: begin, to: end }) => [
@@ -86,7 +117,7 @@ export function asText(report: DrillReport): string {
     ...boundRows(report),
   ];
   return (
-    `${kind}: ${target} (${address}:${port}) from ${from} to ${to}\n` +
+    `${kind}: ${target} (${address}:${port}) ${describeMove(report)}\n` +
     table(["", ""], rows).split("\n").slice(1).join("\n")
   );
 }
@@ -112,6 +143,9 @@ function mailRows(mail: MailReport): string[][] {
 
 /** Which setting bounds the detection, and where it is set. */
 function boundRows({ kind, bounds }: DrillReport): string[][] {
+  if (kind === "hang") return [hangRow(bounds.healthCheck)];
+  if (kind === "kill" && bounds.reportsCrashes)
+    return [["detected", "at once: systemd reports the crash to Pacemaker"]];
   if (kind === "kill")
     return bounds.monitorIntervalMs === undefined
       ? []
@@ -139,4 +173,18 @@ function boundRows({ kind, bounds }: DrillReport): string[][] {
           ],
         ];
   return [["detected", "at once: the cluster itself is told"]];
+}
+
+function hangRow(check: CheckSettings | undefined): string[] {
+  if (!check)
+    return [
+      "detected",
+      "not by Pacemaker: systemd counts a hung service as active, and no health check runs (healthCheck)",
+    ];
+  const { intervalMs, timeoutMs, failures } = check;
+  return [
+    "detected within",
+    `${seconds(hangDetectionMs(check))}: the health check (healthCheck: interval ${intervalMs / 1000} s, ` +
+      `timeout ${timeoutMs / 1000} s, failures ${failures})`,
+  ];
 }

@@ -1,7 +1,7 @@
 /** A drill as a picture: what the client saw, and how the time was spent. */
 import { box, picture, shortened, text } from "../drawing";
 import { servedPieces, type Probe } from "./outage";
-import { milliseconds, type DrillReport } from "./report";
+import { describeMove, milliseconds, type DrillReport } from "./report";
 
 const width = 900;
 const left = 90;
@@ -14,7 +14,7 @@ const colours: Readonly<Record<string, string>> = {
 
 /** @param probes what the client saw, all through the drill */
 export function asSvg(report: DrillReport, probes: readonly Probe[]): string {
-  const { fault, outage, phases, kind, target, from, to } = report;
+  const { fault, outage, phases, kind, target } = report;
   const begin = Math.min(fault, outage?.from ?? fault) - 1000;
   const end =
     Math.max(
@@ -56,7 +56,7 @@ export function asSvg(report: DrillReport, probes: readonly Probe[]): string {
     text(
       left,
       16,
-      `${shortened(`${kind}: ${target} from ${from} to ${to}`, width - left - 200)}, ` +
+      `${shortened(`${kind}: ${target} ${describeMove(report)}`, width - left - 200)}, ` +
         `${(milliseconds(outage) / 1000).toFixed(2)} s without an answer`,
       "start",
     ),

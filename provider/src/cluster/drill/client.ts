@@ -2,7 +2,10 @@
 import { connect, type Socket } from "node:net";
 import type { Probe } from "../../drill/outage";
 
-/** How often it connects, and how long an attempt may take, in milliseconds. */
+/**
+ * How often it connects, and how long an attempt may take, in milliseconds. The kernel accepts connections for a hung service, which
+ * never answers them, so the ratio of the two is the number of attempts that can be open at once.
+ */
 const every = 20;
 const patience = 2000;
 
@@ -65,15 +68,18 @@ export function startClient(options: ClientOptions, run: string): Client {
       isOver = true;
       probes.push({ began, ended: Date.now(), ok });
       if (ok) socket.end(options.greets ? "QUIT\r\n" : "");
-      else socket.destroy();
     };
-    socket.setTimeout(patience, () => end(false));
+    // This also closes a connection whose service has hung after its greeting.
+    const deadline = setTimeout(() => socket.destroy(), patience);
     if (options.greets)
       socket.on("data", (text: string) => {
         if (text.startsWith("220")) end(true);
       });
     else socket.on("connect", () => end(true));
-    socket.on("close", () => end(false));
+    socket.on("close", () => {
+      clearTimeout(deadline);
+      end(false);
+    });
   };
   const hold = (): void => {
     if (ended) return;
@@ -93,12 +99,21 @@ export function startClient(options: ClientOptions, run: string): Client {
     const talk = setInterval(() => {
       if (isThere && !isLeaving) socket.write("NOOP\r\n");
     }, 250);
-    socket.setTimeout(patience, () => socket.destroy());
-    socket.on("data", () => (isThere = true));
+    // The socket's own timeout would not do: each NOOP that is written restarts it.
+    let isSilent = false;
+    const silence = setTimeout(() => {
+      isSilent = true;
+      socket.destroy();
+    }, patience);
+    socket.on("data", () => {
+      isThere = true;
+      silence.refresh();
+    });
     socket.on("close", () => {
       clearInterval(talk);
       clearTimeout(leave);
-      if (isThere && !isLeaving && !ended) resets += 1;
+      clearTimeout(silence);
+      if (isThere && (isSilent || !isLeaving) && !ended) resets += 1;
       if (!isFollowed && !ended) setTimeout(hold, 100);
     });
   };

@@ -5,7 +5,7 @@ import {
   usualInstance,
 } from "../../postfix/instance";
 import { quoteArgv } from "../../ssh/quote";
-import type { Kind } from "../../drill/report";
+import { isServiceFault, type Kind } from "../../drill/report";
 
 const prelude = `set -eu
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
@@ -37,13 +37,12 @@ interface Place {
   /** The resource that is the service, and whether it is a member of a group. */
   readonly service?: string | undefined;
   readonly isMember?: boolean;
+  readonly healthCheck?: { readonly id: string } | undefined;
 }
 
 /** What takes a fault back, on the node itself; it does no harm where there is none. */
-export function takeBack(
-  kind: Kind,
-  { node, service = "", isMember }: Place,
-): string {
+export function takeBack(kind: Kind, place: Place): string {
+  const { node, unit, healthCheck } = place;
   switch (kind) {
     case "standby":
       return quoteArgv([
@@ -61,13 +60,39 @@ export function takeBack(
       // Without a semicolon: systemd, where it reads a transient unit again, loses it (252).
       return `nft delete table inet ${tableName} 2>/dev/null || true`;
     case "kill":
-      // Its failure may keep it from the node, or have it left stopped.
-      return quoteArgv([
-        ...["crm_resource", "--cleanup", "--resource", service],
-        ...["--node", node],
-        ...(isMember ? ["--force"] : []),
-      ]);
+      return forgetFailure(place);
+    case "hang":
+      return [
+        // The cluster may have stopped the unit by now.
+        `(${signalUnit("CONT", unit)} 2>/dev/null || true)`,
+        ...(healthCheck ? [liftBan(healthCheck.id, node)] : []),
+        forgetFailure(place),
+      ].join(" && ");
   }
+}
+
+/** The failure may keep the service from the node, or leave it stopped. */
+function forgetFailure({ node, service = "", isMember }: Place): string {
+  return quoteArgv([
+    ...["crm_resource", "--cleanup", "--resource", service],
+    ...["--node", node],
+    ...(isMember ? ["--force"] : []),
+  ]);
+}
+
+function liftBan(check: string, node: string): string {
+  return quoteArgv([
+    ...["attrd_updater", "--name", check, "--delete"],
+    ...["--node", node],
+  ]);
+}
+
+/** Sends a signal to all processes of a unit. */
+function signalUnit(signal: string, unit: string | undefined): string {
+  return quoteArgv([
+    ...["systemctl", "kill", `--signal=${signal}`],
+    `${unit}.service`,
+  ]);
 }
 
 /**
@@ -91,7 +116,7 @@ export function makeFault(
   ]);
   return inTurn(`if grep -qx ${run} ${lockFile}; then echo "the drill was ended before" >&2; exit 6; fi
 ${clearWatch}
-${kind === "kill" ? "" : back}
+${isServiceFault(kind) ? "" : back}
 ${check(kind)}
 ${watch}
 date +%s.%N
@@ -127,8 +152,10 @@ table inet ${tableName} {
 END`;
     case "kill":
       return instance === undefined
-        ? quoteArgv(["systemctl", "kill", "--signal=KILL", `${unit}.service`])
+        ? signalUnit("KILL", unit)
         : `${instanceFunctions}\nkill -KILL $(masterIn "$(queueOf ${instance})")`;
+    case "hang":
+      return signalUnit("STOP", unit);
   }
 }
 
@@ -139,7 +166,7 @@ systemctl reset-failed ${drillName}.service 2>/dev/null || :`;
 export function endFault(kind: Kind, place: Place, run: string): string {
   return inTurn(`echo ${run} >&9
 ${kind === "stop-node" ? `systemctl stop ${drillName}-stop.service 2>/dev/null || :` : ""}
-${takeBack(kind, place)}
+${takeBack(kind, place)} || exit
 ${clearWatch}`);
 }
 
