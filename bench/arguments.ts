@@ -24,6 +24,8 @@ export interface BenchOptions {
   suite: Suite;
   /** How often each thing is measured. */
   rounds: number;
+  /** The same for the part "drill", whose rounds are long. */
+  drillRounds: number;
   only: Part[];
   /** How many primitives, in groups of five. */
   sizes: number[];
@@ -43,8 +45,8 @@ Measures on a lab of its own, which it brings up and takes down again. After eac
 results.svg and the tables of docs/measurements.md.
 
   --only PART      may be repeated (default: all). The figures of the other parts stay as they were
-                     failover         a planned failover, in cold and hot standby
-                     drill            a stopped node, a killed Postfix, a cut network
+                     failover         a planned failover with timeouts of 5 s
+                     drill            every kind of fault, cold and hot, with and without healthCheck (slow)
                      smtp             up and destroy of an SmtpStack, beside pcs and Ansible
                      scale            many addresses (slow)
                      clusters         many clusters in one program (slow)
@@ -53,7 +55,7 @@ results.svg and the tables of docs/measurements.md.
                      preview          a preview of new addresses
                      preview-changes  a preview of changed addresses (slow)
                      size             lint, status, graph and adopt of 300 and 3000 primitives (needs no lab)
-  --rounds N       how often each is measured (5)
+  --rounds N       how often each is measured (5; "drill": 3)
   --sizes LIST     numbers of addresses, in groups of five (10,100,300). The previews take the largest. Above 100,
                    "scale" creates them once, and with Pulumi alone
   --clusters N     for "clusters" (10)
@@ -71,7 +73,7 @@ export function parseArguments(words: readonly string[]): BenchOptions {
       help: { type: "boolean", short: "h", default: false },
       report: { type: "boolean", default: false },
       only: { type: "string", multiple: true, default: [] },
-      rounds: { type: "string", default: "5" },
+      rounds: { type: "string" },
       sizes: { type: "string", default: "10,100,300" },
       clusters: { type: "string", default: "10" },
       writers: { type: "string", default: "200" },
@@ -90,7 +92,8 @@ export function parseArguments(words: readonly string[]): BenchOptions {
     help: values.help,
     report: values.report,
     suite,
-    rounds: count("--rounds", values.rounds),
+    rounds: count("--rounds", values.rounds ?? "5"),
+    drillRounds: count("--rounds", values.rounds ?? "3"),
     only: only.length > 0 ? (only as Part[]) : [...parts],
     sizes: values.sizes.split(",").map((size) => count("--sizes", size)),
     clusters: count("--clusters", values.clusters),

@@ -1,112 +1,202 @@
 /** Failovers of an SmtpStack, as `npx pulumi-pacemaker drill` makes and measures them. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { labReset, type Lab } from "../lab";
+import type { Kind } from "../provider/src/drill/report";
 import { ours } from "../tests/cluster/postfix/command";
-import type { Way } from "./measure";
+import { inTurns, type Figures, type Way } from "./measure";
+import {
+  noFailoverFigure,
+  outageFigure,
+  recoveryFigure,
+  shortTimeoutsFigure,
+  tokenFigure,
+  type Stack,
+} from "./outages";
 import { BenchProject } from "./project";
 
-/** The stack's inputs, by the name that the figures have. */
-const standbys = {
-  cold: `standby: "cold"`,
-  hot: `standby: "hot"`,
-  "cold with timeouts of 5 s": `standby: "cold", timeouts: { start: "5s", stop: "5s" }`,
-} as const;
-type Standby = keyof typeof standbys;
+interface Setup {
+  readonly stack: Stack;
+  readonly standby: "cold" | "hot";
+  readonly healthCheck?: object;
+  readonly kinds: readonly Kind[];
+}
 
-/** Shorter than the default of 30 s, so that less of a run is spent until Pacemaker notices a killed process. */
-const monitorSeconds = 10;
+const kinds: readonly Kind[] = ["standby", "stop-node", "kill", "hang", "cut"];
 
-/** Longer than any failover takes: a slow one is a figure, too. */
-const drillSeconds = 240;
+/** One `pulumi up` leads from each to the next. Those without a check come first, so that nothing of a check can affect them. */
+const setups: readonly Setup[] = [
+  { stack: "cold", standby: "cold", kinds },
+  { stack: "hot", standby: "hot", kinds },
+  { stack: "hot with healthCheck", standby: "hot", healthCheck: {}, kinds },
+  {
+    stack: "hot with the shortest healthCheck",
+    standby: "hot",
+    healthCheck: { interval: "1s", timeout: "1s", failures: 2 },
+    kinds: ["hang"],
+  },
+  { stack: "cold with healthCheck", standby: "cold", healthCheck: {}, kinds },
+];
 
 interface Report {
   readonly outageMs: number;
   /** Counted from the fault. */
   readonly outageBeganMs?: number;
+  readonly noFailoverWithinMs?: number;
   readonly phases: { readonly detect?: number };
   readonly bounds: { readonly tokenMs?: number; readonly consensusMs?: number };
 }
 
-/**
- * The planned failover: the active node goes into standby.
- *
- * @param picture gets the timeline of the median round in cold standby
- */
-export function plannedFailoverWays(
-  lab: Lab,
-  picture: string,
-  cleanUp: (() => void)[],
-): Promise<Way[]> {
-  const drawn: { outageMs: number; svg: string }[] = [];
-  const all = Object.keys(standbys) as Standby[];
-  return stackWays(lab, all, cleanUp, async (standby) => {
-    const isDrawn = standby === "cold";
-    const options = isDrawn ? ["--svg", picture] : [];
-    const { outageMs } = await drill(lab, "standby", options);
-    if (isDrawn) {
-      drawn.push({ outageMs, svg: readFileSync(picture, "utf8") });
-      drawn.sort((one, other) => one.outageMs - other.outageMs);
-      writeFileSync(picture, drawn[Math.floor(drawn.length / 2)]!.svg);
-    }
-    return { [`drill: ${standby}, standby`]: outageMs / 1000 };
-  });
+interface OutageRun {
+  readonly lab: Lab;
+  readonly rounds: number;
+  readonly figures: Figures;
+  /** The file for the timeline of the median planned failover in cold standby. */
+  readonly picture: string;
+  readonly cleanUp: (() => void)[];
+  readonly say: (line: string) => void;
+  /** Writes the figures that are known by now. */
+  readonly save: () => Promise<void>;
 }
 
-/** The other kinds of failover: a stopped node, a killed process, a cut network. */
-export function faultWays(lab: Lab, cleanUp: (() => void)[]): Promise<Way[]> {
-  return stackWays(lab, ["cold", "hot"], cleanUp, async (standby) => {
-    const found: Record<string, number> = {};
-    for (const kind of ["stop-node", "kill", "cut"]) {
-      const report = await drill(lab, kind, []);
-      const { outageMs, outageBeganMs = 0, phases, bounds } = report;
-      const name = `drill: ${standby}, ${kind}`;
-      found[name] = outageMs / 1000;
-      if (kind === "kill" && phases.detect !== undefined)
-        found[`${name}, from its detection`] =
-          (outageBeganMs + outageMs - phases.detect) / 1000;
-      const { tokenMs = 0, consensusMs = 0 } = bounds;
-      found["drill: token and consensus"] = (tokenMs + consensusMs) / 1000;
-    }
-    return found;
-  });
-}
-
-/** One way for each kind of standby. Each round creates the stack on an empty cluster, and then measures. */
-async function stackWays(
-  lab: Lab,
-  wanted: readonly Standby[],
-  cleanUp: (() => void)[],
-  measure: (standby: Standby) => Promise<Record<string, number>>,
-): Promise<Way[]> {
-  const ways: Way[] = [];
-  for (const standby of wanted) {
-    const project = await BenchProject.make(
-      lab,
-      `new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask, monitorInterval: "${monitorSeconds}s", ${standbys[standby]} });`,
-      cleanUp,
-    );
-    ways.push({
-      name: standby,
-      async run() {
-        await labReset(lab);
-        await project.run("up");
-        project.forget();
-        return measure(standby);
-      },
-    });
+/** Measures every kind of fault on every setup. Returns what could not be measured, and why. */
+export async function measureOutages(run: OutageRun): Promise<string[]> {
+  const { lab, rounds, figures, say } = run;
+  const stack = new LabStack(
+    lab,
+    await BenchProject.make(lab, "", run.cleanUp),
+  );
+  const failures: string[] = [];
+  for (const setup of setups) {
+    const ways = setup.kinds.map((kind) => outageWay(run, stack, setup, kind));
+    failures.push(...(await inTurns(ways, rounds, figures, say)));
+    await run.save();
   }
-  return ways;
+  // A reset of the lab alone would leave the files of the health check to the parts that follow.
+  await stack.destroy();
+  return failures;
+}
+
+/** The planned failover in cold standby, with short timeouts for the start and the stop. */
+export async function shortTimeoutsWay(
+  lab: Lab,
+  cleanUp: (() => void)[],
+): Promise<Way> {
+  const stack = new LabStack(lab, await BenchProject.make(lab, "", cleanUp));
+  const inputs = { timeouts: { start: "5s", stop: "5s" } };
+  return {
+    name: "timeouts of 5 s",
+    run: () =>
+      stack.with(inputs, async () => {
+        const { outageMs } = await drill(lab, "standby", []);
+        return { [shortTimeoutsFigure]: outageMs / 1000 };
+      }),
+  };
+}
+
+/** One SmtpStack on the lab. It is changed only when other inputs are wanted, and made anew only after a failure. */
+class LabStack {
+  /** Undefined: the state of the cluster is not known. */
+  private program: string | undefined;
+
+  constructor(
+    private readonly lab: Lab,
+    private readonly project: BenchProject,
+  ) {}
+
+  async with<Result>(
+    inputs: object,
+    work: () => Promise<Result>,
+  ): Promise<Result> {
+    const wanted = `new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask, ...${JSON.stringify(inputs)} });`;
+    const before = this.program;
+    this.program = undefined;
+    if (before === undefined) {
+      await labReset(this.lab);
+      this.project.forget();
+    }
+    if (before !== wanted) {
+      this.project.change(wanted, {});
+      await this.project.run("up");
+    }
+    const result = await work();
+    this.program = wanted;
+    return result;
+  }
+
+  async destroy(): Promise<void> {
+    this.program = undefined;
+    await this.project.run("destroy");
+  }
+}
+
+function outageWay(
+  { lab, figures, picture }: OutageRun,
+  labStack: LabStack,
+  setup: Setup,
+  kind: Kind,
+): Way {
+  const { stack, standby, healthCheck } = setup;
+  const isDrawn = stack === "cold" && kind === "standby";
+  const options = [
+    ...["--seconds", String(secondsFor(setup, kind))],
+    ...(isDrawn ? ["--svg", picture] : []),
+  ];
+  const drawn: { outageMs: number; svg: string }[] = [];
+  return {
+    name: `${stack}, ${kind}`,
+    async run() {
+      // A hang that nothing notices has no median, so it is watched once.
+      if (kind === "hang" && figures.values.has(noFailoverFigure(stack)))
+        return {};
+      const report = await labStack.with({ standby, healthCheck }, () =>
+        drill(lab, kind, options),
+      );
+      if (isDrawn) {
+        const svg = readFileSync(picture, "utf8");
+        drawn.push({ outageMs: report.outageMs, svg });
+        drawn.sort((one, other) => one.outageMs - other.outageMs);
+        writeFileSync(picture, drawn[Math.floor(drawn.length / 2)]!.svg);
+      }
+      return figuresOf(stack, kind, report);
+    },
+  };
+}
+
+/** How long a drill waits for the failover. */
+function secondsFor({ healthCheck }: Setup, kind: Kind): number {
+  if (!healthCheck && kind === "hang") return 40;
+  // On Debian 12, an smtpd can keep the unit active for two minutes after its master was killed.
+  if (!healthCheck && kind === "kill") return 240;
+  return 90;
+}
+
+function figuresOf(
+  stack: Stack,
+  kind: Kind,
+  report: Report,
+): Record<string, number> {
+  const { outageMs, outageBeganMs = 0, phases, bounds } = report;
+  if (report.noFailoverWithinMs !== undefined)
+    return { [noFailoverFigure(stack)]: report.noFailoverWithinMs / 1000 };
+  const found = { [outageFigure(stack, kind)]: outageMs / 1000 };
+  if (kind === "kill" && phases.detect !== undefined)
+    found[recoveryFigure(stack)] =
+      (outageBeganMs + outageMs - phases.detect) / 1000;
+  if (kind === "cut" && bounds.tokenMs !== undefined)
+    found[tokenFigure] = (bounds.tokenMs + (bounds.consensusMs ?? 0)) / 1000;
+  return found;
 }
 
 async function drill(
   lab: Lab,
-  kind: string,
+  kind: Kind,
   options: readonly string[],
 ): Promise<Report> {
-  const { code, stdout, stderr } = await ours(lab, [
-    ...["drill", "--json", "--kind", kind, "--seconds", String(drillSeconds)],
+  const { stdout, stderr } = await ours(lab, [
+    ...["drill", "--json", "--kind", kind],
     ...options,
   ]);
-  if (code !== 0) throw new Error(`the drill "${kind}" failed: ${stderr}`);
+  // The exit code is 1 also after a report that says "no failover".
+  if (stdout === "") throw new Error(`the drill "${kind}" failed: ${stderr}`);
   return JSON.parse(stdout) as Report;
 }

@@ -1,5 +1,6 @@
 /** The ratios and the goals. Both sides of a ratio were measured in the same run. */
 import type { Figures } from "./measure";
+import { outageFigure, recoveryFigure } from "./outages";
 import { largeSize, sizeCommands, sizeFigure, smallSize } from "./size/measure";
 
 /** A value that is computed from the figures; undefined where these were not measured. */
@@ -33,6 +34,18 @@ const highest = (what: string, name: string): Derived => ({
 const median = (what: string, name: string): Derived => ({
   what,
   measured: (figures) => figures.median(name),
+});
+
+/** How much longer the outage of a killed Postfix is than that of a planned failover of the same stack. */
+const killOverPlanned = (standby: "cold" | "hot"): Derived => ({
+  what: `killed Postfix in ${standby} standby with \`healthCheck\`, seconds more than a planned failover`,
+  measured(figures) {
+    const stack = `${standby} with healthCheck` as const;
+    const killed = figures.median(outageFigure(stack, "kill"));
+    const planned = figures.median(outageFigure(stack, "standby"));
+    if (killed === undefined || planned === undefined) return undefined;
+    return killed - planned;
+  },
 });
 
 export const ratios = {
@@ -110,16 +123,39 @@ export const goals: readonly Goal[] = [
   {
     ...median(
       "planned failover in hot standby, seconds",
-      "drill: hot, standby",
+      outageFigure("hot", "standby"),
     ),
     atMost: 0.5,
   },
   {
     ...median(
       "killed Postfix in hot standby, seconds from its detection",
-      "drill: hot, kill, from its detection",
+      recoveryFigure("hot"),
     ),
     atMost: 1,
+  },
+  { ...killOverPlanned("cold"), atMost: 2.5 },
+  { ...killOverPlanned("hot"), atMost: 2.5 },
+  {
+    ...median(
+      "hung Postfix in cold standby with `healthCheck`, seconds",
+      outageFigure("cold with healthCheck", "hang"),
+    ),
+    atMost: 35,
+  },
+  {
+    ...median(
+      "hung Postfix in hot standby with `healthCheck`, seconds",
+      outageFigure("hot with healthCheck", "hang"),
+    ),
+    atMost: 20,
+  },
+  {
+    ...median(
+      "hung Postfix in hot standby with the shortest settings, seconds",
+      outageFigure("hot with the shortest healthCheck", "hang"),
+    ),
+    atMost: 5,
   },
   { ...ratios.rawPatch, atMost: 2 },
   { ...ratios.manyRawPatch, atMost: 2 },

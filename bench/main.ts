@@ -18,7 +18,7 @@ import {
 } from "./arguments";
 import { endRunning } from "../tests/cluster/harness/pulumi";
 import { measureClusters } from "./clusters";
-import { faultWays, plannedFailoverWays } from "./failover";
+import { measureOutages, shortTimeoutsWay } from "./failover";
 import { describeMachine, thisMachine } from "./machine";
 import { inTurns, load, type Figures } from "./measure";
 import { placementWays } from "./placement";
@@ -43,6 +43,8 @@ interface Bench {
   readonly lab: Lab;
   readonly figures: Figures;
   readonly cleanUp: (() => void)[];
+  /** Writes the figures that are known by now, with the part marked as incomplete. */
+  readonly save: () => Promise<void>;
 }
 
 /** What is measured on the lab of three nodes. Each returns what could not be measured, and why. */
@@ -78,13 +80,20 @@ const work: Record<
     const ways = await changeWays(lab, Math.max(...options.sizes), cleanUp);
     return inTurns(ways, options.rounds, figures, say);
   },
-  failover: async ({ options, lab, figures, cleanUp }) => {
-    const picture = join(options.out, "failover.svg");
-    const ways = await plannedFailoverWays(lab, picture, cleanUp);
-    return inTurns(ways, options.rounds, figures, say);
-  },
-  drill: async ({ options, lab, figures, cleanUp }) =>
-    inTurns(await faultWays(lab, cleanUp), options.rounds, figures, say),
+  failover: async ({ options, lab, figures, cleanUp }) =>
+    inTurns(
+      [await shortTimeoutsWay(lab, cleanUp)],
+      options.rounds,
+      figures,
+      say,
+    ),
+  drill: ({ options, ...bench }) =>
+    measureOutages({
+      ...bench,
+      rounds: options.drillRounds,
+      picture: join(options.out, "failover.svg"),
+      say,
+    }),
   writers: ({ options, lab, figures }) =>
     measureWriters(lab, options.writerRounds, figures, say),
 };
@@ -100,24 +109,28 @@ async function measure(
   let machine = thisMachine(undefined, {});
   const part = async (
     name: Part,
-    measuring: () => Promise<string[]>,
+    measuring: (save: () => Promise<void>) => Promise<string[]>,
     times = rounds,
   ): Promise<void> => {
     say(`${name}: begins`);
     figures.begin(name);
     const before = load();
-    const failures = await measuring().catch((error: Error) => {
+    const write = (failures: string[]): Promise<void> => {
+      figures.end({
+        date: new Date().toISOString(),
+        rounds: times,
+        load: [before, load()],
+        machine,
+        failures,
+      });
+      return publish(options.out, figures);
+    };
+    const save = (): Promise<void> => write(["the run was ended early"]);
+    const failures = await measuring(save).catch((error: Error) => {
       say(`${name} was not finished: ${error.message}`);
       return [error.message];
     });
-    figures.end({
-      date: new Date().toISOString(),
-      rounds: times,
-      load: [before, load()],
-      machine,
-      failures,
-    });
-    await publish(options.out, figures);
+    await write(failures);
   };
   if (options.only.includes("size"))
     await part("size", () => inTurns(sizeWays(), rounds, figures, say));
@@ -131,8 +144,8 @@ async function measure(
       if (wanted !== "clusters" && wanted !== "size")
         await part(
           wanted,
-          () => work[wanted]({ options, lab, figures, cleanUp }),
-          wanted === "writers" ? options.writerRounds : rounds,
+          (save) => work[wanted]({ options, lab, figures, cleanUp, save }),
+          roundsOf(wanted, options),
         );
   } finally {
     if (!options.keep) await labDown(name);
@@ -145,6 +158,11 @@ async function measure(
       ),
     );
   print(figures);
+}
+
+function roundsOf(part: Part, options: BenchOptions): number {
+  if (part === "writers") return options.writerRounds;
+  return part === "drill" ? options.drillRounds : options.rounds;
 }
 
 function needsLab({ only }: BenchOptions): boolean {

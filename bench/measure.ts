@@ -111,6 +111,7 @@ export async function inTurns(
       if (failed.has(name)) continue;
       try {
         const measured = Object.entries(await run());
+        if (measured.length === 0) continue;
         for (const [what, value] of measured) figures.add(what, value);
         say(
           `round ${round} of ${rounds}, load ${load()}: ` +

@@ -1,11 +1,17 @@
 /** The tables of docs/measurements.md. Each stands between `<!-- NAME: begin -->` and `<!-- NAME: end -->`. */
 import { join } from "node:path";
 import { format, resolveConfig } from "prettier";
-import type { Suite } from "../lab";
+import { suites, type Suite } from "../lab";
 import { parts, type Part } from "./arguments";
 import { goals, ratios, sizeRatios, type Derived } from "./goals";
 import { describeMachine } from "./machine";
 import { shown, type Figures } from "./measure";
+import {
+  columns,
+  outageRows,
+  shortTimeoutsFigure,
+  tokenFigure,
+} from "./outages";
 import { largeSize, sizeCommands, sizeFigure, smallSize } from "./size/measure";
 
 export const pageFile = join(__dirname, "../docs/measurements.md");
@@ -16,6 +22,12 @@ export type FiguresBySuite = Readonly<Record<Suite, Figures>>;
 type Row = readonly [label: string, ...figures: (string | undefined)[]];
 
 const missing = "-";
+const notMeasured = "Not measured.";
+
+const releases: Readonly<Record<Suite, string>> = {
+  bookworm: "Debian 12",
+  trixie: "Debian 13",
+};
 
 /** The page with all its tables written from the figures. */
 export async function fillPage(
@@ -37,11 +49,12 @@ export async function fillPage(
 function tablesOf(all: FiguresBySuite): Record<string, string> {
   const figures = all.bookworm;
   return {
-    failover: failoverTable(all),
+    failover: outageTables(all),
+    timeouts: shortTimeoutsTable(all),
     token: mediansTable(
       figures,
       ["corosync's defaults", "seconds"],
-      [["token and consensus timeouts together", "drill: token and consensus"]],
+      [["token and consensus timeouts together", tokenFigure]],
     ),
     smtp: smtpTables(figures),
     scale: scaleTables(figures),
@@ -54,36 +67,24 @@ function tablesOf(all: FiguresBySuite): Record<string, string> {
   };
 }
 
-function failoverTable({ bookworm, trixie }: FiguresBySuite): string {
-  const row = (label: string, cold: string, hot?: string): string[] => [
-    label,
-    ...[bookworm, trixie].flatMap((figures) =>
-      [cold, hot].map((name) => medianCell(figures, name)),
-    ),
-  ];
-  const both = (label: string, kind: string): string[] =>
-    row(label, `drill: cold, ${kind}`, `drill: hot, ${kind}`);
+/** One table for each Debian release that was measured, so that the figures of a table come from one run. */
+function outageTables(all: FiguresBySuite): string {
+  const tables = suites.flatMap((suite) => {
+    const rows = outageRows(all[suite]);
+    const head = [`seconds without a greeting, ${releases[suite]}`, ...columns];
+    return rows.length > 0 ? [table(head, rows)] : [];
+  });
+  return tables.join("\n\n") || notMeasured;
+}
+
+function shortTimeoutsTable(all: FiguresBySuite): string {
   return table(
+    ["seconds without a greeting", ...suites.map((suite) => releases[suite])],
     [
-      "seconds without a greeting",
-      "Debian 12: cold",
-      "hot",
-      "Debian 13: cold",
-      "hot",
-    ],
-    [
-      both("`standby`: a planned failover", "standby"),
-      row(
-        "`standby`, with `timeouts` of 5 s",
-        "drill: cold with timeouts of 5 s, standby",
-      ),
-      both("`stop-node`: Pacemaker and corosync are stopped", "stop-node"),
-      both("`kill`: the main process of Postfix is killed", "kill"),
-      both(
-        "`kill`, counted from when Pacemaker knows",
-        "kill, from its detection",
-      ),
-      both("`cut`: the active node loses contact to the others", "cut"),
+      [
+        "`standby`, cold, with `timeouts` of 5 s",
+        ...suites.map((suite) => medianCell(all[suite], shortTimeoutsFigure)),
+      ],
     ],
   );
 }
@@ -309,7 +310,7 @@ function table(head: readonly string[], rows: readonly string[][]): string {
   const measured = rows.filter(([, ...cells]) =>
     cells.some((cell) => cell !== missing),
   );
-  if (measured.length === 0) return "Not measured.";
+  if (measured.length === 0) return notMeasured;
   return [head, head.map(() => "---"), ...measured]
     .map((row) => `| ${row.join(" | ")} |`)
     .join("\n");

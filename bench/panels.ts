@@ -1,6 +1,8 @@
 /** What the picture shows. */
+import { kinds } from "../provider/src/drill/report";
 import type { Panel } from "./chart";
 import type { Figures } from "./measure";
+import { columns, outageFigure } from "./outages";
 
 interface Wanted {
   readonly title: string;
@@ -36,10 +38,16 @@ const scale = (size: number): Wanted => ({
 const drills: Wanted = {
   title:
     "Each kind of failover, as a drill's client sees it, seconds without a banner",
-  bars: (["standby", "stop-node", "kill", "cut"] as const).flatMap((kind) => [
-    [`${kind}, cold`, `drill: cold, ${kind}`] as const,
-    [`${kind}, hot`, `drill: hot, ${kind}`, true] as const,
-  ]),
+  bars: kinds.flatMap((kind) =>
+    columns.map(
+      (stack) =>
+        [
+          `${kind}, ${stack}`,
+          outageFigure(stack, kind),
+          stack.endsWith("healthCheck"),
+        ] as const,
+    ),
+  ),
 };
 
 export function panels(figures: Figures): Panel[] {

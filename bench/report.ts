@@ -1,6 +1,7 @@
 /** The tables that are printed. */
 import { comparisons, goals } from "./goals";
 import { median, shown, type Figures } from "./measure";
+import { columns, outageRows } from "./outages";
 
 export function tables(figures: Figures): string {
   const measured = [...figures.values].map(([name, values]) => [
@@ -19,11 +20,15 @@ export function tables(figures: Figures): string {
     const value = measured(figures);
     return value === undefined ? [] : [[what, shown(value)]];
   });
+  const outages = outageRows(figures);
   return [
     table(
       ["measured, in seconds unless told", "median", "range", "rounds"],
       measured,
     ),
+    ...(outages.length > 0
+      ? [table(["seconds without a greeting", ...columns], outages)]
+      : []),
     table(
       ["goal, as the median ratio of the rounds", "at most", "is", ""],
       reached,

@@ -3,10 +3,11 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
-import { folderOf } from "../../bench/arguments";
+import { folderOf, parseArguments } from "../../bench/arguments";
 import { Figures } from "../../bench/measure";
 import { fillPage, pageFile } from "../../bench/page";
 import { filesOf, publish, publishedFigures } from "../../bench/publish";
+import { tables } from "../../bench/report";
 import { formatResults, readResults } from "../../bench/results";
 import { suites } from "../../lab";
 
@@ -65,18 +66,83 @@ test("measuring a part again replaces its figures and keeps the other parts", as
 });
 
 test("a new measurement reaches the page with its command, date and load", async () => {
-  const bookworm = measure(new Figures(), "failover", {
-    "drill: cold, standby": [3.5, 2.25, 9],
-    "drill: hot, standby": [0.75, 0.25, 0.6],
+  const bookworm = measure(new Figures(), "drill", {
+    "outage: cold, standby": [3.5, 2.25, 9],
+    "outage: hot, standby": [0.75, 0.25, 0.6],
   });
   const filled = await fillPage(page, { bookworm, trixie: new Figures() });
   const text = filled.replace(/ +/g, " ");
   for (const row of [
-    "| `standby`: a planned failover | 3.50 | 0.60 | - | - |",
+    "| `standby`: a planned failover | 3.50 | - | 0.60 | - |",
     "| planned failover in hot standby, seconds | 0.5 | not met |",
-    "| `npm run bench -- --only failover --rounds 3` | 2030-01-02 | 0.1, 1.5 |",
+    "| `npm run bench -- --only drill --rounds 3` | 2030-01-02 | 0.1, 1.5 |",
   ])
     assert.ok(text.includes(row), `${row} is missing in:\n${filled}`);
+});
+
+describe("the outages", () => {
+  const bookworm = measure(new Figures(), "drill", {
+    "no failover: cold, hang": [40],
+    "no failover: hot, hang": [40],
+    "outage: cold with healthCheck, hang": [36.5, 20, 35.5],
+    "outage: hot with healthCheck, hang": [12.5, 30, 11],
+    "outage: hot with the shortest healthCheck, hang": [3.5, 4.5, 6],
+    "outage: cold, standby": [1, 1, 1],
+    "outage: cold with healthCheck, standby": [3, 3.5, 4],
+    "outage: cold with healthCheck, kill": [6, 9, 5],
+    "outage: hot with healthCheck, standby": [0.5, 0.5, 0.5],
+    "outage: hot with healthCheck, kill": [3.1, 3.2, 1],
+  });
+  const filled = async (trixie = new Figures()) =>
+    (await fillPage(page, { bookworm, trixie })).replace(/ +/g, " ");
+
+  test("have one table, in which a hang that nothing noticed is no figure", async () => {
+    const text = await filled();
+    for (const row of [
+      "| seconds without a greeting, Debian 12 | cold | cold with healthCheck | hot | hot with healthCheck |",
+      "| `hang`: all processes of Postfix are stopped | no failover in 40 s | 35.50 | no failover in 40 s | 12.50 |",
+      "| `hang`, with the shortest settings | - | - | - | 4.50 |",
+    ])
+      assert.ok(text.includes(row), `${row} is missing in:\n${text}`);
+    assert.match(
+      tables(bookworm),
+      /^`hang`: .* no failover in 40 s +35.50 +no failover in 40 s +12.50$/m,
+    );
+  });
+
+  test("of Debian 13 are shown only if that release was measured with these stacks", async () => {
+    const withFigure = (name: string) =>
+      filled(measure(new Figures(), "drill", { [name]: [77.25] }));
+    assert.doesNotMatch(
+      await withFigure("drill: cold, kill"),
+      /77\.25|greeting, Debian 13/,
+    );
+    assert.match(
+      await withFigure("outage: cold, kill"),
+      /greeting, Debian 13 .*\n.*\n\| `kill`: .* \| 77.25 \| - \| - \| - \|\n/,
+    );
+  });
+
+  test("are held against their goals, a kill against the planned failover of the same stack", () => {
+    const { goals } = JSON.parse(formatResults(bookworm)) as {
+      goals: { atMost: number; measured: number; holds: boolean }[];
+    };
+    assert.deepEqual(
+      goals.map(({ atMost, measured, holds }) => [atMost, measured, holds]),
+      [
+        [2.5, 2.5, true],
+        [2.5, 2.6, false],
+        [35, 35.5, false],
+        [20, 12.5, true],
+        [5, 4.5, true],
+      ],
+    );
+  });
+
+  test("are measured in three rounds, unless --rounds is given", () => {
+    assert.equal(parseArguments(["--only", "drill"]).drillRounds, 3);
+    assert.equal(parseArguments(["--rounds", "1"]).drillRounds, 1);
+  });
 });
 
 test("a page that lacks a marker is refused", async () => {
