@@ -13,7 +13,7 @@ import { emptyMailboxes, takeCensus } from "./census";
 import { judge, type Verdict } from "./ledger";
 import { startSender } from "./sender";
 
-export const faults = ["standby", "kill", "stop-node", "cut"] as const;
+export const faults = ["standby", "kill", "hang", "stop-node", "cut"] as const;
 export type Fault = (typeof faults)[number];
 
 export const standbys = ["cold", "hot"] as const;
@@ -33,17 +33,11 @@ export interface MailRun extends MailOptions {
   readonly outages: readonly number[];
 }
 
-/**
- * How long a failover may take. Debian 12 takes a Postfix whose master was killed for active until its last process has ended: an
- * smtpd that was in a session looks for the other processes ten times, every 10 s, before it gives up.
- */
-const drillSeconds = 240;
-
 /** What runs in the cluster, and with it stops everywhere. */
 const resources = { cold: "smtp-stack", hot: "smtp_service-clone" };
 
 /**
- * Brings up the stack, has swaks send to its address while the failovers are made, stops Postfix everywhere and looks where
+ * Brings up the stack with its health check, has swaks send to its address while the failovers are made, stops Postfix everywhere and looks where
  * each message is. One is delivered each second on a node, so that each failover meets mail in the queue.
  */
 export async function mailThroughFailovers(
@@ -65,7 +59,7 @@ export async function mailThroughFailovers(
     };
     const project = await makeProject(cleanup.context, lab, {
       program:
-        `new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask, monitorInterval: "10s", ` +
+        `new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask, healthCheck: {}, ` +
         `standby: "${standby}", postfix: ${JSON.stringify(postfix)} });`,
       name: `mail-${standby}`,
     });
@@ -82,10 +76,7 @@ export async function mailThroughFailovers(
     for (const [index, fault] of faults.entries()) {
       await enough((messages / (faults.length + 1)) * (index + 1));
       const before = sender.accepted();
-      const run = await ours(lab, [
-        ...["drill", "--json", "--kind", fault],
-        ...["--seconds", String(drillSeconds)],
-      ]);
+      const run = await ours(lab, ["drill", "--json", "--kind", fault]);
       if (run.code !== 0)
         throw new Error(`the drill "${fault}" failed: ${run.stderr}`);
       const { outageMs } = JSON.parse(run.stdout) as { outageMs: number };
