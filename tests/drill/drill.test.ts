@@ -182,7 +182,13 @@ test("a report names what limits the detection of a hang, and of a crash that sy
   const healthCheck = { intervalMs: 5000, timeoutMs: 3000, failures: 3 };
   assert.equal(
     lastLine("hang", { healthCheck }),
-    "detected within 24.00 s: the health check (healthCheck: interval 5 s, timeout 3 s, failures 3)",
+    "detected within 14.00 s: the health check (healthCheck: interval 5 s, timeout 3 s, failures 3)",
+  );
+  const seldom = { ...healthCheck, intervalMs: 30_000 };
+  assert.match(lastLine("hang", { healthCheck: seldom }), /within 39.00 s/);
+  assert.match(
+    lastLine("hang", { healthCheck: { ...seldom, isHot: true } }),
+    /within 63.00 s/,
   );
   assert.equal(
     lastLine("hang", {}),

@@ -36,6 +36,8 @@ interface Quorum {
   readonly onFail?: string;
   /** Further pcs commands that set the cluster up. */
   readonly edits?: readonly string[];
+  /** The drop-ins that systemd has loaded for the unit. */
+  readonly dropIns?: string;
 }
 
 /** As Debian 12 has postfix.service. */
@@ -46,7 +48,7 @@ let isWrapped = false;
 /** A stack on the first node, and a drill that is interrupted as soon as it has begun: the faults that it makes. */
 async function setting(
   t: test.TestContext,
-  { nodes, policy, fenced, besides, onFail, edits = [] }: Quorum,
+  { nodes, policy, fenced, besides, onFail, edits = [], dropIns = "" }: Quorum,
 ) {
   const names = ["node-01", "node-02", "node-03"].slice(0, nodes);
   const { cluster, connection } = newCluster(names);
@@ -92,6 +94,8 @@ async function setting(
       }
       if (options.stdin?.includes("RemainAfterExit") && isWrapped)
         return { code: 0, stdout: wrapper, stderr: "" };
+      if (options.stdin?.includes("DropInPaths"))
+        return { code: 0, stdout: dropIns, stderr: "" };
       const stdout = answers[program];
       return stdout === undefined ? undefined : { code: 0, stdout, stderr: "" };
     };
@@ -188,7 +192,7 @@ test("a hang that no health check would notice is made only on request", async (
 
 test("a hang is refused if the check cannot notice it in time, or the stop of the hung service would time out", async (t) => {
   const { run } = await setting(t, { nodes: 3, edits: healthCheck });
-  await assert.rejects(run("hang"), /needs up to 24 s to notice a hang/);
+  await assert.rejects(run("hang"), /needs up to 14 s to notice a hang/);
   await assert.rejects(run("hang", { seconds: 60 }), /was interrupted/);
   const hasty = await setting(t, {
     nodes: 3,
@@ -200,13 +204,12 @@ test("a hang is refused if the check cannot notice it in time, or the stop of th
   );
 });
 
-test("with a health check, a kill does not depend on the monitor's interval", async (t) => {
+test("where systemd reports crashes, a kill does not depend on the monitor's interval", async (t) => {
   const { run } = await setting(t, {
     nodes: 3,
-    edits: [
-      ...healthCheck,
-      "resource update smtp_service op monitor interval=10min",
-    ],
+    edits: ["resource update smtp_service op monitor interval=10min"],
+    dropIns:
+      "/etc/systemd/system/postfix.service.d/pulumi-pacemaker-smtp_service.conf\n",
   });
   await assert.rejects(run("kill"), /the drill was interrupted/);
 });

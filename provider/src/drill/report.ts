@@ -15,11 +15,19 @@ export interface CheckSettings {
   readonly intervalMs: number;
   readonly timeoutMs: number;
   readonly failures: number;
+  readonly isHot: boolean;
 }
 
-/** The longest time that the check needs to notice a hang. */
+/**
+ * The longest time that the check waits before it acts on a hang: for its next monitor, and then for each attempt. In hot standby
+ * it also waits, from the end of the first attempt, for the next monitor of another node.
+ */
 export function hangDetectionMs(check: CheckSettings): number {
-  return check.failures * (check.intervalMs + check.timeoutMs);
+  const { intervalMs, timeoutMs, failures, isHot } = check;
+  const laterAttempts = (failures - 1) * timeoutMs;
+  return (
+    intervalMs + timeoutMs + Math.max(laterAttempts, isHot ? intervalMs : 0)
+  );
 }
 
 /** What became of the messages that were sent during a drill. */

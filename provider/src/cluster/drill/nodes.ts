@@ -4,6 +4,7 @@ import { PacemakerError } from "../../errors";
 import { instancesBehind, parseUnit, unitProperties } from "../../model/unit";
 import { instanceFunctions } from "../../postfix/instance";
 import { quoteArgv } from "../../ssh/quote";
+import { dropInPath } from "../crashReport/dropIn";
 import type { Cluster, Member } from "../nodes/members";
 import { findNode } from "../nodes/queues";
 import { indent } from "../report";
@@ -78,6 +79,23 @@ export async function hasMainProcess(
     ]),
   );
   return stdout.trim() !== "0";
+}
+
+/** Whether systemd on the active node has loaded the drop-in of `reportCrashes`, which `healthCheck` turns on. */
+export async function hasCrashReport(
+  cluster: Cluster,
+  { node, service, unit }: Target,
+): Promise<boolean> {
+  if (service === undefined || unit === undefined) return false;
+  const { stdout } = await shell(
+    await findNode(cluster, node),
+    "ask systemd for the unit's drop-ins",
+    quoteArgv([
+      ...["systemctl", "show", "--property=DropInPaths", "--value"],
+      `${unit}.service`,
+    ]),
+  );
+  return stdout.includes(dropInPath(service, unit));
 }
 
 /** In our time. A node that cannot be asked has no part in the history. */

@@ -19,14 +19,19 @@ interface Request {
   /** How long it may take until clients are served again. */
   readonly seconds: number;
   readonly allowsUncheckedHang?: boolean;
+  /** Whether systemd tells Pacemaker when the service's main process ends. */
+  readonly reportsCrashes?: boolean | undefined;
 }
 
 /** `postfix stop` waits 5 s for a hung master before it kills it, and Pacemaker needs up to 2 s to see the result. */
 const hungStopMs = 10_000;
 
 /** Why a killed service would not be noticed in time, if it would not. */
-function whyNoKill(target: Target, { seconds }: Request): string | undefined {
-  const { service, monitorIntervalMs: interval, reportsCrashes } = target;
+function whyNoKill(
+  target: Target,
+  { seconds, reportsCrashes }: Request,
+): string | undefined {
+  const { service, monitorIntervalMs: interval } = target;
   if (reportsCrashes) return undefined;
   if (interval === undefined)
     return `${service} has no monitor that is enabled, so Pacemaker would never notice, and never start it again`;

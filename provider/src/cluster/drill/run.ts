@@ -13,6 +13,7 @@ import { cleanUp } from "../transaction/observe";
 import { startClient, type ClientOptions } from "./client";
 import { endFault, makeFault } from "./fault";
 import {
+  hasCrashReport,
   hasMainProcess,
   logOf,
   refuseWrapper,
@@ -52,7 +53,9 @@ export async function drill(
 ): Promise<{ report: DrillReport; probes: readonly Probe[] }> {
   const { kind, port, greets, seconds, tell, signal } = options;
   const { target, observation } = await findTarget(cluster, options.group);
-  await refuseDrill(target, observation, options);
+  const reportsCrashes =
+    kind === "kill" ? await hasCrashReport(cluster, target) : undefined;
+  await refuseDrill(target, observation, { ...options, reportsCrashes });
   const member = await findNode(cluster, target.node);
   if (isServiceFault(kind)) await refuseWrapper(kind, member, target);
   const bounds = {
@@ -62,7 +65,7 @@ export async function drill(
         .stdout,
     ),
     hasMainProcess: await hasMainProcess(member, target),
-    reportsCrashes: target.reportsCrashes,
+    reportsCrashes,
     healthCheck: target.healthCheck?.isRunning
       ? target.healthCheck.settings
       : undefined,

@@ -24,8 +24,6 @@ export interface Target {
   readonly instance?: string;
   readonly monitorIntervalMs?: number;
   readonly stopTimeoutMs?: number | undefined;
-  /** Whether systemd tells Pacemaker when the service's main process ends. */
-  readonly reportsCrashes?: boolean;
   readonly healthCheck?: HealthCheck | undefined;
   readonly node: string;
 }
@@ -137,7 +135,6 @@ function serviceIn(
   return {
     ...{ service, unit, healthCheck },
     stopTimeoutMs: parseDuration(stopTimeout ?? ""),
-    reportsCrashes: healthCheck !== undefined,
     ...(instance === undefined ? {} : { instance }),
     ...(monitorIntervalMs === undefined ? {} : { monitorIntervalMs }),
   };
@@ -168,6 +165,7 @@ function checkOf(
       intervalMs: intervalMs ?? 0,
       timeoutMs: parseDuration(timeout) ?? 0,
       failures: Number(failures),
+      isHot: standbyOf(cib, service) !== undefined,
     },
   };
 }
