@@ -14,6 +14,7 @@ import type { FloatingIp } from "../resources/classes/floatingIp";
 import { LocationConstraint } from "../resources/classes/locationConstraint";
 import { Primitive } from "../resources/classes/primitive";
 import { SynchronizedFiles } from "../resources/classes/synchronizedFiles";
+import { withoutFrames } from "./withoutFrames";
 
 /** How the cluster checks that Postfix answers. `{}` takes the defaults. */
 export interface HealthCheckArgs {
@@ -73,18 +74,24 @@ export function validateHealthCheck(name: string, given: unknown): void {
     pulumi.Output.isInstance(value) || value instanceof Promise;
   const isObject = typeof given === "object" && !Array.isArray(given);
   if (!isObject || given === null || isPending(given))
-    throw new pulumi.RunError(
-      `${name}: healthCheck must be a plain object, such as {}, or be left out. Its fields may be Outputs.`,
+    throw withoutFrames(
+      new pulumi.RunError(
+        `${name}: healthCheck must be a plain object, such as {}, or be left out. Its fields may be Outputs.`,
+      ),
     );
   for (const [field, value] of Object.entries(given)) {
     if (!Object.hasOwn(fields, field))
-      throw new pulumi.RunError(
-        `${name}: healthCheck has no field ${field}. Its fields are ${Object.keys(fields).join(", ")}.`,
+      throw withoutFrames(
+        new pulumi.RunError(
+          `${name}: healthCheck has no field ${field}. Its fields are ${Object.keys(fields).join(", ")}.`,
+        ),
       );
     const [expected, isValid] = fields[field]!;
     if (value !== undefined && !isPending(value) && !isValid(value))
-      throw new pulumi.RunError(
-        `${name}: healthCheck.${field} is ${JSON.stringify(value)}, but must be ${expected}.`,
+      throw withoutFrames(
+        new pulumi.RunError(
+          `${name}: healthCheck.${field} is ${JSON.stringify(value)}, but must be ${expected}.`,
+        ),
       );
   }
 }
