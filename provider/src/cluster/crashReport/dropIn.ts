@@ -3,7 +3,6 @@ import type { WantedFile } from "../../model/files";
 import { fullName } from "../../model/unit";
 import { instanceOf } from "../../postfix/instance";
 import { shipped } from "../../shipped";
-import type { Member } from "../nodes/members";
 
 /** The unit cannot be started again while the script runs, so the script is ended after this many seconds. */
 const reportSeconds = 10;
@@ -44,14 +43,4 @@ export function crashReportFiles(resource: string, unit: string): WantedFile[] {
       ...access,
     },
   ];
-}
-
-/** Whether a node has the drop-in of `reportCrashes` for a resource and its registered unit. Any login user can ask. */
-export async function hasCrashReport(
-  { host }: Pick<Member, "host">,
-  resource: string,
-  unit: string,
-): Promise<boolean> {
-  const argv = ["/usr/bin/test", "-f", dropInPath(resource, unit)];
-  return (await host.exec(argv, { reads: true })).code === 0;
 }
