@@ -6,6 +6,7 @@ import {
   checkAgent,
   healthCheckDefaults,
 } from "../model/healthCheck";
+import { checkOperations } from "../model/healthCheckOperations";
 import { cloneOf } from "../model/standby";
 import { agentFiles, probeAgain } from "../postfix/healthCheck/agentFiles";
 import { Clone } from "../resources/classes/clone";
@@ -167,16 +168,7 @@ export function declareHealthCheck(
         timeout: settings.timeout,
         failures: settings.failures,
       },
-      // The explicit on-fail values keep operation defaults, and a failed stop, from fencing a node because of the check.
-      operations: {
-        monitor: {
-          interval: settings.interval,
-          timeout: settings.apply(monitorTimeout),
-          "on-fail": "restart",
-        },
-        start: { "on-fail": "restart" },
-        stop: { "on-fail": "ignore" },
-      },
+      operations: settings.apply(checkOperations),
     },
     { parent, dependsOn: [agent] },
   );
@@ -203,19 +195,4 @@ export function declareHealthCheck(
     { parent },
   );
   return [clone, ban];
-}
-
-/** One monitor makes all attempts. Each waits for at most five replies, and the agent then waits for the other nodes. */
-function monitorTimeout({
-  interval,
-  timeout,
-  failures,
-}: {
-  interval: string;
-  timeout: number;
-  failures: number;
-}): string {
-  const forSlowNodes = 90;
-  const forOtherNodes = parseDuration(interval)! / 1000 + timeout;
-  return `${failures * 5 * timeout + forOtherNodes + forSlowNodes}s`;
 }
