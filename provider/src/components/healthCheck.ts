@@ -9,6 +9,7 @@ import {
 import { checkOperations } from "../model/healthCheckOperations";
 import { cloneOf } from "../model/standby";
 import { agentFiles, probeAgain } from "../postfix/healthCheck/agentFiles";
+import type { TimeoutsArgs } from "../resources/classes/args";
 import { Clone } from "../resources/classes/clone";
 import type { ConnectionArgs } from "../resources/classes/connection";
 import type { FloatingIp } from "../resources/classes/floatingIp";
@@ -41,6 +42,7 @@ export interface CheckedStack {
   >;
   readonly ip: pulumi.Input<string>;
   readonly listeningPorts: pulumi.Input<number[]>;
+  readonly timeouts: pulumi.Input<TimeoutsArgs | undefined>;
   readonly floatingIp: FloatingIp;
 }
 
@@ -105,19 +107,36 @@ function fromId<Value>(
   return typeof id === "string" ? derive(id) : pulumi.output(id).apply(derive);
 }
 
+/** "postfix stop" waits 5 s for a hung master before it kills it. If the stop times out, Pacemaker fences the node. */
+function refuseShortStop(name: string, stop: string | undefined): void {
+  const leastMs = 10_000;
+  if ((parseDuration(String(stop)) ?? leastMs) < leastMs)
+    throw withoutFrames(
+      new pulumi.RunError(
+        `${name}: timeouts.stop is ${JSON.stringify(stop)}, but must be at least "10s" with healthCheck. ` +
+          `A hung Postfix takes more than 5 s to stop, and Pacemaker fences a node on which a stop times out.`,
+      ),
+    );
+}
+
 function settingsOf(
   name: string,
   args: HealthCheckArgs,
-  listeningPorts: pulumi.Input<number[]>,
+  { listeningPorts, timeouts }: CheckedStack,
 ): pulumi.Output<{
   interval: string;
   timeout: number;
   failures: number;
   port: number;
 }> {
-  const inputs = pulumi.all([pulumi.output(args), listeningPorts]);
-  return inputs.apply(([given, ports]) => {
+  const inputs = pulumi.all([
+    pulumi.output(args),
+    listeningPorts,
+    pulumi.output(timeouts),
+  ]);
+  return inputs.apply(([given, ports, limits]) => {
     validateHealthCheck(name, given);
+    refuseShortStop(name, limits?.stop);
     const usualPort = ports.includes(smtpPort) ? smtpPort : ports[0];
     return {
       interval: given.interval ?? healthCheckDefaults.interval,
@@ -137,10 +156,11 @@ function settingsOf(
 export function declareHealthCheck(
   name: string,
   args: HealthCheckArgs,
-  { connection, adopt, ids, ip, listeningPorts, floatingIp }: CheckedStack,
+  stack: CheckedStack,
   parent: pulumi.Resource,
 ): pulumi.Resource[] {
-  const settings = settingsOf(name, args, listeningPorts);
+  const { connection, adopt, ids, ip, floatingIp } = stack;
+  const settings = settingsOf(name, args, stack);
   const agent = new SynchronizedFiles(
     `${name}_check_agent`,
     {

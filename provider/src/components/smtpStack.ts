@@ -265,7 +265,7 @@ export class SmtpStack extends pulumi.ComponentResource {
         parent,
       );
     const checked = {
-      ...{ connection, ids, listeningPorts },
+      ...{ connection, ids, listeningPorts, timeouts: args.timeouts },
       ...{ adopt: args.adopt, ip: args.ip, floatingIp: this.floatingIp },
     };
     const dependsOn = [

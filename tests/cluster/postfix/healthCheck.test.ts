@@ -4,6 +4,7 @@ import { test } from "node:test";
 import {
   configuration,
   eventually,
+  failedWith,
   makeProject,
   nothingChanged,
   onEveryNode,
@@ -123,9 +124,12 @@ for (const suite of suitesOr("bookworm"))
     });
 
     test("hot: the address leaves a hung Postfix before that has stopped, and stays if the check fails everywhere", async (t) => {
+      const inputs = { standby: "hot", healthCheck: shortest };
       const project = await makeProject(t, lab(), {
-        program: program({ standby: "hot", healthCheck: shortest }),
+        program: program({ ...inputs, timeouts: { stop: "5s" } }),
       });
+      failedWith(await project.preview(), 'must be at least "10s"');
+      project.writeProgram(program(inputs));
       t.after(() => onEveryNode(lab(), unblockCheck));
       succeeded(await project.up());
       await waitForResults(lab(), everywhere(lab(), "passed"));
