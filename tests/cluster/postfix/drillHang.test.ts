@@ -19,17 +19,16 @@ import { ours } from "./command";
 const program = (inputs: object) =>
   `new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask, ...${JSON.stringify(inputs)} });`;
 
-const healthCheck = { interval: "1s", timeout: "2s", failures: 2 };
+const healthCheck = { interval: "1s", timeout: "3s", failures: 2 };
 const hang = ["drill", "--kind", "hang"];
 
 /** What is left of a hang on the nodes: stopped processes, the drill's timer, a ban, a fail count. */
 async function leftovers(lab: Lab): Promise<string> {
   const left = await onEveryNode(
     lab,
-    `ps -eo stat=,comm= | grep '^T'
+    `ps -eo stat=,comm= | grep '^T' || true
      systemctl list-units --all --plain --no-legend 'pulumi-pacemaker-drill*'
-     cibadmin --query --scope status | grep -E 'value="banned"|fail-count'
-     true`,
+     cibadmin --query --scope status | grep -E 'value="banned"|fail-count' || true`,
   );
   return Object.values(left).join("").trim();
 }
