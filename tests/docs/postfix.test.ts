@@ -118,6 +118,10 @@ const runs: Record<string, readonly [file: string, ...words: string[]]> = {
   "printf '[Service]\\nPIDFile=/var/spool/postfix/pid/master.pid\\n' >/etc/systemd/system/postfix@-.service.d/main-process.conf":
     [drill, byThePage],
   "systemctl daemon-reload": [drill, byThePage],
+  "systemctl kill --signal=CONT UNIT": [
+    "tests/cluster/postfix/drillHang.test.ts",
+    "systemctl kill --signal=CONT ${unit}",
+  ],
   "pcs cluster start": [drill, `"pcs cluster start"`],
   "pcs cluster stop": [drill, `"pcs cluster stop"`],
   "pcs cluster config update totem token=MS": [
