@@ -49,6 +49,9 @@ export function startSender(lab: Lab, run: string): Sender {
   };
 }
 
+/** The longest attempt, in milliseconds. In spite of its --timeout, swaks can wait without end for a server that has hung. */
+const attemptMs = 30_000;
+
 /** One attempt, with STARTTLS. An empty sender: nothing comes back of what cannot be delivered. */
 async function swaks(lab: Lab, messageId: string): Promise<string> {
   const [program = "", ...argv] = inNamespace(lab.namespace, [
@@ -57,7 +60,11 @@ async function swaks(lab: Lab, messageId: string): Promise<string> {
     ...["--helo", "client.lab.example", "--from", "<>", "--to", recipient],
     ...["--header", `Message-Id: ${messageId}`, "--timeout", "5s"],
   ]);
-  const child = spawn(program, argv, { stdio: ["ignore", "pipe", "pipe"] });
+  const child = spawn(program, argv, {
+    stdio: ["ignore", "pipe", "pipe"],
+    timeout: attemptMs,
+    killSignal: "SIGKILL",
+  });
   let printed = "";
   for (const stream of [child.stdout, child.stderr])
     stream.setEncoding("utf8").on("data", (text: string) => (printed += text));
