@@ -122,6 +122,10 @@ const runs: Record<string, readonly [file: string, ...words: string[]]> = {
     "tests/cluster/postfix/drillHang.test.ts",
     "systemctl kill --signal=CONT ${unit}",
   ],
+  "attrd_updater --name smtp_check --delete --node NODE": [
+    "tests/cluster/postfix/healthCheck.test.ts",
+    "attrd_updater --name smtp_check --delete --node ${last}",
+  ],
   "pcs cluster start": [drill, `"pcs cluster start"`],
   "pcs cluster stop": [drill, `"pcs cluster stop"`],
   "pcs cluster config update totem token=MS": [

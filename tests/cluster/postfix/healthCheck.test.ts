@@ -112,6 +112,16 @@ for (const suite of suitesOr("bookworm"))
       await onEveryNode(lab(), unblockCheck);
       await waitForResults(lab(), { [last]: "passed" });
 
+      await signalPostfix(lab(), last, "STOP");
+      const next = await leaves(last);
+      await waitForResults(lab(), { [last]: "banned", [next]: "passed" });
+      await sh(
+        lab(),
+        next,
+        `attrd_updater --name smtp_check --delete --node ${last}`,
+      );
+      await waitForResults(lab(), { [next]: "passed" });
+
       const running = await masters(lab());
       project.writeProgram(program({}));
       succeeded(await project.up(["--skip-preview"]));
