@@ -17,17 +17,17 @@ describe("examples/smtp-stack", () => {
       [...example.registered].map(([name, { type }]) => [name, type]).sort(),
       [
         ["smtp", "pacemaker:index:SmtpStack"],
-        ["smtp-stack", "pulumi-nodejs:dynamic/pacemaker:ResourceGroup"],
-        ["smtp_check", "pulumi-nodejs:dynamic/pacemaker:Primitive"],
+        ["smtp-smtp_check", "pulumi-nodejs:dynamic/pacemaker:Primitive"],
         [
-          "smtp_check-banned",
+          "smtp-smtp_check-banned",
           "pulumi-nodejs:dynamic/pacemaker:LocationConstraint",
         ],
-        ["smtp_check-clone", "pulumi-nodejs:dynamic/pacemaker:Clone"],
+        ["smtp-smtp_check-clone", "pulumi-nodejs:dynamic/pacemaker:Clone"],
         [
-          "smtp_check_agent",
+          "smtp-smtp_check_agent",
           "pulumi-nodejs:dynamic/pacemaker:SynchronizedFiles",
         ],
+        ["smtp-stack", "pulumi-nodejs:dynamic/pacemaker:ResourceGroup"],
         ["smtp_ip", "pulumi-nodejs:dynamic/pacemaker:FloatingIp"],
         ["smtp_service", "pulumi-nodejs:dynamic/pacemaker:SystemdResource"],
       ],
@@ -60,10 +60,10 @@ describe("examples/smtp-stack", () => {
       listeningPorts: [25],
     });
     assert.deepEqual(group.after.sort(), [
-      "smtp_check",
-      "smtp_check-banned",
-      "smtp_check-clone",
-      "smtp_check_agent",
+      "smtp-smtp_check",
+      "smtp-smtp_check-banned",
+      "smtp-smtp_check-clone",
+      "smtp-smtp_check_agent",
       "smtp_ip",
       "smtp_service",
     ]);

@@ -161,8 +161,10 @@ export function declareHealthCheck(
 ): pulumi.Resource[] {
   const { connection, adopt, ids, ip, floatingIp } = stack;
   const settings = settingsOf(name, args, stack);
+  // A primitive cannot be replaced inside its clone. With the id in the names, another id is a new check beside the old one.
+  const prefix = `${name}-${typeof ids.check === "string" ? ids.check : "check"}`;
   const agent = new SynchronizedFiles(
-    `${name}_check_agent`,
+    `${prefix}_agent`,
     {
       connection,
       resourceId: fromId(ids.check, (id) => `${id}_agent`),
@@ -174,7 +176,7 @@ export function declareHealthCheck(
     { parent },
   );
   const check = new Primitive<string>(
-    `${name}_check`,
+    prefix,
     {
       connection,
       adopt,
@@ -193,7 +195,7 @@ export function declareHealthCheck(
     { parent, dependsOn: [agent] },
   );
   const clone = new Clone(
-    `${name}_check-clone`,
+    `${prefix}-clone`,
     {
       connection,
       adopt,
@@ -203,7 +205,7 @@ export function declareHealthCheck(
     { parent },
   );
   const ban = new LocationConstraint(
-    `${name}_check-banned`,
+    `${prefix}-banned`,
     {
       connection,
       adopt,
