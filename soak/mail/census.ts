@@ -6,13 +6,15 @@ import { recipient } from "./sender";
 
 const mailbox = `/var/mail/${recipient.split("@")[0]}`;
 
-/** The Message-IDs in the headers, a line each: of what lies in the queues, then of what was delivered. */
+/** The queue id and the Message-ID in the headers, a line each: of what lies in the queues, then of what was delivered. */
 const script = `
 cd /var/spool/postfix
 find incoming active deferred hold maildrop -type f -printf '%f\\n' | while read -r id; do
-  postcat -hq "$id" | grep -i '^message-id:' | sed 's/^[^:]*:/queue/'
+  postcat -hq "$id" | grep -i '^message-id:' | sed "s/^[^:]*:/queue $id/"
 done
-if [ -e ${mailbox} ]; then grep -i '^message-id:' ${mailbox} | sed 's/^[^:]*:/mailbox/'; fi
+if [ -e ${mailbox} ]; then
+  awk '/^From / { id = "unknown" NR } / with E?SMTP[A-Z]* id / { id = $NF } tolower($1) == "message-id:" { print "mailbox", id, $2 }' ${mailbox}
+fi
 `;
 
 /** Has the cluster stop Postfix everywhere, so that nothing is on its way, and looks at each node. */
@@ -33,9 +35,9 @@ export async function takeCensus(lab: Lab, resource: string): Promise<Place[]> {
   );
   const printed = await onEveryNode(lab, script);
   return Object.entries(printed).flatMap(([node, text]) =>
-    [...text.matchAll(/^(queue|mailbox) +(<\S+>)$/gm)].map(
-      ([, where, messageId]) => ({
-        ...{ node, messageId: messageId! },
+    [...text.matchAll(/^(queue|mailbox) (\S+) +(<\S+>)$/gm)].map(
+      ([, where, queueId, messageId]) => ({
+        ...{ node, queueId: queueId!, messageId: messageId! },
         where: where as Place["where"],
       }),
     ),

@@ -16,6 +16,8 @@ export interface SentMessage {
 export interface Place {
   readonly messageId: string;
   readonly node: string;
+  /** The id that the node's Postfix gave the message when it accepted it. */
+  readonly queueId: string;
   readonly where: "mailbox" | "queue";
 }
 
@@ -28,7 +30,7 @@ export interface Verdict {
   /** Copies, by node. */
   readonly delivered: Readonly<Record<string, number>>;
   readonly queued: Readonly<Record<string, number>>;
-  /** Messages that are there more than once, since a session broke and they were sent again. */
+  /** Messages that are there more than once: they were sent again, or Postfix was stopped while it delivered them. */
   readonly twice: number;
   /** What must not be. */
   readonly wrong: readonly string[];
@@ -46,7 +48,8 @@ export function outcomeOf(transcript: string): AttemptOutcome {
 
 /**
  * A message that was accepted is in exactly one place. It may be in more where a session broke after all of it had been sent, and
- * only once for each such session.
+ * only once for each such session. Copies with the same queue id on one node count as one: Postfix delivers a message before it
+ * deletes the queue file, and may be stopped in between.
  */
 export function judge(
   messages: readonly SentMessage[],
@@ -62,11 +65,14 @@ export function judge(
   for (const { messageId, attempts } of messages) {
     const copies = found.get(messageId) ?? [];
     const unanswered = count(attempts, "unanswered");
+    const queueFiles = new Set(
+      copies.map(({ node, queueId }) => `${node} ${queueId}`),
+    );
     if (!attempts.includes("accepted"))
       wrong.push(`${messageId} was never accepted: ${attempts.join(", ")}`);
     else if (copies.length === 0)
       wrong.push(`${messageId} was accepted, and is nowhere`);
-    else if (copies.length > 1 + unanswered)
+    else if (queueFiles.size > 1 + unanswered)
       wrong.push(
         `${messageId} is there ${copies.length} times (${copies.map(({ node, where }) => `${where} of ${node}`).join(", ")}), ` +
           `and ${unanswered} of its sessions broke before the answer`,

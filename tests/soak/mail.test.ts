@@ -46,7 +46,20 @@ describe("where the messages are", () => {
     messageId: string,
     node: string,
     where: Place["where"],
-  ): Place => ({ messageId, node, where });
+    queueId = `${node}-${where}`,
+  ): Place => ({ messageId, node, where, queueId });
+
+  test("a delivery that was stopped before its queue file was deleted is no fault, and a second queue file is", () => {
+    const wrongWith = (queueId: string) =>
+      judge(
+        [{ messageId: "<1>", attempts: ["accepted"] }],
+        [
+          place("<1>", "node-01", "mailbox", "A1"),
+          place("<1>", "node-01", "queue", queueId),
+        ],
+      ).wrong.length;
+    assert.deepEqual([wrongWith("A1"), wrongWith("B2")], [0, 1]);
+  });
 
   test("nothing is wrong where each is once, and a resent one twice", () => {
     const verdict = judge(
