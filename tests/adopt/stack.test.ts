@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { before, test } from "node:test";
 import * as pulumi from "@pulumi/pulumi";
+import { programText } from "../../provider/src/adopt/program";
 import { SmtpStack, type SmtpStackArgs } from "pulumi-pacemaker";
 import { adopted, changing } from "../../provider/src/adopt";
 import { selected, unknownIn } from "../../provider/src/adopt/select";
@@ -380,4 +381,13 @@ test("the health check of a group that is no SmtpStack is declared by its object
   );
   assert.equal(all[1]!.inputs.reportCrashes, true);
   assert.match(all[3]!.left.join(), /^the files of its agent on the nodes/);
+});
+
+test("the program text has the primitive of a check that is declared by its objects", () => {
+  const { resources } = joined(cold, check());
+  const { sections } = adopted(parseCib(cibWith(resources)), new Map());
+  assert.match(
+    programText(sections, [], () => "head"),
+    /agent: "ocf:pulumi-pacemaker:smtp_check"/,
+  );
 });

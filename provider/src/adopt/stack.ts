@@ -61,9 +61,10 @@ const withInputs = (one: Declaration, inputs: Inputs): Declaration => ({
 });
 
 /** The groups that begin with an address and have Postfix after it, under whatever ids. */
-function partsIn(
-  declarations: readonly Declaration[],
-): (Pick<Stack, "address" | "service" | "group"> & {
+function partsIn(declarations: readonly Declaration[]): (Pick<
+  Stack,
+  "address" | "service" | "group"
+> & {
   readonly check: HealthCheck | undefined;
 })[] {
   const withId = indexById(declarations);

@@ -99,7 +99,8 @@ function withStacks(declarations: readonly Declaration[]): Statement[] {
   );
   return declarations.flatMap((one) => {
     const stack = stacksWith([one.id]).find(({ parts }) => parts.includes(one));
-    if (!stack) return [single(withAgentLeft(one))];
+    // programText finds a statement's section by the identity of its first part.
+    if (!stack) return [{ ...single(withAgentLeft(one)), parts: [one] }];
     return one === stack.group ? [component(stack)] : [];
   });
 }
