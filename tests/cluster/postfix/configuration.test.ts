@@ -317,7 +317,8 @@ for (const suite of suitesOr("trixie"))
         await byHand("postconf -x"),
         /^relayhost = \[relay\.example\.org\]:587$/m,
       );
-      assert.match(await byHand("postconf -M"), /^submission inet .* smtpd/m);
+      assert.match(await byHand("postconf -n"), /^relayhost = /m);
+      assert.match(await byHand("postconf -Mx"), /^submission inet .* smtpd/m);
       assert.equal(await byHand("postfix check"), "");
       assert.equal(
         await byHand(

@@ -3,8 +3,8 @@ import { posix } from "node:path";
 import { agentProvider } from "../../model/healthCheck";
 import { runPython } from "../../python";
 import { shipped } from "../../shipped";
-import { quoteArgv } from "../../ssh/quote";
 
+const libraries = `/usr/lib/ocf/lib/${agentProvider}`;
 const modules = ["__main__.py", "cluster.py", "probe.py"];
 
 export interface AgentFiles {
@@ -15,11 +15,15 @@ export interface AgentFiles {
 /** Each check has its own copy, so that stacks can be upgraded and destroyed independently. */
 export function agentFiles(check: string): AgentFiles {
   const agent = `/usr/lib/ocf/resource.d/${agentProvider}/${check}`;
-  const library = `/usr/lib/ocf/lib/${agentProvider}/${check}`;
-  // -B keeps Python from writing byte code into the folder.
-  const launcher = `#!/bin/sh\nexec ${runPython} -B ${quoteArgv([library, check])} "$@"\n`;
+  const library = `${libraries}/${check}`;
+  const launcher = [
+    "#!/bin/sh",
+    "# The agent is named after its check. -B keeps Python from writing byte code into the folder.",
+    'check="${0##*/}"',
+    `exec ${runPython} -B "${libraries}/$check" "$check" "$@"\n`,
+  ].join("\n");
   return {
-    folders: [posix.dirname(agent), posix.dirname(library), library],
+    folders: [posix.dirname(agent), libraries, library],
     files: {
       ...Object.fromEntries(
         modules.map((name) => [
