@@ -201,7 +201,7 @@ export const systemdResource = define<
         (observation) => foresee(cluster, observation, inputs, previous),
       ),
       // The check, or the change itself, reports an error.
-      foretellCrashReport(inputs, previous, isReplacement).catch(
+      previewCrashReport(inputs, previous, isReplacement).catch(
         () => undefined,
       ),
     ]);
@@ -368,7 +368,7 @@ function registrationOf(
 }
 
 /** Describes what `examine` does not see: the files of a resource that is replaced, and what is left to do for the same inputs. */
-async function foretellCrashReport(
+async function previewCrashReport(
   inputs: Inputs,
   previous: Inputs & Outputs,
   isReplacement: boolean,
