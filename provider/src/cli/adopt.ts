@@ -156,7 +156,7 @@ async function withCrashReports(
   );
 }
 
-/** An SmtpStack installs the agent of its health check, which the copy of the configuration does not show. */
+/** Names the nodes where `pulumi up` would install the agent of a health check. The CIB does not show these files. */
 async function agentChanges(
   cluster: Cluster,
   result: Adopted,

@@ -8,7 +8,10 @@ import type { Declared } from "../resources/drift";
 import type { ConnectionValues } from "./connection";
 import { declaredIn } from "./stackState";
 
-/** Reads them from the stack's state. There are none if the connection is not the stack's, or the state cannot be read. */
+/**
+ * Reads the declared `perNode` values of main.cf from the stack's state. The result is empty if the connection is not the
+ * stack's, or the state cannot be read.
+ */
 export async function perNodeInStack(
   values: ConnectionValues,
   connection: Connection,

@@ -46,7 +46,7 @@ export function noticedByCheckAfter(
     timeout = healthCheckDefaults.timeout,
     failures = healthCheckDefaults.failures,
   } = check.options;
-  // One monitor makes all attempts.
+  // The retries follow one another within one monitor operation, so the interval counts once.
   return (
     (parseDuration(monitor.interval) ?? 0) +
     Number(failures) * (parseDuration(timeout) ?? 0)

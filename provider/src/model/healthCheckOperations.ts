@@ -21,7 +21,10 @@ export function checkOperations(times: CheckTimes) {
   } as const;
 }
 
-/** One monitor makes all attempts. Each waits for at most five replies, and the agent then waits for the other nodes. */
+/**
+ * The timeout of the check's monitor operation. One operation holds up to `failures` dialogues, each of which waits at most
+ * five times, and then waits for the results of the other nodes.
+ */
 function monitorTimeout({ interval, timeout, failures }: CheckTimes): string {
   const forSlowNodes = 90;
   const forOtherNodes = parseDuration(interval)! / 1000 + timeout;

@@ -71,7 +71,7 @@ export function takeBack(kind: Kind, place: Place): string {
   }
 }
 
-/** The failure may keep the service from the node, or leave it stopped. */
+/** The command that cleans up the service's failure on the node, which could otherwise keep it away or stopped. */
 function forgetFailure({ node, service = "", isMember }: Place): string {
   return quoteArgv([
     ...["crm_resource", "--cleanup", "--resource", service],

@@ -26,7 +26,7 @@ interface Request {
 /** `postfix stop` waits 5 s for a hung master before it kills it, and Pacemaker needs up to 2 s to see the result. */
 const hungStopMs = 10_000;
 
-/** Why a killed service would not be noticed in time, if it would not. */
+/** Returns the reason to refuse a `kill` drill if Pacemaker would not notice the killed service in time. */
 function whyNoKill(
   target: Target,
   { seconds, reportsCrashes }: Request,
