@@ -1,7 +1,7 @@
 /** Failovers of an SmtpStack, as `npx pulumi-pacemaker drill` makes and measures them. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { labReset, type Lab } from "../lab";
-import type { Kind } from "../provider/src/drill/report";
+import type { Kind } from "../provider/src/commands/drill/report";
 import { ours } from "../tests/cluster/postfix/command";
 import { inTurns, type Figures, type Way } from "./measure";
 import {

@@ -1,5 +1,5 @@
 /** What the picture shows. */
-import { kinds } from "../provider/src/drill/report";
+import { kinds } from "../provider/src/commands/drill/report";
 import type { Panel } from "./chart";
 import type { Figures } from "./measure";
 import { columns, outageFigure } from "./outages";

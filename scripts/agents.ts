@@ -11,10 +11,7 @@ import type { Suite } from "../lab/plan";
 import { parseMetadata } from "../provider/src/model/metadata";
 import { child, children, parseXml } from "../provider/src/model/xml";
 
-const path = join(
-  __dirname,
-  "../provider/src/resources/classes/agentOptions.ts",
-);
+const path = join(__dirname, "../provider/src/sdk/agentOptions.ts");
 const suites = ["bookworm", "trixie"] as const satisfies readonly Suite[];
 
 /** What one version of an agent says of a parameter. */

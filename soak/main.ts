@@ -14,7 +14,7 @@ import {
   type Suite,
 } from "../lab";
 import { endRunning } from "../tests/cluster/harness/pulumi";
-import { table } from "../provider/src/drill/table";
+import { table } from "../provider/src/commands/format/table";
 import { parseArguments, usage, type SoakOptions } from "./arguments";
 import { chaos } from "./chaos/run";
 import {

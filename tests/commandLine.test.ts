@@ -11,7 +11,7 @@ import {
   withOptionsOf,
   isUpdateWithPreview,
   namesReplacement,
-} from "../provider/src/commandLine";
+} from "../provider/src/pulumi/cliArgs";
 
 const urn =
   "urn:pulumi:test::infra::pacemaker:index:SmtpStack$pulumi-nodejs:dynamic/pacemaker:FloatingIp::smtp_ip";

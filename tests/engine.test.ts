@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import test, { after } from "node:test";
-import { shownByPs } from "../provider/src/engine";
+import { shownByPs } from "../provider/src/pulumi/engine";
 
 const folder = mkdtempSync(join(tmpdir(), "pacemaker-engine-"));
 after(() => rmSync(folder, { recursive: true }));
@@ -38,7 +38,7 @@ function learnt(
   const path = written(
     script,
     `require(${JSON.stringify(require.resolve("tsx/cjs"))});
-const engine = require(${JSON.stringify(require.resolve("../provider/src/engine"))});
+const engine = require(${JSON.stringify(require.resolve("../provider/src/pulumi/engine"))});
 console.log(JSON.stringify({ address: engine.engineAddress(), isPreview: engine.isPreviewAlone(), asksAboutAll: engine.asksAboutAll() }));`,
   );
   const CHAIN = JSON.stringify([...between, ["node", path, ...words]]);

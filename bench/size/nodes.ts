@@ -1,6 +1,6 @@
 /** The nodes of a generated cluster. They answer from memory, and refuse every command that they do not know. */
-import type { Answers } from "../../provider/src/cluster/lint/questions";
-import type { OpenHost } from "../../provider/src/cluster/nodes/members";
+import type { Answers } from "../../provider/src/lint/collect/probe";
+import type { OpenHost } from "../../provider/src/cluster/nodes/nodeSet";
 import type { Setup } from "../../provider/src/postfix/sync";
 import type { GeneratedCluster } from "./cluster";
 import { nodeNames } from "./services";

@@ -1,7 +1,7 @@
 /** Runs a command of `pulumi-pacemaker` in this process, against a generated cluster. */
-import { findConnection } from "../../provider/src/cli/connection";
-import { run } from "../../provider/src/cli/run";
-import { clusterOf } from "../../provider/src/cluster/nodes/members";
+import { findConnection } from "../../provider/src/commands/connection";
+import { run } from "../../provider/src/commands/run";
+import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 import { generateCluster } from "./cluster";
 import { generatedNodes } from "./nodes";
 import { nodeNames } from "./services";

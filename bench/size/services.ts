@@ -1,5 +1,5 @@
 /** The resources and constraints of a generated cluster: one set of services, repeated. */
-import { bindingsOf } from "../../provider/src/model/standby";
+import { bindingsOf } from "../../provider/src/model/hotStandby";
 import { hotMeta } from "../../provider/src/postfix/hotStandby";
 import { tag, type Values } from "./xml";
 

@@ -2,10 +2,10 @@ export {
   SmtpStack,
   type SmtpStackArgs,
   type SmtpStackMember,
-} from "./components/smtpStack";
-export { type HealthCheckArgs } from "./components/healthCheck";
-export { type Connection } from "./connection";
-export { type ErrorKind } from "./errors";
+} from "./sdk/components/smtpStack";
+export { type HealthCheckArgs } from "./sdk/components/healthCheck";
+export { type Connection } from "./common/connection";
+export { type ErrorKind } from "./common/errors";
 export {
   type AttributeValue,
   type MemberArgs,
@@ -15,91 +15,66 @@ export {
   type TimeoutsArgs,
   type Verify,
   type VerifyArgs,
-} from "./resources/classes/args";
+} from "./sdk/args";
 export {
   type Disruption,
   type GateArgs,
   type SurvivalArgs,
-} from "./resources/classes/gate";
+} from "./sdk/disruption";
 export {
   ClusterProperties,
   type ClusterPropertiesArgs,
-} from "./resources/classes/clusterProperties";
-export {
-  type ConnectionArgs,
-  type HostKeys,
-} from "./resources/classes/connection";
-export { Clone, type CloneArgs } from "./resources/classes/clone";
+} from "./sdk/clusterProperties";
+export { type ConnectionArgs, type HostKeys } from "./sdk/connection";
+export { Clone, type CloneArgs } from "./sdk/clone";
 export {
   OperationDefaults,
   ResourceDefaults,
   type DefaultsArgs,
-} from "./resources/classes/defaults";
+} from "./sdk/defaults";
 export {
   ColocationConstraint,
   type ColocationConstraintArgs,
-} from "./resources/classes/colocationConstraint";
+} from "./sdk/colocationConstraint";
 export {
   LocationConstraint,
   type LocationConstraintArgs,
-} from "./resources/classes/locationConstraint";
+} from "./sdk/locationConstraint";
 export {
   OrderConstraint,
   type OrderConstraintArgs,
-} from "./resources/classes/orderConstraint";
+} from "./sdk/orderConstraint";
 export {
   TicketConstraint,
   type TicketConstraintArgs,
-} from "./resources/classes/ticketConstraint";
-export { type ResourceReference } from "./resources/classes/reference";
-export {
-  type ResourceRole,
-  type ResourceSetArgs,
-} from "./resources/classes/constraint";
+} from "./sdk/ticketConstraint";
+export { type ResourceReference } from "./sdk/reference";
+export { type ResourceRole, type ResourceSetArgs } from "./sdk/constraint";
 export {
   type AfterArgs,
   type NodeScoreArgs,
   type PlacementArgs,
   type WithArgs,
-} from "./resources/classes/placement";
-export {
-  FloatingIp,
-  type FloatingIpArgs,
-} from "./resources/classes/floatingIp";
-export {
-  NodeAttributes,
-  type NodeAttributesArgs,
-} from "./resources/classes/nodeAttributes";
-export type { AgentOptions } from "./resources/classes/agentOptions";
+} from "./sdk/placement";
+export { FloatingIp, type FloatingIpArgs } from "./sdk/floatingIp";
+export { NodeAttributes, type NodeAttributesArgs } from "./sdk/nodeAttributes";
+export type { AgentOptions } from "./sdk/agentOptions";
 export {
   Primitive,
   type AgentName,
   type OptionsOf,
   type PrimitiveArgs,
-} from "./resources/classes/primitive";
-export {
-  ResourceGroup,
-  type ResourceGroupArgs,
-} from "./resources/classes/resourceGroup";
-export {
-  StonithDevice,
-  type StonithDeviceArgs,
-} from "./resources/classes/stonithDevice";
-export {
-  StonithLevel,
-  type StonithLevelArgs,
-} from "./resources/classes/stonithLevel";
+} from "./sdk/primitive";
+export { ResourceGroup, type ResourceGroupArgs } from "./sdk/resourceGroup";
+export { StonithDevice, type StonithDeviceArgs } from "./sdk/stonithDevice";
+export { StonithLevel, type StonithLevelArgs } from "./sdk/stonithLevel";
 export {
   AclRole,
   type AclPermissionArgs,
   type AclRoleArgs,
-} from "./resources/classes/aclRole";
-export {
-  Alert,
-  type AlertArgs,
-  type AlertRecipientArgs,
-} from "./resources/classes/alert";
-export { Tag, type TagArgs } from "./resources/classes/tag";
+} from "./sdk/aclRole";
+export { Alert, type AlertArgs, type AlertRecipientArgs } from "./sdk/alert";
+export { Tag, type TagArgs } from "./sdk/tag";
 export {
   PostfixConfiguration,
   type PostfixArgs,
@@ -107,14 +82,14 @@ export {
   type PostfixMapArgs,
   type PostfixSetting,
   type PostfixValue,
-} from "./resources/classes/postfixConfiguration";
-export { type SynchronizedFileArgs } from "./resources/classes/secretFiles";
+} from "./sdk/postfixConfiguration";
+export { type SynchronizedFileArgs } from "./sdk/secretFiles";
 export {
   SynchronizedFiles,
   type SynchronizedFile,
   type SynchronizedFilesArgs,
-} from "./resources/classes/synchronizedFiles";
+} from "./sdk/synchronizedFiles";
 export {
   SystemdResource,
   type SystemdResourceArgs,
-} from "./resources/classes/systemdResource";
+} from "./sdk/systemdResource";

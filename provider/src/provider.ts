@@ -1,31 +1,34 @@
-import { reportBy } from "./cluster/report";
-import { connectEngine } from "./engine";
-import { endWithEngine } from "./lifetime";
+import { reportBy } from "./common/reporter";
+import { connectEngine } from "./pulumi/engine";
+import { endWithEngine } from "./pulumi/shutdown";
 import { closeAll } from "./ssh";
 
 /**
  * What the dynamic provider process requires, by the name `pulumi-pacemaker/provider`, for as long as any state names
  * it: a permanent contract. The handlers accept state that any earlier version wrote.
  */
-export { floatingIp } from "./resources/floatingIp";
-export { primitive } from "./resources/primitive";
-export { systemdResource } from "./resources/systemdResource";
-export { resourceGroup } from "./resources/resourceGroup";
-export { postfixConfiguration } from "./resources/postfixConfiguration";
-export { clusterProperties } from "./resources/clusterProperties";
-export { operationDefaults, resourceDefaults } from "./resources/defaults";
-export { nodeAttributes } from "./resources/nodeAttributes";
+export { floatingIp } from "./resources/primitives/floatingIp";
+export { primitive } from "./resources/primitives/primitive";
+export { systemdResource } from "./resources/primitives/systemdResource";
+export { resourceGroup } from "./resources/group/resourceGroup";
+export { postfixConfiguration } from "./resources/files/postfixConfiguration";
+export { clusterProperties } from "./resources/settings/clusterProperties";
+export {
+  operationDefaults,
+  resourceDefaults,
+} from "./resources/settings/defaults";
+export { nodeAttributes } from "./resources/settings/nodeAttributes";
 export { clone } from "./resources/clone";
-export { locationConstraint } from "./resources/locationConstraint";
-export { colocationConstraint } from "./resources/colocationConstraint";
-export { orderConstraint } from "./resources/orderConstraint";
-export { ticketConstraint } from "./resources/ticketConstraint";
-export { stonithDevice } from "./resources/stonithDevice";
-export { stonithLevel } from "./resources/stonithLevel";
-export { aclRole } from "./resources/aclRole";
-export { alert } from "./resources/alert";
-export { tag } from "./resources/tag";
-export { synchronizedFiles } from "./resources/synchronizedFiles";
+export { locationConstraint } from "./resources/constraints/location";
+export { colocationConstraint } from "./resources/constraints/colocation";
+export { orderConstraint } from "./resources/constraints/order";
+export { ticketConstraint } from "./resources/constraints/ticket";
+export { stonithDevice } from "./resources/primitives/stonithDevice";
+export { stonithLevel } from "./resources/settings/stonithLevel";
+export { aclRole } from "./resources/settings/aclRole";
+export { alert } from "./resources/settings/alert";
+export { tag } from "./resources/settings/tag";
+export { synchronizedFiles } from "./resources/files/synchronizedFiles";
 
 reportBy(connectEngine());
 endWithEngine(closeAll);

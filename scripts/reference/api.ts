@@ -4,7 +4,7 @@ import ts from "typescript";
 import { index, sources } from "./program";
 
 /** Made from the agents themselves, and long: its own difference shows what changes. */
-const left = "resources/classes/agentOptions.ts";
+const left = "sdk/agentOptions.ts";
 
 export function apiPage(program: ts.Program): string {
   const files = [index];

@@ -89,9 +89,7 @@ function enumerationsIn(
   const checker = program.getTypeChecker();
   const found = program
     .getSourceFiles()
-    .filter(({ fileName }) =>
-      fileName.startsWith(`${folder}/resources/classes`),
-    )
+    .filter(({ fileName }) => fileName.startsWith(`${folder}/sdk`))
     .flatMap(({ statements }) => statements.filter(ts.isTypeAliasDeclaration))
     .flatMap(({ name }) => {
       const type = checker.getTypeAtLocation(name);

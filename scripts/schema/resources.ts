@@ -1,8 +1,8 @@
 import { z } from "zod";
 import "../../provider/src/index";
 import * as providers from "../../provider/src/provider";
-import { classFacts } from "../../provider/src/resources/classes/resource";
-import { kindNamed } from "../../provider/src/resources/kinds";
+import { classFacts } from "../../provider/src/sdk/resource";
+import { kindNamed } from "../../provider/src/lifecycle/registry";
 import type { ComponentDeclaration, ResourceDeclaration } from "./classes";
 import { withMonitorsInput } from "./monitors";
 import {

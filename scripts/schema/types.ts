@@ -1,8 +1,8 @@
 /** Types of TypeScript as Pulumi's schema has them. */
 import * as ts from "typescript";
 import { z } from "zod";
-import { connectionSchema } from "../../provider/src/connectionSchema";
-import type { Secrets } from "../../provider/src/resources/classes/secrets";
+import { connectionSchema } from "../../provider/src/common/connectionSchema";
+import type { Secrets } from "../../provider/src/sdk/secrets";
 import { described, enumerationKey } from "./classes";
 
 /** A type in Pulumi's schema. */

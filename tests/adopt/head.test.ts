@@ -12,8 +12,8 @@ import {
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { after, before, test } from "node:test";
-import { headOf, type Told } from "../../provider/src/adopt/head";
-import type { Connection } from "../../provider/src/connection";
+import { headOf, type Told } from "../../provider/src/adopt/header";
+import type { Connection } from "../../provider/src/common/connection";
 
 const secret = { key: "key", id: "power", name: "passwd", isOption: true };
 

@@ -8,7 +8,7 @@ import { adopted, changing } from "../../provider/src/adopt";
 import { selected, unknownIn } from "../../provider/src/adopt/select";
 import { statementsOf } from "../../provider/src/adopt/statements";
 import { parseCib } from "../../provider/src/model/cib";
-import { kindNamed } from "../../provider/src/resources/kinds";
+import { kindNamed } from "../../provider/src/lifecycle/registry";
 import { cibWith, suites } from "../model/fixtures";
 import { dummy, primitive } from "./primitives";
 

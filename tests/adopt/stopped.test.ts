@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isHeldStopped } from "../../provider/src/cli/adopt";
+import { isHeldStopped } from "../../provider/src/commands/adopt";
 import { parseCib } from "../../provider/src/model/cib";
 import { cibWith } from "../model/fixtures";
 import { dummy } from "./primitives";

@@ -7,8 +7,11 @@ import { createServer, type AddressInfo } from "node:net";
 import { join } from "node:path";
 import { describe, test, type TestContext } from "node:test";
 import { runInNewContext } from "node:vm";
-import { checkOutFile, writeOutFile } from "../../provider/src/cli/outFile";
-import { run } from "../../provider/src/cli/run";
+import {
+  checkOutFile,
+  writeOutFile,
+} from "../../provider/src/commands/outFile";
+import { run } from "../../provider/src/commands/run";
 import { quoteArgv } from "../../provider/src/ssh/quote";
 import { makeKey, scratch } from "../ssh/keys";
 import { commandArgv, start } from "./process";

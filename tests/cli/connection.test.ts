@@ -4,12 +4,12 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { test, type TestContext } from "node:test";
-import { findConnection } from "../../provider/src/cli/connection";
-import { run } from "../../provider/src/cli/run";
-import { looker } from "../../provider/src/cli/status";
-import { readState } from "../../provider/src/cli/stackState";
-import { clusterOf } from "../../provider/src/cluster/nodes/members";
-import type { Connection } from "../../provider/src/connection";
+import { findConnection } from "../../provider/src/commands/connection";
+import { run } from "../../provider/src/commands/run";
+import { looker } from "../../provider/src/commands/status/command";
+import { readState } from "../../provider/src/commands/stackState";
+import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
+import type { Connection } from "../../provider/src/common/connection";
 import { FakeCluster } from "../transaction/fakeCluster";
 
 const connection = { hosts: ["192.0.2.11"], user: "pulumi" };

@@ -5,7 +5,7 @@ import { join } from "node:path";
 
 export const commandArgv = [
   ...[process.execPath, "--import", require.resolve("tsx")],
-  join(__dirname, "../../provider/src/cli/main.ts"),
+  join(__dirname, "../../provider/src/commands/main.ts"),
 ];
 
 export function start(args: readonly string[], nodeOptions: string[] = []) {

@@ -4,9 +4,9 @@ import test, { type TestContext } from "node:test";
 import { generateCluster } from "../../bench/size/cluster";
 import { generatedNodes } from "../../bench/size/nodes";
 import { runOnGenerated } from "../../bench/size/run";
-import { findConnection } from "../../provider/src/cli/connection";
-import { run } from "../../provider/src/cli/run";
-import { clusterOf } from "../../provider/src/cluster/nodes/members";
+import { findConnection } from "../../provider/src/commands/connection";
+import { run } from "../../provider/src/commands/run";
+import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 
 /** Counts the elements that the array methods which take a function visit from now on. */
 function countVisits(t: TestContext): () => number {

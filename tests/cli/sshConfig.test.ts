@@ -6,17 +6,17 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { userInfo } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, test, type TestContext } from "node:test";
-import { headOf } from "../../provider/src/adopt/head";
-import { command } from "../../provider/src/cli/command";
+import { headOf } from "../../provider/src/adopt/header";
+import { command } from "../../provider/src/commands/command";
 import {
   connectionOptions,
   findConnection,
   findConnectionWithOrigin,
-} from "../../provider/src/cli/connection";
-import { commandName, run } from "../../provider/src/cli/run";
-import { sshConfigFile } from "../../provider/src/cli/sshConfig/option";
-import { resolveHost } from "../../provider/src/cli/sshConfig/resolve";
-import type { Connection } from "../../provider/src/connection";
+} from "../../provider/src/commands/connection";
+import { commandName, run } from "../../provider/src/commands/run";
+import { sshConfigFile } from "../../provider/src/commands/sshConfig/option";
+import { resolveHost } from "../../provider/src/commands/sshConfig/resolve";
+import type { Connection } from "../../provider/src/common/connection";
 import { closeAll, openHost } from "../../provider/src/ssh";
 import { knownKeys } from "../../provider/src/ssh/knownKeys";
 import { makeKey, scratch } from "../ssh/keys";

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { readPreview } from "../../provider/src/cli/previewSteps";
+import { readPreview } from "../../provider/src/commands/preview/steps";
 import { ensurePulumi, offlineEnv, pathWith } from "../../scripts/cli";
 import { commandArgv } from "./process";
 

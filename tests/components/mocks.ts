@@ -5,7 +5,7 @@
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import type { Connection } from "../../provider/src/connection";
+import type { Connection } from "../../provider/src/common/connection";
 import type { Host } from "../../provider/src/ssh/exec";
 import { FakeCluster } from "../transaction/fakeCluster";
 import { distribution } from "../resources/installed";

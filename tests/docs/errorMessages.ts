@@ -20,7 +20,10 @@ interface Maker {
 type Makers = ReadonlyMap<string | undefined, Maker>;
 
 const inputs =
-  /src\/connectionSchema\.ts|resources\/(inputs|resourceGroup)\.ts/;
+  /\/connectionSchema\.ts|lifecycle\/schema\.ts|\/resourceGroup\.ts/;
+
+const schemas =
+  /(lifecycle|files)\/schema\.ts|constraints\/(lifecycle|location|colocation|order|ticket)\.ts/;
 
 const errorMakers: Makers = new Map<string, Maker>(
   Object.entries({
@@ -35,21 +38,21 @@ const errorMakers: Makers = new Map<string, Maker>(
     asPartial: { files: /lifecycle/, position: 1, line: 1 },
     quiet: { files: /lifecycle/, position: 0, line: 1 },
     wrong: {
-      files: /resources\/(inputs|fileInputs|constraintLife|\w+Constraint)\.ts/,
+      files: schemas,
       position: 1,
       before: "must be ",
     },
     wrongKind: {
-      files: /resources\/inputs\.ts/,
+      files: /lifecycle\/schema\.ts/,
       position: 1,
       before: "must be ",
     },
     text: {
-      files: /resources\/(inputs|fileInputs|constraintLife|\w+Constraint)\.ts/,
+      files: schemas,
       position: 0,
       before: "must be ",
     },
-    say: { files: /resources\/constraintLife\.ts/, position: 1 },
+    say: { files: /constraints\/lifecycle\.ts/, position: 1 },
     int: { files: inputs, position: -1 },
     max: { files: inputs, position: -1 },
     min: { files: inputs, position: -1 },
@@ -60,12 +63,13 @@ const errorMakers: Makers = new Map<string, Maker>(
 /** The same for properties: what is said of an input, by checks of our own. */
 const complaints = {
   names: ["error", "message", "problem", "reason"],
-  files: /src\/connectionSchema\.ts|ssh\/hostKey\.ts|(resources|plan)\/\w+\.ts/,
+  files:
+    /\/connectionSchema\.ts|ssh\/hostKey\.ts|src\/(resources|lifecycle|manifest|plan)\//,
 };
 
 const warningMakers: Makers = new Map([
   ["warn", { files: /./, position: -1 }],
-  ["tell", { files: /cluster\/nodes/, position: -1 }],
+  ["tell", { files: /cluster\/(nodes|systemd)|postfix\/remote/, position: -1 }],
 ]);
 
 /**

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { createServer, type AddressInfo, type Socket } from "node:net";
 import test from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { startClient } from "../../provider/src/cluster/drill/client";
+import { startClient } from "../../provider/src/commands/drill/client";
 
 /** Sends one message to a mail service that says this once it has all of it, and "221" to QUIT as Postfix does. */
 async function send(t: test.TestContext, verdict: string) {

@@ -1,19 +1,22 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
-import { parseToken } from "../../provider/src/cluster/drill/target";
+import { parseToken } from "../../provider/src/commands/drill/target";
 import {
   longestPause,
   servedPieces,
   type Probe,
-} from "../../provider/src/drill/outage";
-import { parseJournal, phasesOf } from "../../provider/src/drill/phases";
+} from "../../provider/src/commands/drill/outage";
+import {
+  parseJournal,
+  phasesOf,
+} from "../../provider/src/commands/drill/phases";
 import {
   asJson,
   asText,
   type DrillReport,
-} from "../../provider/src/drill/report";
-import { asSvg } from "../../provider/src/drill/svg";
-import { parseOutcome } from "../../provider/src/model/simulated";
+} from "../../provider/src/commands/drill/report";
+import { asSvg } from "../../provider/src/commands/drill/svg";
+import { parseOutcome } from "../../provider/src/model/simulatedStatus";
 
 /** As two nodes of Pacemaker 2.1.5 have logged a standby. */
 const journal = `1795713115.361405 node-03 pacemaker-controld[65]:  notice: State transition S_IDLE -> S_POLICY_ENGINE

@@ -8,7 +8,7 @@ import {
   endFault,
   makeFault,
   takeBack,
-} from "../../provider/src/cluster/drill/fault";
+} from "../../provider/src/commands/drill/fault";
 
 /** A folder with tools that stand in for a node's. */
 function newTools(

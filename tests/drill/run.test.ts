@@ -2,11 +2,11 @@ import { newCluster } from "../resources/fakeSsh";
 import assert from "node:assert/strict";
 import { createServer, type AddressInfo, type Socket } from "node:net";
 import test from "node:test";
-import { run as runCommand } from "../../provider/src/cli/run";
-import { drill } from "../../provider/src/cluster/drill/run";
-import { findTarget } from "../../provider/src/cluster/drill/target";
-import { clusterOf } from "../../provider/src/cluster/nodes/members";
-import type { Kind } from "../../provider/src/drill/report";
+import { run as runCommand } from "../../provider/src/commands/run";
+import { drill } from "../../provider/src/commands/drill/run";
+import { findTarget } from "../../provider/src/commands/drill/target";
+import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
+import type { Kind } from "../../provider/src/commands/drill/report";
 
 /** A mail service that greets, on loopback. */
 async function greeting(t: test.TestContext): Promise<number> {

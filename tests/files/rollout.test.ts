@@ -15,18 +15,18 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { NodeRollout } from "../../provider/src/cluster/files/rollout";
-import { lookEverywhere } from "../../provider/src/cluster/files/everywhere";
+import { lookEverywhere } from "../../provider/src/cluster/files/inspect";
 import {
   clusterOf,
   type Cluster,
-} from "../../provider/src/cluster/nodes/members";
-import { PacemakerError } from "../../provider/src/errors";
+} from "../../provider/src/cluster/nodes/nodeSet";
+import { PacemakerError } from "../../provider/src/common/errors";
 import {
   filesLife,
   permitUpTo,
   type DeclaredFiles,
-} from "../../provider/src/resources/files";
-import type { Connection } from "../../provider/src/connection";
+} from "../../provider/src/resources/files/lifecycle";
+import type { Connection } from "../../provider/src/common/connection";
 import type { Exec } from "../../provider/src/ssh";
 
 const owner = String(userInfo().uid);

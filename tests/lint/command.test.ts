@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
-import { asText } from "../../provider/src/cli/lint";
-import { run } from "../../provider/src/cli/run";
+import { asText } from "../../provider/src/commands/lintCommand";
+import { run } from "../../provider/src/commands/run";
 
 async function command(...argv: string[]) {
   let [out, err] = ["", ""];

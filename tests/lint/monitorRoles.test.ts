@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { resourceRules } from "../../provider/src/lint/resources";
+import { resourceRules } from "../../provider/src/lint/rules/resources";
 import { evidence, meta, primitive } from "./given";
 
 function findings(role: string, isPromotable: boolean) {

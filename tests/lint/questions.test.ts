@@ -5,7 +5,7 @@ import {
   parseSpan,
   subjectsIn,
   type Answers,
-} from "../../provider/src/cluster/lint/questions";
+} from "../../provider/src/lint/collect/probe";
 import { fixture, unitFixture } from "../model/fixtures";
 import { address, device, evidence, primitive } from "./given";
 

@@ -2,11 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { describe } from "node:test";
-import {
-  findingsIn,
-  recommendationsIn,
-  rules,
-} from "../../provider/src/lint/rules";
+import { findingsIn, recommendationsIn, rules } from "../../provider/src/lint";
 import { cases, checkedStack } from "./cases";
 import { evidence, type Given } from "./given";
 

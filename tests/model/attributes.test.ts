@@ -2,7 +2,7 @@ import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { parseCib, type Cib } from "../../provider/src/model/cib";
 import { stopCommand } from "../../provider/src/model/staging";
-import { isPlain, setAttributes } from "../../provider/src/model/writing";
+import { isPlain, setAttributes } from "../../provider/src/model/cibEdits";
 import { cibWith } from "./fixtures";
 
 const dummy = `class="ocf" provider="pacemaker" type="Dummy"`;

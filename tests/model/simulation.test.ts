@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import {
   parsePlans,
   parseSimulation,
-} from "../../provider/src/model/simulation";
+} from "../../provider/src/model/simulatedActions";
 import { isUnderWay } from "../../provider/src/model/status";
 import { fixture, suites } from "./fixtures";
 

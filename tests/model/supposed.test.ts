@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { supposeService } from "../../provider/src/model/supposed";
+import { supposeService } from "../../provider/src/model/hypothetical";
 
 const cib = (resources: string, status = "<status/>") =>
   `<cib><configuration><resources>${resources}</resources><acls><resources/></acls></configuration>${status}</cib>`;

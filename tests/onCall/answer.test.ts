@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
-import { adviceIn } from "../../provider/src/onCall/advice";
+import { adviceIn } from "../../provider/src/diagnosis/remedies";
 import {
   answersTo,
   askable,
   type Answer,
-} from "../../provider/src/onCall/answer";
-import { answersAsText } from "../../provider/src/onCall/answerText";
+} from "../../provider/src/commands/explain/answer";
+import { answersAsText } from "../../provider/src/commands/explain/text";
 import { nightOn, suites } from "./situations";
 
 describe("a sentence is taken apart", () => {

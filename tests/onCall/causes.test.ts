@@ -1,8 +1,8 @@
 /** What is told as the cause: the thing itself, not what only follows from it. */
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
-import { answersTo } from "../../provider/src/onCall/answer";
-import type { Situation } from "../../provider/src/cluster/outcome/situation";
+import { answersTo } from "../../provider/src/commands/explain/answer";
+import type { Situation } from "../../provider/src/diagnosis/inspectCluster";
 import { nightOn, suites, type Suite } from "./situations";
 
 const causesOf = (situation: Situation, id: string) =>

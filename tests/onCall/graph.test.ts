@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
 import { parseXml } from "../../provider/src/model/xml";
-import { graphOf } from "../../provider/src/onCall/graph";
-import { layoutOf } from "../../provider/src/onCall/layout";
+import { graphOf } from "../../provider/src/commands/graph/svg";
+import { layoutOf } from "../../provider/src/commands/graph/layout";
 import { nightOn, suites } from "./situations";
 
 const container = `<node name="httpd-bundle-0" id="httpd-bundle-0" online="true" type="remote" id_as_resource="httpd-bundle-docker-0"/>`;

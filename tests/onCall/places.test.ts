@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
-import { answersTo, type Answer } from "../../provider/src/onCall/answer";
-import { answersAsText } from "../../provider/src/onCall/answerText";
-import { layoutOf } from "../../provider/src/onCall/layout";
-import type { Situation } from "../../provider/src/cluster/outcome/situation";
+import {
+  answersTo,
+  type Answer,
+} from "../../provider/src/commands/explain/answer";
+import { answersAsText } from "../../provider/src/commands/explain/text";
+import { layoutOf } from "../../provider/src/commands/graph/layout";
+import type { Situation } from "../../provider/src/diagnosis/inspectCluster";
 import { parseCib } from "../../provider/src/model/cib";
 import { metaOf, metaWayOut } from "../../provider/src/model/inherited";
 import { parsePlacement } from "../../provider/src/model/placement";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { screen } from "../../provider/src/onCall/screen";
+import { screen } from "../../provider/src/commands/status/screen";
 
 test("a look is drawn line by line, and what is left of the one before is erased", () => {
   assert.equal(

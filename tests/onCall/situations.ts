@@ -3,7 +3,7 @@ import { join } from "node:path";
 import {
   situationFrom,
   type Situation,
-} from "../../provider/src/cluster/outcome/situation";
+} from "../../provider/src/diagnosis/inspectCluster";
 import { parseStatus } from "../../provider/src/model/status";
 
 export const suites = ["bookworm", "trixie"] as const;

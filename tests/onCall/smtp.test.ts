@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { smtpTargetsIn } from "../../provider/src/cluster/outcome/greetings";
-import { answersTo } from "../../provider/src/onCall/answer";
-import { statusOf } from "../../provider/src/onCall/status";
+import { smtpTargetsIn } from "../../provider/src/postfix/remote/greetings";
+import { answersTo } from "../../provider/src/commands/explain/answer";
+import { statusOf } from "../../provider/src/commands/status/status";
 import type { Greeting } from "../../provider/src/postfix/greeting";
 import { nightOn } from "./situations";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { readState } from "../../provider/src/cli/stackState";
+import { readState } from "../../provider/src/commands/stackState";
 
 const secret = (plain: unknown) => ({
   "4dabf18193072939515e22adb298388d": "1b47061264138c4ac30d75fd1eb44270",

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
-import { failoversIn } from "../../provider/src/onCall/failovers";
-import { statusOf } from "../../provider/src/onCall/status";
-import { statusAsText } from "../../provider/src/onCall/statusText";
+import { failoversIn } from "../../provider/src/commands/explain/failovers";
+import { statusOf } from "../../provider/src/commands/status/status";
+import { statusAsText } from "../../provider/src/commands/status/text";
 import { night, nightOn, suites } from "./situations";
 
 const empty = {

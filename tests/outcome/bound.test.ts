@@ -1,12 +1,9 @@
 import { mock, test } from "node:test";
 import assert from "node:assert/strict";
-import { waitStopped } from "../../provider/src/cluster/change/stop";
-import { clusterOf } from "../../provider/src/cluster/nodes/members";
-import {
-  startBound,
-  startedOn,
-} from "../../provider/src/cluster/outcome/start";
-import { observe } from "../../provider/src/cluster/transaction/observe";
+import { waitStopped } from "../../provider/src/operations/stop";
+import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
+import { startBound, startedOn } from "../../provider/src/cluster/await/start";
+import { observe } from "../../provider/src/cluster/cibReader";
 import { parseCib } from "../../provider/src/model/cib";
 import { cibWith } from "../model/fixtures";
 import { FakeCluster } from "../transaction/fakeCluster";

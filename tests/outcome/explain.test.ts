@@ -5,7 +5,7 @@ import {
   explainNotStarted,
   explainNotStopped,
   heldByOperator,
-} from "../../provider/src/cluster/outcome/explain";
+} from "../../provider/src/diagnosis/explain";
 import { parseStatus } from "../../provider/src/model/status";
 import { cibWith, fixture, suites } from "../model/fixtures";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { failedOf } from "../../provider/src/cluster/change/change";
-import { runsTogether } from "../../provider/src/cluster/outcome/start";
+import { failedOf } from "../../provider/src/operations/member";
+import { runsTogether } from "../../provider/src/cluster/await/start";
 import { parseStatus } from "../../provider/src/model/status";
 
 test("what Pacemaker has given up does not count as started, and what an operator has taken from it does", () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { stopResources } from "../../provider/src/cluster/change/stop";
-import { clusterOf } from "../../provider/src/cluster/nodes/members";
+import { stopResources } from "../../provider/src/operations/stop";
+import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 import { FakeCluster } from "../transaction/fakeCluster";
 
 test("what another change takes elsewhere and starts there is not waited for", async () => {

@@ -10,7 +10,7 @@ import {
   type Cib,
   type Primitive,
 } from "../../provider/src/model/cib";
-import { returnTo } from "../../provider/src/model/place";
+import { returnTo } from "../../provider/src/model/groupPosition";
 import {
   narrowed,
   narrowingMeta,
@@ -25,8 +25,8 @@ import {
   takeAwayByXml,
   takeOut,
   takeOutOfClone,
-} from "../../provider/src/model/taking";
-import { setMarks } from "../../provider/src/model/writing";
+} from "../../provider/src/model/removal";
+import { setMarks } from "../../provider/src/model/cibEdits";
 import {
   addRemoteNode,
   changeType,
@@ -57,7 +57,7 @@ import {
   takenOver,
   type Declared,
 } from "../../provider/src/plan/primitive";
-import { planMembers } from "../../provider/src/plan/standby";
+import { planMembers } from "../../provider/src/plan/hotStandby";
 import { planLevel, removeLevel } from "../../provider/src/plan/stonithLevel";
 import { planTag, removeTag } from "../../provider/src/plan/tag";
 

@@ -1,8 +1,8 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { parseCib } from "../../provider/src/model/cib";
-import { standbyOf } from "../../provider/src/model/standby";
-import { planMembers } from "../../provider/src/plan/standby";
+import { standbyOf } from "../../provider/src/model/hotStandby";
+import { planMembers } from "../../provider/src/plan/hotStandby";
 import { planPrimitive } from "../../provider/src/plan/primitive";
 import { cibWith } from "../model/fixtures";
 import { refusalBy } from "./refusal";

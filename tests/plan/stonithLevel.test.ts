@@ -6,7 +6,7 @@ import {
   removeLevel,
   type DeclaredLevel,
 } from "../../provider/src/plan/stonithLevel";
-import { takeAwayByXml } from "../../provider/src/model/taking";
+import { takeAwayByXml } from "../../provider/src/model/removal";
 import { cibWith } from "../model/fixtures";
 
 const cib = parseCib(

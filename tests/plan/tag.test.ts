@@ -1,7 +1,7 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { parseCib } from "../../provider/src/model/cib";
-import { forget, leaveTags } from "../../provider/src/model/taking";
+import { forget, leaveTags } from "../../provider/src/model/removal";
 import { planTag, removeTag, tagIn } from "../../provider/src/plan/tag";
 import { cibWith } from "../model/fixtures";
 

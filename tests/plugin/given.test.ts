@@ -10,7 +10,7 @@ import {
 import * as server from "@pulumi/pulumi/provider/server";
 import { Struct } from "google-protobuf/google/protobuf/struct_pb";
 import { provider } from "../../provider/src/plugin/provider";
-import { toldOf } from "../../provider/src/plugin/program";
+import { toldOf } from "../../provider/src/plugin/collectManifest";
 import { revealed, wrapped } from "../../provider/src/plugin/secrets";
 import { completeService } from "../../provider/src/plugin/service";
 import { configure } from "./configure";

@@ -3,13 +3,13 @@ import { newCluster } from "../resources/fakeSsh";
 import { listen } from "../resources/person";
 import assert from "node:assert/strict";
 import test from "node:test";
-import { readPreview } from "../../provider/src/cli/previewSteps";
-import { readState } from "../../provider/src/cli/stackState";
+import { readPreview } from "../../provider/src/commands/preview/steps";
+import { readState } from "../../provider/src/commands/stackState";
 import { provider } from "../../provider/src/plugin/provider";
 import { wrapped } from "../../provider/src/plugin/secrets";
 import { noted } from "../../provider/src/plugin/service";
 import { primitive } from "../../provider/src/provider";
-import { unknownValue } from "../../provider/src/resources/inputs";
+import { unknownValue } from "../../provider/src/lifecycle/schema";
 
 type Properties = Record<string, unknown>;
 

@@ -3,7 +3,7 @@ import { listen } from "../resources/person";
 import assert from "node:assert/strict";
 import test from "node:test";
 import { provider } from "../../provider/src/plugin/provider";
-import { unknownValue } from "../../provider/src/resources/inputs";
+import { unknownValue } from "../../provider/src/lifecycle/schema";
 import { completeService, noted } from "../../provider/src/plugin/service";
 import { configure } from "./configure";
 

@@ -3,8 +3,8 @@ import { newCluster } from "../resources/fakeSsh";
 import type { FakeCluster } from "../transaction/fakeCluster";
 import assert from "node:assert/strict";
 import test from "node:test";
-import { noteProgram } from "../../provider/src/cluster/change/handover";
-import { clusterOf } from "../../provider/src/cluster/nodes/members";
+import { noteProgram } from "../../provider/src/operations/handover";
+import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 import {
   floatingIp,
   postfixConfiguration,

@@ -7,7 +7,7 @@ import {
   masterServices,
 } from "../../provider/src/postfix/masterCf";
 import { buildOf, typesIn } from "../../provider/src/postfix/maps";
-import { mainOn, wantedOn } from "../../provider/src/postfix/wanted";
+import { mainOn, wantedOn } from "../../provider/src/postfix/desiredFiles";
 
 const main = `# See postconf(5)
 myhostname = node-01.example.org

@@ -12,8 +12,8 @@ import {
   editMaster,
   masterServices,
 } from "../../provider/src/postfix/masterCf";
-import { changedInputs } from "../../provider/src/resources/difference";
-import { postfixSchema } from "../../provider/src/resources/postfixInputs";
+import { changedInputs } from "../../provider/src/lifecycle/changedInputs";
+import { postfixSchema } from "../../provider/src/resources/files/postfixSchema";
 
 describe("main.cf", () => {
   const biff = { biff: "no" };

@@ -6,7 +6,7 @@ import {
   normalizeMap,
   withAliasColons,
 } from "../../provider/src/postfix/mapText";
-import { wantedOn } from "../../provider/src/postfix/wanted";
+import { wantedOn } from "../../provider/src/postfix/desiredFiles";
 
 describe("the text of a map", () => {
   for (const [what, given, written = given] of [

@@ -4,10 +4,10 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { asTable } from "../../provider/src/cli/queues";
-import { clusterOf } from "../../provider/src/cluster/nodes/members";
-import { findNode, isSameHost } from "../../provider/src/cluster/nodes/queues";
-import { PacemakerError } from "../../provider/src/errors";
+import { asTable } from "../../provider/src/commands/queues";
+import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
+import { findNode, isSameHost } from "../../provider/src/postfix/remote/queues";
+import { PacemakerError } from "../../provider/src/common/errors";
 import {
   countDrained,
   endDrain,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { describe } from "node:test";
-import { perNodeIn } from "../../provider/src/cli/perNode";
+import { perNodeIn } from "../../provider/src/commands/perNode";
 import { differences, type Setup } from "../../provider/src/postfix/sync";
 
 const certificate = readFileSync(

@@ -7,14 +7,14 @@ import {
   advanceScript,
   readAdvanced,
   withoutFailures,
-} from "../../provider/src/cluster/rehearsal/advance";
-import { withoutGone } from "../../provider/src/model/memories";
+} from "../../provider/src/preview/shadow/scheduler";
+import { withoutGone } from "../../provider/src/model/resourceHistory";
 import { runScript } from "../transaction/fakeCluster";
 import type { ClusterStatus } from "../../provider/src/model/status";
 import {
   endedOn,
   rewriteShown,
-} from "../../provider/src/cluster/rehearsal/units";
+} from "../../provider/src/preview/shadow/systemd";
 
 const memory = (id: string, ...operations: string[]) =>
   `<lrm_resource id="${id}" type="Dummy">${operations.join("")}</lrm_resource>`;

@@ -1,17 +1,17 @@
 import { newCluster } from "../resources/fakeSsh";
 import assert from "node:assert/strict";
 import { suite, test } from "node:test";
-import { clusterOf } from "../../provider/src/cluster/nodes/members";
+import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 import {
   equalNodes,
   leaderOf,
   withChoices,
-} from "../../provider/src/cluster/rehearsal/choices";
-import type { Effect } from "../../provider/src/cluster/rehearsal/effects";
-import type { Paper } from "../../provider/src/cluster/rehearsal/paper";
+} from "../../provider/src/preview/alternatives";
+import type { Effect } from "../../provider/src/preview/effects";
+import type { Paper } from "../../provider/src/preview/shadow/cluster";
 import { parsePlacement } from "../../provider/src/model/placement";
 import { infinity } from "../../provider/src/model/score";
-import type { Simulated } from "../../provider/src/model/simulated";
+import type { Simulated } from "../../provider/src/model/simulatedStatus";
 
 const beside = (id: string, rsc: string, withRsc: string, score = "INFINITY") =>
   `<rsc_colocation id="${id}" rsc="${rsc}" with-rsc="${withRsc}" score="${score}"/>`;

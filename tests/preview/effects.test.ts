@@ -6,8 +6,8 @@ import {
   effectsOf,
   isBeyond,
   wordsOf,
-} from "../../provider/src/cluster/rehearsal/effects";
-import type { SimulatedAction } from "../../provider/src/model/simulation";
+} from "../../provider/src/preview/effects";
+import type { SimulatedAction } from "../../provider/src/model/simulatedActions";
 import type { ResourceStatus } from "../../provider/src/model/status";
 
 const resources = (places: Record<string, string[]>) =>

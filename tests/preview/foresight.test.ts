@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import {
   describeForesight,
   listed,
-} from "../../provider/src/cluster/preview/foresight";
-import { movesOf } from "../../provider/src/cluster/preview/elsewhere";
+} from "../../provider/src/preview/transitionDiff";
+import { movesOf } from "../../provider/src/postfix/remote/moveWarnings";
 import { parseCib } from "../../provider/src/model/cib";
-import { parseSimulation } from "../../provider/src/model/simulation";
+import { parseSimulation } from "../../provider/src/model/simulatedActions";
 import { cibWith } from "../model/fixtures";
 
 const simulated = (...actions: string[]) =>

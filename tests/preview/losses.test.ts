@@ -1,12 +1,9 @@
 import assert from "node:assert/strict";
 import { suite, test } from "node:test";
-import { withLost } from "../../provider/src/cluster/rehearsal/advance";
-import { clusterOf } from "../../provider/src/cluster/nodes/members";
-import {
-  combinations,
-  lossesOn,
-} from "../../provider/src/cluster/rehearsal/losses";
-import type { Paper } from "../../provider/src/cluster/rehearsal/paper";
+import { withLost } from "../../provider/src/preview/shadow/scheduler";
+import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
+import { combinations, lossesOn } from "../../provider/src/preview/survival";
+import type { Paper } from "../../provider/src/preview/shadow/cluster";
 import { FakeCluster } from "../transaction/fakeCluster";
 
 /** The losses that are tried where corosync says this: which nodes, and whether the others have a quorum. */

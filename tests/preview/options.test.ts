@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import type { Cluster, Member } from "../../provider/src/cluster/nodes/members";
-import { refuseUnknownProperties } from "../../provider/src/cluster/preview/options";
-import type { Observation } from "../../provider/src/cluster/transaction/observe";
+import type { Cluster, Member } from "../../provider/src/cluster/nodes/nodeSet";
+import { refuseUnknownProperties } from "../../provider/src/cluster/preflight/properties";
+import type { Observation } from "../../provider/src/cluster/cibReader";
 import { parseCib } from "../../provider/src/model/cib";
 import { cibWith } from "../model/fixtures";
 

@@ -1,14 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  wordsOf,
-  type Effect,
-} from "../../provider/src/cluster/rehearsal/effects";
-import type { Moment } from "../../provider/src/cluster/rehearsal/paper";
+import { wordsOf, type Effect } from "../../provider/src/preview/effects";
+import type { Moment } from "../../provider/src/preview/shadow/cluster";
 import {
   withAssumedScores,
   withAwaitedPromotions,
-} from "../../provider/src/cluster/rehearsal/promotion";
+} from "../../provider/src/preview/shadow/promotion";
 import { parsePlacement } from "../../provider/src/model/placement";
 
 const cib = (attributes = "") => `<cib><configuration>

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Paper } from "../../provider/src/cluster/rehearsal/paper";
-import { lostFromSight } from "../../provider/src/cluster/rehearsal/unmanaged";
+import type { Paper } from "../../provider/src/preview/shadow/cluster";
+import { lostFromSight } from "../../provider/src/preview/unmanaged";
 import { cibWith } from "../model/fixtures";
 
 const address = (ip: string, more = "") =>

@@ -12,7 +12,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "node:test";
-import { pythonCommand } from "../../provider/src/python";
+import { pythonCommand } from "../../provider/src/common/python";
 
 const all = ["platform-python", "python3", "python3.11"];
 

@@ -13,10 +13,10 @@ import {
   lookAt,
   stageFiles,
 } from "../../provider/src/cluster/files/script";
-import { script as lintScript } from "../../provider/src/cluster/lint/questions";
-import { clusterOf } from "../../provider/src/cluster/nodes/members";
-import { takenElsewhere } from "../../provider/src/cluster/preview/taken";
-import { advanceScript } from "../../provider/src/cluster/rehearsal/advance";
+import { script as lintScript } from "../../provider/src/lint/collect/probe";
+import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
+import { takenElsewhere } from "../../provider/src/cluster/preflight/addresses";
+import { advanceScript } from "../../provider/src/preview/shadow/scheduler";
 import {
   readStaged,
   stagingScript,
@@ -27,7 +27,7 @@ import {
   pythonDialogue,
 } from "../../provider/src/postfix/dialogue";
 import { pythonSetup } from "../../provider/src/postfix/sync";
-import { pythonCommand } from "../../provider/src/python";
+import { pythonCommand } from "../../provider/src/common/python";
 import { createPool } from "../../provider/src/ssh/pool";
 import { readInSessions } from "../../provider/src/ssh/run";
 import { ensurePython36 } from "../../scripts/testing/python36";

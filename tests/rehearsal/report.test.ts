@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import { suite, test } from "node:test";
-import type { Moment, Paper } from "../../provider/src/cluster/rehearsal/paper";
-import { widthOf } from "../../provider/src/drawing";
-import { stoppedUnits } from "../../provider/src/cluster/rehearsal/units";
+import type { Moment, Paper } from "../../provider/src/preview/shadow/cluster";
+import { widthOf } from "../../provider/src/commands/format/svg";
+import { stoppedUnits } from "../../provider/src/preview/shadow/systemd";
 import type { ClusterStatus } from "../../provider/src/model/status";
-import { asMarkdown } from "../../provider/src/rehearsal/markdown";
-import { asPicture } from "../../provider/src/rehearsal/picture";
-import { reportOf } from "../../provider/src/rehearsal/report";
-import { asTable } from "../../provider/src/rehearsal/table";
+import { asMarkdown } from "../../provider/src/commands/preview/markdown";
+import { asPicture } from "../../provider/src/commands/preview/svg";
+import { reportOf } from "../../provider/src/commands/preview/report";
+import { asTable } from "../../provider/src/commands/preview/table";
 import {
   effectsIn,
   type Operation,
   type Rehearsed,
-} from "../../provider/src/resources/rehearsal";
+} from "../../provider/src/preview/dryRun";
 
 const moment = (places: Record<string, string[]>): Moment => ({
   text: "<cib/>",

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
-import { readPreview } from "../../provider/src/cli/previewSteps";
-import { reportBy } from "../../provider/src/cluster/report";
-import { noteUrn } from "../../provider/src/engine";
-import { tellChanged } from "../../provider/src/resources/changedSecrets";
-import { unknownValue } from "../../provider/src/resources/inputs";
+import { readPreview } from "../../provider/src/commands/preview/steps";
+import { reportBy } from "../../provider/src/common/reporter";
+import { noteUrn } from "../../provider/src/pulumi/engine";
+import { tellChanged } from "../../provider/src/preview/secrets";
+import { unknownValue } from "../../provider/src/lifecycle/schema";
 
 type Inputs = Record<string, unknown>;
 

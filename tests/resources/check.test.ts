@@ -9,7 +9,7 @@ import {
   stonithDevice,
   systemdResource,
 } from "../../provider/src/provider";
-import { postfixConfiguration } from "../../provider/src/resources/postfixConfiguration";
+import { postfixConfiguration } from "../../provider/src/resources/files/postfixConfiguration";
 
 type Properties = Record<string, unknown>;
 

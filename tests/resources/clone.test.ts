@@ -1,9 +1,9 @@
 import { newCluster } from "./fakeSsh";
 import test, { afterEach, beforeEach, mock } from "node:test";
 import assert from "node:assert/strict";
-import { clusterOf } from "../../provider/src/cluster/nodes/members";
-import { forgetObservations } from "../../provider/src/cluster/transaction/observe";
-import { PacemakerError } from "../../provider/src/errors";
+import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
+import { forgetObservations } from "../../provider/src/cluster/cibReader";
+import { PacemakerError } from "../../provider/src/common/errors";
 import { clone, primitive } from "../../provider/src/provider";
 
 beforeEach(() => {

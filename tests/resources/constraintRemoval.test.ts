@@ -5,7 +5,7 @@ import test from "node:test";
 import assert from "node:assert/strict";
 import { holdsIn } from "../../provider/src/model/holds";
 import { parseCib } from "../../provider/src/model/cib";
-import { clusterOf } from "../../provider/src/cluster/nodes/members";
+import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 import { locationConstraint, primitive } from "../../provider/src/provider";
 
 const person = listen();

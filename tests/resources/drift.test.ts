@@ -3,9 +3,9 @@ import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import "../../provider/src/provider";
-import { driftOf } from "../../provider/src/resources/drift";
-import { kindNamed } from "../../provider/src/resources/kinds";
-import type { ProviderName } from "../../provider/src/resources/shim";
+import { driftOf } from "../../provider/src/commands/status/drift";
+import { kindNamed } from "../../provider/src/lifecycle/registry";
+import type { ProviderName } from "../../provider/src/sdk/providerText";
 
 const declared = (kind: ProviderName, state: Record<string, unknown>) => ({
   name: String(state.resourceId),

@@ -3,9 +3,9 @@ import { listen } from "./person";
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { clusterOf } from "../../provider/src/cluster/nodes/members";
-import { forgetObservations } from "../../provider/src/cluster/transaction/observe";
-import { PacemakerError } from "../../provider/src/errors";
+import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
+import { forgetObservations } from "../../provider/src/cluster/cibReader";
+import { PacemakerError } from "../../provider/src/common/errors";
 import {
   alert,
   floatingIp,
@@ -14,8 +14,8 @@ import {
   systemdResource,
   tag,
 } from "../../provider/src/provider";
-import { noteDeclared } from "../../provider/src/resources/program";
-import { noteReplaced } from "../../provider/src/resources/replaced";
+import { noteDeclared } from "../../provider/src/manifest/manifest";
+import { noteReplaced } from "../../provider/src/lifecycle/replacements";
 
 const person = listen();
 

@@ -2,7 +2,7 @@
  * Puts a cluster in memory in the place of ssh, for the handlers of the provider's sources. Import it before anything
  * of the provider: what is loaded later finds this transport.
  */
-import { PacemakerError } from "../../provider/src/errors";
+import { PacemakerError } from "../../provider/src/common/errors";
 import * as ssh from "../../provider/src/ssh";
 import { FakeCluster } from "../transaction/fakeCluster";
 

@@ -2,9 +2,9 @@ import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import "../../provider/src/provider";
-import { PacemakerError } from "../../provider/src/errors";
-import { kindNamed } from "../../provider/src/resources/kinds";
-import { handlers } from "../../provider/src/resources/lifecycle";
+import { PacemakerError } from "../../provider/src/common/errors";
+import { kindNamed } from "../../provider/src/lifecycle/registry";
+import { handlers } from "../../provider/src/lifecycle/handlers";
 
 test("files are brought also where Pacemaker runs nowhere", async () => {
   const { cluster, connection } = newCluster();

@@ -8,7 +8,7 @@ import {
   resourceGroup,
   systemdResource,
 } from "../../provider/src/provider";
-import { PacemakerError } from "../../provider/src/errors";
+import { PacemakerError } from "../../provider/src/common/errors";
 
 /** What was written to the person during the test. */
 let told: string[];

@@ -1,13 +1,19 @@
 import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import test, { afterEach, describe } from "node:test";
-import type { Effect } from "../../provider/src/cluster/rehearsal/effects";
+import type { Effect } from "../../provider/src/preview/effects";
 import { parseCib } from "../../provider/src/model/cib";
 import { floatingIp, resourceGroup } from "../../provider/src/provider";
-import { beyondGate, mostFor } from "../../provider/src/resources/gate";
-import { excessesOf, isGated } from "../../provider/src/resources/judge";
-import { excessesBeside } from "../../provider/src/resources/limits";
-import type { Operation } from "../../provider/src/resources/rehearsal";
+import {
+  beyondGate,
+  mostFor,
+} from "../../provider/src/preview/disruption/error";
+import {
+  excessesOf,
+  isGated,
+} from "../../provider/src/preview/disruption/violations";
+import { excessesBeside } from "../../provider/src/preview/disruption/limits";
+import type { Operation } from "../../provider/src/preview/dryRun";
 
 const effect = (
   resource: string,

@@ -3,7 +3,7 @@ import { kinds } from "./kinds";
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import * as provider from "../../provider/src/provider";
-import type { Handlers } from "../../provider/src/resources/lifecycle";
+import type { Handlers } from "../../provider/src/lifecycle/handlers";
 import {
   goldens,
   resourcesOf,

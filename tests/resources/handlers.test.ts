@@ -5,14 +5,14 @@ import { failed } from "../transaction/fakeCluster";
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { providerText } from "../../provider/src/resources/shim";
+import { providerText } from "../../provider/src/sdk/providerText";
 import {
   floatingIp,
   resourceGroup,
   systemdResource,
 } from "../../provider/src/provider";
 import type { FakeCluster } from "../transaction/fakeCluster";
-import { PacemakerError } from "../../provider/src/errors";
+import { PacemakerError } from "../../provider/src/common/errors";
 
 /** The one command by which all that wait for their group are started. */
 const unstaging = (...ids: string[]): string => unstage(ids)[0]!.join(" ");

@@ -3,7 +3,7 @@
  * the provider.
  */
 import type { z } from "zod";
-import * as lifecycle from "../../provider/src/resources/lifecycle";
+import * as lifecycle from "../../provider/src/lifecycle/handlers";
 
 export interface KindParts {
   name: string;
@@ -19,5 +19,5 @@ const handlers: typeof lifecycle.handlers = (kind) => {
 };
 
 require.cache[
-  require.resolve("../../provider/src/resources/lifecycle")
+  require.resolve("../../provider/src/lifecycle/handlers")
 ]!.exports = { ...lifecycle, handlers };

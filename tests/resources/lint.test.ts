@@ -1,9 +1,12 @@
 import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import test, { afterEach, beforeEach, mock } from "node:test";
-import { clusterOf } from "../../provider/src/cluster/nodes/members";
+import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 import { resourceGroup, systemdResource } from "../../provider/src/provider";
-import { noteIgnored, tellTaken } from "../../provider/src/resources/lint";
+import {
+  noteIgnored,
+  tellTaken,
+} from "../../provider/src/preview/lintFindings";
 
 let told: string[];
 beforeEach(() => {

@@ -3,8 +3,8 @@ import { newCluster } from "./fakeSsh";
 import { listen } from "./person";
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { clusterOf } from "../../provider/src/cluster/nodes/members";
-import { forgetObservations } from "../../provider/src/cluster/transaction/observe";
+import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
+import { forgetObservations } from "../../provider/src/cluster/cibReader";
 import {
   floatingIp,
   resourceGroup,

@@ -2,15 +2,15 @@ import { newCluster } from "./fakeSsh";
 import { listen } from "./person";
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
-import { clusterOf } from "../../provider/src/cluster/nodes/members";
-import { forgetObservations } from "../../provider/src/cluster/transaction/observe";
+import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
+import { forgetObservations } from "../../provider/src/cluster/cibReader";
 import {
   floatingIp,
   locationConstraint,
   resourceGroup,
   systemdResource,
 } from "../../provider/src/provider";
-import { noteAwaited } from "../../provider/src/resources/program";
+import { noteAwaited } from "../../provider/src/manifest/manifest";
 
 type Properties = Record<string, unknown>;
 type State = { id: string; outs: Properties };

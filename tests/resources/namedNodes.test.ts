@@ -3,9 +3,9 @@ import { listen } from "./person";
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
 import * as provider from "../../provider/src/provider";
-import { unknownValue } from "../../provider/src/resources/inputs";
-import { noteDeclared } from "../../provider/src/resources/program";
-import { clusterOf } from "../../provider/src/cluster/nodes/members";
+import { unknownValue } from "../../provider/src/lifecycle/schema";
+import { noteDeclared } from "../../provider/src/manifest/manifest";
+import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 
 const person = listen();
 

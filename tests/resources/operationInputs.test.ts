@@ -2,8 +2,8 @@ import "./fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import "../../provider/src/provider";
-import { failuresOf, unknownValue } from "../../provider/src/resources/inputs";
-import { kindNamed } from "../../provider/src/resources/kinds";
+import { failuresOf, unknownValue } from "../../provider/src/lifecycle/schema";
+import { kindNamed } from "../../provider/src/lifecycle/registry";
 
 const failures = (operations: unknown) =>
   failuresOf(kindNamed("primitive")!.schema, {

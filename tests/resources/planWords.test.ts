@@ -3,17 +3,17 @@ import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import "../../provider/src/provider";
-import { clusterOf } from "../../provider/src/cluster/nodes/members";
-import { leaveToWholePlan } from "../../provider/src/cluster/preview/preview";
-import type { Effect } from "../../provider/src/cluster/rehearsal/effects";
-import type { Paper } from "../../provider/src/cluster/rehearsal/paper";
-import { observe } from "../../provider/src/cluster/transaction/observe";
-import { tellPlan } from "../../provider/src/resources/planWords";
+import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
+import { leaveToWholePlan } from "../../provider/src/preview/changePreview";
+import type { Effect } from "../../provider/src/preview/effects";
+import type { Paper } from "../../provider/src/preview/shadow/cluster";
+import { observe } from "../../provider/src/cluster/cibReader";
+import { tellPlan } from "../../provider/src/preview/messages";
 import type {
   Operation,
   Outcome,
   Rehearsed,
-} from "../../provider/src/resources/rehearsal";
+} from "../../provider/src/preview/dryRun";
 import { listen } from "./person";
 
 const person = listen();

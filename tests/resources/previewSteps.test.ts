@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "node:test";
-import { readPreview } from "../../provider/src/cli/previewSteps";
-import { readStates } from "../../provider/src/cli/stackState";
+import { readPreview } from "../../provider/src/commands/preview/steps";
+import { readStates } from "../../provider/src/commands/stackState";
 
 const type = (kind: string) => `pulumi-nodejs:dynamic/pacemaker:${kind}`;
 const urn = (kind: string, name: string) =>

@@ -12,9 +12,9 @@ import {
   resourceGroup,
   systemdResource,
 } from "../../provider/src/provider";
-import { clusterOf } from "../../provider/src/cluster/nodes/members";
+import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 import { transact } from "../../provider/src/cluster/transaction/transact";
-import { isDeclared } from "../../provider/src/resources/program";
+import { isDeclared } from "../../provider/src/manifest/manifest";
 
 const person = listen();
 

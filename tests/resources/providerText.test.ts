@@ -19,7 +19,7 @@ const kinds = [
   ...(["StonithDevice", "StonithLevel", "Tag", "AclRole", "Alert"] as const),
 ];
 
-/** What every state holds of a resource's provider, for ever: see provider/src/resources/shim.ts. */
+/** What every state holds of a resource's provider, for ever: see provider/src/sdk/providerText.ts. */
 const golden = (kind: (typeof kinds)[number]): string =>
   readFileSync(join(__dirname, "fixtures", `${kind}.provider.txt`), "utf8");
 

@@ -2,16 +2,16 @@
 import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { clusterOf } from "../../provider/src/cluster/nodes/members";
-import { forgetObservations } from "../../provider/src/cluster/transaction/observe";
+import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
+import { forgetObservations } from "../../provider/src/cluster/cibReader";
 import { clone, primitive, resourceGroup } from "../../provider/src/provider";
-import { unknownValue } from "../../provider/src/resources/inputs";
+import { unknownValue } from "../../provider/src/lifecycle/schema";
 import {
   declaredToSurvive,
   rehearseProgram,
   type Operation,
-} from "../../provider/src/resources/rehearsal";
-import type { ProviderName } from "../../provider/src/resources/shim";
+} from "../../provider/src/preview/dryRun";
+import type { ProviderName } from "../../provider/src/sdk/providerText";
 import { listen } from "./person";
 
 const person = listen();

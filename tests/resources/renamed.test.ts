@@ -2,14 +2,14 @@ import { newCluster } from "./fakeSsh";
 import { listen } from "./person";
 import assert from "node:assert/strict";
 import test, { mock } from "node:test";
-import { clusterOf } from "../../provider/src/cluster/nodes/members";
-import { noteUrn } from "../../provider/src/engine";
-import { PacemakerError } from "../../provider/src/errors";
+import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
+import { noteUrn } from "../../provider/src/pulumi/engine";
+import { PacemakerError } from "../../provider/src/common/errors";
 import { floatingIp } from "../../provider/src/provider";
 import {
   connectionNow,
   noteOfProgram,
-} from "../../provider/src/resources/ofProgram";
+} from "../../provider/src/manifest/codec";
 
 listen();
 

@@ -2,12 +2,12 @@ import { newCluster } from "./fakeSsh";
 import { stopsSlowly } from "./slow";
 import test, { afterEach, beforeEach, describe, mock } from "node:test";
 import assert from "node:assert/strict";
-import { noteBereft } from "../../provider/src/cluster/change/waiting";
-import { clusterOf } from "../../provider/src/cluster/nodes/members";
-import { announce } from "../../provider/src/cluster/transaction/announce";
+import { noteBereft } from "../../provider/src/operations/restore";
+import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
+import { announce } from "../../provider/src/cluster/transaction/batchSlots";
 import { parseCib } from "../../provider/src/model/cib";
-import type { Connection } from "../../provider/src/connection";
-import { noteUrn } from "../../provider/src/engine";
+import type { Connection } from "../../provider/src/common/connection";
+import { noteUrn } from "../../provider/src/pulumi/engine";
 import { cibWith } from "../model/fixtures";
 import {
   floatingIp,

@@ -2,7 +2,7 @@ import { newCluster } from "./fakeSsh";
 import { listen } from "./person";
 import assert from "node:assert/strict";
 import test from "node:test";
-import { PacemakerError } from "../../provider/src/errors";
+import { PacemakerError } from "../../provider/src/common/errors";
 import {
   locationConstraint,
   resourceDefaults,

@@ -4,9 +4,9 @@ import { test } from "node:test";
 import "../../provider/src/provider";
 import { parseCib } from "../../provider/src/model/cib";
 import { planConstraint } from "../../provider/src/plan/constraint";
-import { declaredConstraint } from "../../provider/src/resources/constraintInputs";
-import { failuresOf } from "../../provider/src/resources/inputs";
-import { kindNamed } from "../../provider/src/resources/kinds";
+import { declaredConstraint } from "../../provider/src/resources/constraints/inputs";
+import { failuresOf } from "../../provider/src/lifecycle/schema";
+import { kindNamed } from "../../provider/src/lifecycle/registry";
 import { dummy } from "../adopt/primitives";
 import { cibWith } from "../model/fixtures";
 

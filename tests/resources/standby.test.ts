@@ -3,8 +3,8 @@ import { listen } from "./person";
 import { stopsSlowly } from "./slow";
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
-import { clusterOf } from "../../provider/src/cluster/nodes/members";
-import { announce } from "../../provider/src/cluster/transaction/announce";
+import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
+import { announce } from "../../provider/src/cluster/transaction/batchSlots";
 import {
   floatingIp,
   resourceGroup,

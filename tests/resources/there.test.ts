@@ -2,13 +2,13 @@
 import test from "node:test";
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { clusterOf } from "../../provider/src/cluster/nodes/members";
+import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 import { transact } from "../../provider/src/cluster/transaction/transact";
-import { PacemakerError } from "../../provider/src/errors";
+import { PacemakerError } from "../../provider/src/common/errors";
 import {
   transactWhenThere,
   untilThere,
-} from "../../provider/src/resources/there";
+} from "../../provider/src/operations/dependencies";
 import { FakeCluster } from "../transaction/fakeCluster";
 
 const handle = (fake: FakeCluster) => clusterOf(fake.connection, fake.open);

@@ -4,7 +4,7 @@ import { listen } from "./person";
 import { failed, type FakeNode } from "../transaction/fakeCluster";
 import test from "node:test";
 import assert from "node:assert/strict";
-import { PacemakerError } from "../../provider/src/errors";
+import { PacemakerError } from "../../provider/src/common/errors";
 import { systemdResource } from "../../provider/src/provider";
 
 const person = listen();

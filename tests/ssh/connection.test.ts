@@ -1,8 +1,8 @@
 import test from "node:test";
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { portOf, userOf } from "../../provider/src/connection";
-import { connectionSchema } from "../../provider/src/connectionSchema";
+import { portOf, userOf } from "../../provider/src/common/connection";
+import { connectionSchema } from "../../provider/src/common/connectionSchema";
 import { makeKey } from "./keys";
 
 const key = makeKey();

@@ -4,7 +4,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import fc from "fast-check";
-import type { Connection } from "../../provider/src/connection";
+import type { Connection } from "../../provider/src/common/connection";
 import type { Host } from "../../provider/src/ssh";
 import { createPool } from "../../provider/src/ssh/pool";
 import { relay, type Listener } from "./fake";

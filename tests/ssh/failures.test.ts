@@ -5,9 +5,9 @@ import { generateKeyPairSync } from "node:crypto";
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 import { join } from "node:path";
-import type { Connection } from "../../provider/src/connection";
+import type { Connection } from "../../provider/src/common/connection";
 import { agentOf } from "../../provider/src/ssh/agent";
-import type { Bounds } from "../../provider/src/ssh/bounds";
+import type { Bounds } from "../../provider/src/ssh/timeouts";
 import { createPool } from "../../provider/src/ssh/pool";
 import {
   answer,

@@ -3,11 +3,11 @@ import assert from "node:assert/strict";
 import { execFile, spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import type { Connection } from "../../provider/src/connection";
-import { run } from "../../provider/src/cli/run";
+import type { Connection } from "../../provider/src/common/connection";
+import { run } from "../../provider/src/commands/run";
 import { endpointOf } from "../../provider/src/ssh/endpoint";
 import { createPool } from "../../provider/src/ssh/pool";
-import { presentedKey } from "../../provider/src/ssh/presented";
+import { presentedKey } from "../../provider/src/ssh/presentedKeys";
 import { listen, startFake } from "./fake";
 import { makeKey } from "./keys";
 import { startSshd, type Sshd } from "./sshd";
@@ -93,7 +93,7 @@ describe("host-keys", () => {
   });
 
   test("is a program that ends by itself, with help and exit codes", async () => {
-    const main = join(__dirname, "../../provider/src/cli/main.ts");
+    const main = join(__dirname, "../../provider/src/commands/main.ts");
     const start = (...argv: string[]) =>
       promisify(execFile)(process.execPath, ["--import", "tsx", main, ...argv]);
     const [help, own, keys, wrong] = await Promise.all([

@@ -1,6 +1,6 @@
 import test from "node:test";
 import assert from "node:assert/strict";
-import type { Connection } from "../../provider/src/connection";
+import type { Connection } from "../../provider/src/common/connection";
 import { withLines } from "../../provider/src/ssh/armor";
 import { identityOf } from "../../provider/src/ssh/identity";
 import { makeKey } from "./keys";

@@ -1,4 +1,4 @@
-import type { Connection } from "../../provider/src/connection";
+import type { Connection } from "../../provider/src/common/connection";
 
 /** A connection through as many jump hosts, all the same. By default nothing listens there. */
 export function chainOf(

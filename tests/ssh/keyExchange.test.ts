@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import test, { type TestContext } from "node:test";
 import { endpointOf } from "../../provider/src/ssh/endpoint";
 import { createPool } from "../../provider/src/ssh/pool";
-import { presentedKey } from "../../provider/src/ssh/presented";
+import { presentedKey } from "../../provider/src/ssh/presentedKeys";
 import { writeFileSync } from "node:fs";
 import { getDiffieHellman } from "node:crypto";
 import { join } from "node:path";

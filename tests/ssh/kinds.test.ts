@@ -1,7 +1,7 @@
 import test from "node:test";
 import assert from "node:assert/strict";
-import type { Connection } from "../../provider/src/connection";
-import type { ErrorKind } from "../../provider/src/errors";
+import type { Connection } from "../../provider/src/common/connection";
+import type { ErrorKind } from "../../provider/src/common/errors";
 import { createPool } from "../../provider/src/ssh/pool";
 import { answer, startFake, type FakeOptions } from "./fake";
 import { makeKey } from "./keys";

@@ -11,7 +11,7 @@ import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { Socket } from "node:net";
 import { join } from "node:path";
-import type { Connection } from "../../provider/src/connection";
+import type { Connection } from "../../provider/src/common/connection";
 import { createPool } from "../../provider/src/ssh/pool";
 import { relay } from "./fake";
 import { makeKey, run, scratch } from "./keys";

@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
-import type { Connection } from "../../provider/src/connection";
-import { PacemakerError, type ErrorKind } from "../../provider/src/errors";
-import { BOUNDS, type Bounds } from "../../provider/src/ssh/bounds";
+import type { Connection } from "../../provider/src/common/connection";
+import {
+  PacemakerError,
+  type ErrorKind,
+} from "../../provider/src/common/errors";
+import { BOUNDS, type Bounds } from "../../provider/src/ssh/timeouts";
 
 /** Bounds that let a test of a wait end soon. */
 export const SHORT: Bounds = {

@@ -2,7 +2,7 @@ import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { chmodSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Connection } from "../../provider/src/connection";
+import type { Connection } from "../../provider/src/common/connection";
 import { endpointOf } from "../../provider/src/ssh/endpoint";
 import {
   algorithmsFor,

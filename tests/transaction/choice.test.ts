@@ -1,9 +1,12 @@
 import test from "node:test";
 import assert from "node:assert/strict";
-import { observe } from "../../provider/src/cluster/transaction/observe";
-import { lookAround } from "../../provider/src/cluster/outcome/situation";
-import { clusterOf, memberOn } from "../../provider/src/cluster/nodes/members";
-import { PacemakerError, type ErrorKind } from "../../provider/src/errors";
+import { observe } from "../../provider/src/cluster/cibReader";
+import { lookAround } from "../../provider/src/diagnosis/inspectCluster";
+import { clusterOf, memberOn } from "../../provider/src/cluster/nodes/nodeSet";
+import {
+  PacemakerError,
+  type ErrorKind,
+} from "../../provider/src/common/errors";
 import { FakeCluster, failed, type FakeNode } from "./fakeCluster";
 
 const handle = (fake: FakeCluster) => clusterOf(fake.connection, fake.open);

@@ -2,11 +2,11 @@
 import test from "node:test";
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { clusterOf } from "../../provider/src/cluster/nodes/members";
+import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 import {
   changeBegins,
   expectChange,
-} from "../../provider/src/cluster/transaction/expected";
+} from "../../provider/src/cluster/transaction/batchWindow";
 import { transact } from "../../provider/src/cluster/transaction/transact";
 import { FakeCluster } from "./fakeCluster";
 

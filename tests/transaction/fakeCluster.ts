@@ -10,8 +10,8 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Connection } from "../../provider/src/connection";
-import type { PacemakerError } from "../../provider/src/errors";
+import type { Connection } from "../../provider/src/common/connection";
+import type { PacemakerError } from "../../provider/src/common/errors";
 import { parseXml } from "../../provider/src/model/xml";
 import type {
   Exec,

@@ -1,13 +1,13 @@
 /** A change that needs what another one makes travels with it. */
 import test from "node:test";
 import assert from "node:assert/strict";
-import { clusterOf } from "../../provider/src/cluster/nodes/members";
+import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 import type { Plan } from "../../provider/src/cluster/transaction/changes";
 import {
   transact,
   transactWith,
 } from "../../provider/src/cluster/transaction/transact";
-import { PacemakerError } from "../../provider/src/errors";
+import { PacemakerError } from "../../provider/src/common/errors";
 import { FakeCluster } from "./fakeCluster";
 
 const handle = (fake: FakeCluster) => clusterOf(fake.connection, fake.open);

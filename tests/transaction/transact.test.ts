@@ -1,16 +1,16 @@
 import test from "node:test";
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { clusterOf } from "../../provider/src/cluster/nodes/members";
-import { announce } from "../../provider/src/cluster/transaction/announce";
+import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
+import { announce } from "../../provider/src/cluster/transaction/batchSlots";
 import type { Plan } from "../../provider/src/cluster/transaction/changes";
 import {
   pushCount,
   untilPushed,
   type Observation,
-} from "../../provider/src/cluster/transaction/observe";
+} from "../../provider/src/cluster/cibReader";
 import { transact } from "../../provider/src/cluster/transaction/transact";
-import { PacemakerError } from "../../provider/src/errors";
+import { PacemakerError } from "../../provider/src/common/errors";
 import { FakeCluster, failed, type FakeNode } from "./fakeCluster";
 
 const handle = (fake: FakeCluster) => clusterOf(fake.connection, fake.open);

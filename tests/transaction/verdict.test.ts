@@ -3,7 +3,7 @@ import { describe, test } from "node:test";
 import {
   addedErrors,
   referenceCib,
-} from "../../provider/src/cluster/transaction/verdict";
+} from "../../provider/src/cluster/transaction/verifyCib";
 
 const duplicate = (id: string) => `Operation ${id} is duplicate of o1`;
 const noDevice =

@@ -1,22 +1,22 @@
 import { describe, test } from "node:test";
 import assert from "node:assert/strict";
-import { clusterOf } from "../../provider/src/cluster/nodes/members";
-import { waitFor } from "../../provider/src/cluster/outcome/wait";
-import { cloneSettles } from "../../provider/src/cluster/outcome/clone";
-import { untilQuiet } from "../../provider/src/cluster/outcome/quiet";
+import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
+import { waitFor } from "../../provider/src/cluster/await/wait";
+import { cloneSettles } from "../../provider/src/cluster/await/clone";
+import { untilQuiet } from "../../provider/src/cluster/await/idle";
 import {
   runsTogether,
   startedOn,
-} from "../../provider/src/cluster/outcome/start";
+} from "../../provider/src/cluster/await/start";
 import {
   observe,
   observeRecent,
   observeShared,
   observeStatus,
-} from "../../provider/src/cluster/transaction/observe";
+} from "../../provider/src/cluster/cibReader";
 import { transact } from "../../provider/src/cluster/transaction/transact";
 import { setMeta } from "../../provider/src/pcs/commands";
-import { PacemakerError } from "../../provider/src/errors";
+import { PacemakerError } from "../../provider/src/common/errors";
 import type { ClusterStatus } from "../../provider/src/model/status";
 import { FakeCluster, failed } from "./fakeCluster";
 

@@ -6,7 +6,7 @@ import test from "node:test";
 import assert from "node:assert/strict";
 import type * as pulumi from "@pulumi/pulumi";
 import { z } from "zod";
-import { inputsOf, withDefaults } from "../../provider/src/resources/define";
+import { inputsOf, withDefaults } from "../../provider/src/lifecycle/define";
 
 interface Args {
   colour: pulumi.Input<string>;

@@ -15,8 +15,8 @@ import {
   constraintInputs,
   declaredConstraint,
   setInputs,
-} from "../resources/constraintInputs";
-import type { ProviderName } from "../resources/shim";
+} from "../resources/constraints/inputs";
+import type { ProviderName } from "../sdk/providerText";
 import { isDeclaration, type Found, type Inputs } from "./declaration";
 import { fitted } from "./fit";
 import { plainValue } from "./spelling";

@@ -1,4 +1,4 @@
-import type { ProviderName } from "../resources/shim";
+import type { ProviderName } from "../sdk/providerText";
 
 /** What a resource of this package is given, without the connection and its id: plain, as its handlers see it. */
 export type Inputs = Readonly<Record<string, unknown>>;

@@ -1,9 +1,9 @@
 /** Inputs as a kind of resource takes them: the kind's own schema says what they may be, and what is the default. */
 import { isDeepStrictEqual } from "node:util";
 import "../provider";
-import { withDefaults } from "../resources/define";
-import { kindNamed } from "../resources/kinds";
-import type { ProviderName } from "../resources/shim";
+import { withDefaults } from "../lifecycle/define";
+import { kindNamed } from "../lifecycle/registry";
+import type { ProviderName } from "../sdk/providerText";
 import type { Declaration, Found, Inputs } from "./declaration";
 
 /** No node is asked: any connection does. */

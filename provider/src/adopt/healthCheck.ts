@@ -1,6 +1,6 @@
 /** The objects of a health check, as the input `healthCheck` of an SmtpStack declares them. */
 import { isDeepStrictEqual } from "node:util";
-import { validateHealthCheck } from "../components/healthCheck";
+import { validateHealthCheck } from "../sdk/components/healthCheck";
 import {
   banConstraint,
   checkAgent,
@@ -8,7 +8,7 @@ import {
 } from "../model/healthCheck";
 import { checkOperations } from "../model/healthCheckOperations";
 import type { Lookup } from "../model/lookup";
-import { cloneOf } from "../model/standby";
+import { cloneOf } from "../model/hotStandby";
 import type { Declaration, Inputs } from "./declaration";
 import { omit } from "./spelling";
 

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Cib } from "../model/cib";
 import { indexById } from "../model/lookup";
-import { bindingsOf, cloneOf, isBinding } from "../model/standby";
+import { bindingsOf, cloneOf, isBinding } from "../model/hotStandby";
 import { utilizationOf } from "../plan/primitive";
 import { hotMeta } from "../postfix/hotStandby";
 import type { Found } from "./declaration";

@@ -11,7 +11,11 @@ import {
 import { withHealthChecks } from "./healthCheck";
 import { hotStacksIn } from "./hotStack";
 import type { AgentActions } from "./operations";
-import { alertDeclarations, roleDeclarations, tagDeclarations } from "./others";
+import {
+  alertDeclarations,
+  roleDeclarations,
+  tagDeclarations,
+} from "./skipped";
 import type { Section } from "./program";
 import { resourcesIn } from "./resources";
 import {

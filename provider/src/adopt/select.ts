@@ -7,7 +7,7 @@ import {
 } from "../model/cib";
 import { isHealthCheck } from "../model/healthCheck";
 import { indexBy, indexById } from "../model/lookup";
-import { cloneOf } from "../model/standby";
+import { cloneOf } from "../model/hotStandby";
 import type { Adopted } from "./index";
 import type { Declaration, Undeclared } from "./declaration";
 

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { indexBy, indexById } from "../model/lookup";
 import { hotMeta } from "../postfix/hotStandby";
-import { usualInterval } from "../resources/common";
+import { usualInterval } from "../lifecycle/commonSchema";
 import type { Declaration, Inputs } from "./declaration";
 import {
   asHealthCheck,

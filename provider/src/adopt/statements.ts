@@ -5,7 +5,7 @@ import type { Declaration, Inputs } from "./declaration";
 import { withAgentLeft } from "./healthCheck";
 import { typedOptions } from "./typedOptions";
 import { indexBy } from "../model/lookup";
-import { cloneOf } from "../model/standby";
+import { cloneOf } from "../model/hotStandby";
 import { stacksIn, type Stack } from "./stack";
 
 /** One `new` of the program. */

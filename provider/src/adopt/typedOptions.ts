@@ -1,10 +1,10 @@
 /** The options of agents that the class Primitive knows by name: a program that gives others does not compile. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { shipped } from "../shipped";
+import { shipped } from "../common/nodeScripts";
 import type { Inputs } from "./declaration";
 
-const folder = join(__dirname, "../resources/classes");
+const folder = join(__dirname, "../sdk");
 
 /** As the package ships its types, or as they stand in the repository. */
 const file = existsSync(join(folder, "agentOptions.d.ts"))

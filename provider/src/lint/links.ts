@@ -1,5 +1,5 @@
 /** What constraints bind together, whatever way they say it. */
-import { orders, type Order } from "../cluster/outcome/reasons/dependencies";
+import { orders, type Order } from "../diagnosis/causes/dependencies";
 import { isFencing } from "../model/cib";
 import { temporary, type Constraint } from "../model/constraints";
 import { isClone } from "../model/inherited";

@@ -1,4 +1,4 @@
-import { PacemakerError } from "../errors";
+import { PacemakerError } from "../common/errors";
 import type { Cib, Primitive } from "./cib";
 import { isLinkLocal, sameAddress } from "./network";
 

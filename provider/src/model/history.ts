@@ -1,4 +1,4 @@
-import { withoutInstance } from "./simulated";
+import { withoutInstance } from "./simulatedStatus";
 import { child, children, parseXml, type XmlElement } from "./xml";
 
 /** An operation that a node remembers: of each resource the last start or stop, its monitors, and the last failure. */

@@ -7,7 +7,7 @@ import { createHash } from "node:crypto";
 import { addConstraint, deleteByXPath, type PcsCommand } from "../pcs/commands";
 import type { Cib } from "./cib";
 import { holdIdPattern } from "./constraints";
-import { wordsFor } from "./writing";
+import { wordsFor } from "./cibEdits";
 import { renderXml, type XmlElement } from "./xml";
 
 /**

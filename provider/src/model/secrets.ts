@@ -1,5 +1,5 @@
 /** What in a configuration may be a secret: it stands in no program, and in no comment of one. */
-import { isSecretName } from "../secretNames";
+import { isSecretName } from "../common/secretNames";
 
 /** What a secret is called within a value, such as MYSQL_PWD. */
 const word =

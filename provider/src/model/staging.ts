@@ -1,7 +1,7 @@
 import type { Cib, Primitive } from "./cib";
 import { clearMeta, type PcsCommand } from "../pcs/commands";
 import { indexBy, type Lookup } from "./lookup";
-import { setMarks } from "./writing";
+import { setMarks } from "./cibEdits";
 
 /**
  * A staged resource stands in the configuration, but waits for somebody of ours to start it. Pacemaker has one way to say

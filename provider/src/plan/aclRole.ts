@@ -1,7 +1,7 @@
-import { PacemakerError } from "../errors";
+import { PacemakerError } from "../common/errors";
 import type { Cib } from "../model/cib";
 import { configurationOf } from "../model/settings";
-import { freeId } from "../model/writing";
+import { freeId } from "../model/cibEdits";
 import { child, children, type XmlElement } from "../model/xml";
 import {
   deleteByXPath,

@@ -2,7 +2,7 @@ import { holdsSecret } from "../model/secrets";
 import type { Cib } from "../model/cib";
 import { configurationOf, readSet, type SettingSet } from "../model/settings";
 import { sameText, sameValue } from "../model/values";
-import { freeId } from "../model/writing";
+import { freeId } from "../model/cibEdits";
 import { child, children, type XmlElement } from "../model/xml";
 import {
   deleteByXPath,

@@ -1,11 +1,11 @@
 /** A clone as it is declared against the one that is there. */
-import { PacemakerError } from "../errors";
+import { PacemakerError } from "../common/errors";
 import { contentOf, tagOf, type Cib } from "../model/cib";
 import { stagedMark, unstage } from "../model/staging";
-import { forget, leaveTags, takeOutOfClone } from "../model/taking";
-import { parentProblem } from "../model/understood";
-import { released, waitingMark } from "../model/waiting";
-import { setAttributes, setMarks } from "../model/writing";
+import { forget, leaveTags, takeOutOfClone } from "../model/removal";
+import { parentProblem } from "../model/unsupported";
+import { released, waitingMark } from "../model/waitingMark";
+import { setAttributes, setMarks } from "../model/cibEdits";
 import { sameValue } from "../model/values";
 import { indexBy, indexById, type Lookup } from "../model/lookup";
 import { renamed } from "../model/references";

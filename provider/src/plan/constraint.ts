@@ -2,7 +2,7 @@
  * A constraint as it is declared against the one that is there. It is written as XML: each version of pcs takes scores, roles
  * and rules in another spelling, and none changes a constraint where it stands.
  */
-import { PacemakerError } from "../errors";
+import { PacemakerError } from "../common/errors";
 import type { Cib, Constraint } from "../model/cib";
 import { temporary } from "../model/constraints";
 import { indexById } from "../model/lookup";
@@ -10,9 +10,9 @@ import { renamed } from "../model/references";
 import { parseRule, sameRule, withIds } from "../model/ruleLanguage";
 import { spellRule } from "../model/ruleText";
 import { parseScore } from "../model/score";
-import { released } from "../model/waiting";
+import { released } from "../model/waitingMark";
 import { parseBoolean, roleOf } from "../model/values";
-import { freeId, wordsFor } from "../model/writing";
+import { freeId, wordsFor } from "../model/cibEdits";
 import {
   child,
   children,

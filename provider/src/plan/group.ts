@@ -1,8 +1,8 @@
-import { PacemakerError } from "../errors";
+import { PacemakerError } from "../common/errors";
 import type { Cib, Group } from "../model/cib";
-import { parentProblem } from "../model/understood";
-import { waitingMark } from "../model/waiting";
-import { setAttributes, setMarks } from "../model/writing";
+import { parentProblem } from "../model/unsupported";
+import { waitingMark } from "../model/waitingMark";
+import { setAttributes, setMarks } from "../model/cibEdits";
 import {
   addToGroup,
   removeFromGroup,

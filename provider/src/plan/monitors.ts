@@ -1,5 +1,5 @@
 /** Decides which recurring monitor in the CIB each declared monitor stands for. A resource has one monitor per role. */
-import { PacemakerError } from "../errors";
+import { PacemakerError } from "../common/errors";
 import type { Operation, Primitive } from "../model/cib";
 import { parseDuration } from "../model/duration";
 import { roleOf } from "../model/values";

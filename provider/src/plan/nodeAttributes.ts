@@ -1,4 +1,4 @@
-import { PacemakerError } from "../errors";
+import { PacemakerError } from "../common/errors";
 import type { Cib } from "../model/cib";
 import { nodeNames } from "../model/nodeNames";
 import {
@@ -7,7 +7,7 @@ import {
   type NodeSettings,
   type SettingSet,
 } from "../model/settings";
-import { freeId } from "../model/writing";
+import { freeId } from "../model/cibEdits";
 import {
   addRemoteNode,
   changePair,

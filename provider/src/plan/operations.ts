@@ -1,8 +1,8 @@
-import { PacemakerError } from "../errors";
+import { PacemakerError } from "../common/errors";
 import type { Cib, Operation, Primitive } from "../model/cib";
 import { sameDuration } from "../model/duration";
 import { sameValue } from "../model/values";
-import { freeId, wordsFor } from "../model/writing";
+import { freeId, wordsFor } from "../model/cibEdits";
 import { renderXml, type XmlElement } from "../model/xml";
 import {
   addOperation,

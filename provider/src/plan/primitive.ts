@@ -1,9 +1,9 @@
-import { PacemakerError } from "../errors";
+import { PacemakerError } from "../common/errors";
 import type { Cib, Primitive } from "../model/cib";
-import { refuseParent } from "../model/understood";
+import { refuseParent } from "../model/unsupported";
 import { respelledOptions, sameOption } from "../model/options";
 import { sameText, sameValue, type Comparison } from "../model/values";
-import { setAttributes, setMarks } from "../model/writing";
+import { setAttributes, setMarks } from "../model/cibEdits";
 import {
   clearMeta,
   createPrimitive,
@@ -11,7 +11,7 @@ import {
   withSecrets,
   type PcsCommand,
 } from "../pcs/commands";
-import { waitingMark } from "../model/waiting";
+import { waitingMark } from "../model/waitingMark";
 import { children, type XmlElement } from "../model/xml";
 import {
   operationChanges,

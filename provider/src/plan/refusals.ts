@@ -1,5 +1,5 @@
 /** What forbids an object of any kind to be made, or to be taken over. */
-import { PacemakerError } from "../errors";
+import { PacemakerError } from "../common/errors";
 import type { Cib } from "../model/cib";
 
 /**

@@ -1,4 +1,4 @@
-import { PacemakerError } from "../errors";
+import { PacemakerError } from "../common/errors";
 import type { Cib } from "../model/cib";
 import { nodeNames } from "../model/nodeNames";
 import { configurationOf } from "../model/settings";
@@ -9,7 +9,7 @@ import {
   type FencingTarget,
   type PcsCommand,
 } from "../pcs/commands";
-import { freeId } from "../model/writing";
+import { freeId } from "../model/cibEdits";
 import { refuseTaken } from "./refusals";
 
 /** A level of the fencing topology as a program declares it. */

@@ -1,4 +1,4 @@
-import { PacemakerError } from "../errors";
+import { PacemakerError } from "../common/errors";
 import type { Cib } from "../model/cib";
 import { indexBy, type Lookup } from "../model/lookup";
 import { configurationOf } from "../model/settings";

@@ -1,5 +1,5 @@
 /** Names and values of ours among others' in one place: what is declared is set, and what was before comes back. */
-import { PacemakerError } from "../errors";
+import { PacemakerError } from "../common/errors";
 import { sameValue } from "../model/values";
 
 type Values = Readonly<Record<string, string>>;

@@ -1,8 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { ConstructResult } from "@pulumi/pulumi/provider";
-import { SmtpStack, type SmtpStackArgs } from "../components/smtpStack";
+import { SmtpStack, type SmtpStackArgs } from "../sdk/components/smtpStack";
 import { configuredConnection } from "./configuration";
-import { schema } from "./package";
+import { schema } from "./schema";
 import { configuredVersion } from "./service";
 
 const postfixParts = ["main", "master", "maps", "tls", "files", "trial"];

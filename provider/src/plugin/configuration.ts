@@ -1,11 +1,11 @@
 /** The provider's own configuration, which stands in the state as a resource does. */
 import type { CheckResult } from "@pulumi/pulumi/provider";
 import { unknownValue, unwrapRpcSecret } from "@pulumi/pulumi/runtime/rpc";
-import type { Connection } from "../connection";
-import type { Properties } from "../resources/boundary";
-import { connectionSecrets } from "../resources/classes/connection";
-import { markSecrets } from "../resources/classes/secrets";
-import { jumpHostRefusal } from "../resources/jumpHosts";
+import type { Connection } from "../common/connection";
+import type { Properties } from "../lifecycle/boundary";
+import { connectionSecrets } from "../sdk/connection";
+import { markSecrets } from "../sdk/secrets";
+import { jumpHostRefusal } from "../lifecycle/jumpHosts";
 import { isObject, withoutNull, wrapped } from "./secrets";
 import { configuredText } from "./service";
 

@@ -1,7 +1,7 @@
 /** The plugin that serves programs in any language: Pulumi runs it as pulumi-resource-pacemaker. */
 import { main } from "@pulumi/pulumi/provider";
-import { registerWithPlugin } from "../resources/classes/registration";
-import { schema, version } from "./package";
+import { registerWithPlugin } from "../sdk/registration";
+import { schema, version } from "./schema";
 import { provider } from "./provider";
 import { completeService } from "./service";
 

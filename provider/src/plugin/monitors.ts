@@ -3,10 +3,10 @@
  * `operations.monitor`. The generated SDKs type `operations` as a map of maps, so no list may appear there.
  */
 import { isRpcSecret, unwrapRpcSecret } from "@pulumi/pulumi/runtime/rpc";
-import type { Properties } from "../resources/boundary";
-import { holdsUnknown } from "../resources/inputs";
-import { kindNamed } from "../resources/kinds";
-import { kindOf } from "./kinds";
+import type { Properties } from "../lifecycle/boundary";
+import { holdsUnknown } from "../lifecycle/schema";
+import { kindNamed } from "../lifecycle/registry";
+import { kindOf } from "./typeTokens";
 import { isObject, wrapped } from "./secrets";
 
 /** Whether resources of a type, such as "Primitive", have the input `monitors`. */

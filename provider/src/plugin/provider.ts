@@ -2,23 +2,23 @@ import { isDeepStrictEqual } from "node:util";
 import type { Inputs } from "@pulumi/pulumi";
 import type { Provider } from "@pulumi/pulumi/provider";
 import { unwrapRpcSecret } from "@pulumi/pulumi/runtime/rpc";
-import type { Connection } from "../connection";
-import { noteUrn } from "../engine";
+import type { Connection } from "../common/connection";
+import { noteUrn } from "../pulumi/engine";
 import {
   atBoundary,
   marked,
   quiet,
   type Properties,
-} from "../resources/boundary";
-import { noConnection } from "../resources/classes/connection";
-import { markSecrets } from "../resources/classes/secrets";
-import type { CheckFailure } from "../resources/inputs";
-import { jumpHostRefusal } from "../resources/jumpHosts";
-import { monitorsFailures } from "../resources/operationInputs";
-import { withMonitorsInOperations } from "../resources/storedMonitors";
+} from "../lifecycle/boundary";
+import { noConnection } from "../sdk/connection";
+import { markSecrets } from "../sdk/secrets";
+import type { CheckFailure } from "../lifecycle/schema";
+import { jumpHostRefusal } from "../lifecycle/jumpHosts";
+import { monitorsFailures } from "../resources/primitives/operationsSchema";
+import { withMonitorsInOperations } from "../lifecycle/storedMonitors";
 import { constructed } from "./components";
-import { stateOfFound, withSecrets } from "./imported";
-import { servedFor, typeIn } from "./kinds";
+import { stateOfFound, withSecrets } from "./importState";
+import { servedFor, typeIn } from "./typeTokens";
 import {
   hasListInOperations,
   secretPlaces,
@@ -33,7 +33,7 @@ import {
   noteMade,
   noteStaying,
   toldOf,
-} from "./program";
+} from "./collectManifest";
 import {
   revealed,
   withoutNull,

@@ -1,5 +1,5 @@
-import { runPython } from "../python";
-import { shipped } from "../shipped";
+import { runPython } from "../common/python";
+import { shipped } from "../common/nodeScripts";
 
 /** Has Postfix's own tools check a configuration. Its arguments are the folder, and the parameters that are declared. */
 export const checkScript = (): string =>

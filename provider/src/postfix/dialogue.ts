@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
-import { shipped } from "../shipped";
+import { shipped } from "../common/nodeScripts";
 
 /** What a mail service must show to who talks to it. */
 export interface Expectations {

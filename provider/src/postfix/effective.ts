@@ -1,5 +1,5 @@
 /** What is in effect in a folder with Postfix's configuration, according to the node's postconf. */
-import { PacemakerError } from "../errors";
+import { PacemakerError } from "../common/errors";
 import {
   hotParameters,
   notHotError,

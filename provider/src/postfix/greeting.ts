@@ -1,6 +1,6 @@
 /** The quick test of whether Postfix answers at an address, which greeting.py makes on a node. */
-import { pythonCommand } from "../python";
-import { shipped } from "../shipped";
+import { pythonCommand } from "../common/python";
+import { shipped } from "../common/nodeScripts";
 import { answerSeconds } from "./dialogue";
 import { findFolder, servicesOf } from "./instance";
 

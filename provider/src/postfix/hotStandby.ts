@@ -1,5 +1,5 @@
 import { isIP, isIPv6 } from "node:net";
-import { PacemakerError } from "../errors";
+import { PacemakerError } from "../common/errors";
 import { sameAddress } from "../model/network";
 import { joinFields, overridesOf } from "./masterCf";
 import { expandReferences } from "./references";

@@ -1,7 +1,7 @@
-import { PacemakerError } from "../errors";
+import { PacemakerError } from "../common/errors";
 import type { Build, WantedFile } from "../model/files";
-import { runPython } from "../python";
-import { shipped } from "../shipped";
+import { runPython } from "../common/python";
+import { shipped } from "../common/nodeScripts";
 
 /** The types that postmap builds a file for, and how that is called: postmap(1), DATABASE_README. */
 const endings: Readonly<Record<string, string>> = {

@@ -1,7 +1,7 @@
 /** The Postfix services of a CIB that run with an address. */
 import { heldAddress } from "../model/addresses";
 import type { Cib, Primitive } from "../model/cib";
-import { standbyOf } from "../model/standby";
+import { standbyOf } from "../model/hotStandby";
 import { instanceOf, usualInstance } from "./instance";
 
 export interface PostfixStack {

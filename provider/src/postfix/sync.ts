@@ -1,5 +1,5 @@
 import { X509Certificate } from "node:crypto";
-import { shipped } from "../shipped";
+import { shipped } from "../common/nodeScripts";
 import { findFolder } from "./instance";
 import { differingNames, type MainChanges } from "./mainCf";
 

@@ -4,33 +4,37 @@ import {
   cleanUpFailures,
   tryEverywhere,
   freeLeftAlone,
-} from "../cluster/change/change";
-import { abandon, reclaim } from "../cluster/change/abandoned";
-import { warn } from "../cluster/report";
-import { leaveDisabled } from "../cluster/change/move";
-import { keepRole, noteBereft, noteDisabled } from "../cluster/change/waiting";
-import { holdDependents } from "../cluster/change/holdDependents";
-import { warnOfReferences } from "../cluster/change/references";
-import { sayingWhatStays, stopResources } from "../cluster/change/stop";
-import { untilItsTurn } from "../cluster/change/stopOrder";
-import { clusterOf, type Cluster } from "../cluster/nodes/members";
+} from "../operations/member";
+import { abandon, reclaim } from "../operations/abandonedGroup";
+import { warn } from "../common/reporter";
+import { leaveDisabled } from "../operations/leaveGroup";
+import { keepRole, noteBereft, noteDisabled } from "../operations/restore";
+import { holdDependents } from "../operations/holdDependents";
+import { warnOfReferences } from "../operations/references";
+import { sayingWhatStays, stopResources } from "../operations/stop";
+import { untilItsTurn } from "../operations/deleteOrder";
+import { clusterOf, type Cluster } from "../cluster/nodes/nodeSet";
 import type { ClusterStatus } from "../model/status";
-import { cloneSettles, instancesOf } from "../cluster/outcome/clone";
-import { startedOn } from "../cluster/outcome/start";
-import { foretell } from "../cluster/preview/preview";
+import { cloneSettles, instancesOf } from "../cluster/await/clone";
+import { startedOn } from "../cluster/await/start";
+import { foretell } from "../preview/changePreview";
 import {
   observeRecent,
   observeShared,
   type Observation,
-} from "../cluster/transaction/observe";
+} from "../cluster/cibReader";
 import type { Plan } from "../cluster/transaction/changes";
 import { transact } from "../cluster/transaction/transact";
-import { isPartOnly, leavesCloneContentOut, previewWasSeen } from "../engine";
-import { PacemakerError } from "../errors";
+import {
+  isPartOnly,
+  leavesCloneContentOut,
+  previewWasSeen,
+} from "../pulumi/engine";
+import { PacemakerError } from "../common/errors";
 import { contentOf, type Cib } from "../model/cib";
 import { isDisabled, isStaged, unstage } from "../model/staging";
-import { waitingOn } from "../model/waiting";
-import { setAttributes } from "../model/writing";
+import { waitingOn } from "../model/waitingMark";
+import { setAttributes } from "../model/cibEdits";
 import type { PcsCommand } from "../pcs/commands";
 import {
   planClone,
@@ -39,19 +43,25 @@ import {
   type DeclaredClone,
 } from "../plan/clone";
 import { readAttributes } from "../plan/primitive";
-import type { CloneArgs, CloneOutputs } from "./classes/clone";
-import { gateSchema, objectSchema } from "./common";
-import { define, inputsOf } from "./define";
-import { asStrings, attributes, flag, id } from "./inputs";
-import { keptOf } from "./kept";
-import { awaits, isAwaited, isDeclared, isOwnOn, noteArrived } from "./program";
+import type { CloneArgs, CloneOutputs } from "../sdk/clone";
+import { gateSchema, objectSchema } from "../lifecycle/commonSchema";
+import { define, inputsOf } from "../lifecycle/define";
+import { asStrings, attributes, flag, id } from "../lifecycle/schema";
+import { keptOf } from "../lifecycle/ignoredInputs";
+import {
+  awaits,
+  isAwaited,
+  isDeclared,
+  isOwnOn,
+  noteArrived,
+} from "../manifest/manifest";
 import {
   isMadeAnew,
   replacedId,
   sameObject,
   withoutReplaced,
-} from "./replaced";
-import { thereSeconds, untilThere } from "./there";
+} from "../lifecycle/replacements";
+import { thereSeconds, untilThere } from "../operations/dependencies";
 
 const schema = inputsOf<CloneArgs<pulumi.Input<string>>>()({
   ...objectSchema,

@@ -1,6 +1,6 @@
 import { constants } from "node:os";
 import type { ClientChannel } from "ssh2";
-import { OUTPUT_LIMIT, type Bounds } from "./bounds";
+import { OUTPUT_LIMIT, type Bounds } from "./timeouts";
 import type { Client } from "./client";
 import type { SshError } from "./failures";
 

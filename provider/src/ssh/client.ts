@@ -4,8 +4,8 @@ import {
   type AuthHandlerMiddleware,
   type ConnectConfig,
 } from "ssh2";
-import type { PacemakerError } from "../errors";
-import type { Bounds } from "./bounds";
+import type { PacemakerError } from "../common/errors";
+import type { Bounds } from "./timeouts";
 import type { Endpoint } from "./endpoint";
 import {
   earlyClose,

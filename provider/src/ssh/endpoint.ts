@@ -1,6 +1,11 @@
 import { createHash } from "node:crypto";
 import { isIPv6 } from "node:net";
-import { agentSocketOf, portOf, userOf, type Connection } from "../connection";
+import {
+  agentSocketOf,
+  portOf,
+  userOf,
+  type Connection,
+} from "../common/connection";
 
 /** One ssh server to connect to. */
 export interface Endpoint {

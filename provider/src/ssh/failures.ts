@@ -1,5 +1,5 @@
-import { PacemakerError } from "../errors";
-import { seconds, type Bounds } from "./bounds";
+import { PacemakerError } from "../common/errors";
+import { seconds, type Bounds } from "./timeouts";
 import type { Endpoint } from "./endpoint";
 import type { LoginRecord } from "./identity";
 

@@ -4,8 +4,8 @@ import {
   type AnyAuthMethod,
   type ParsedKey,
 } from "ssh2";
-import { agentSocketOf, type Connection } from "../connection";
-import { PacemakerError } from "../errors";
+import { agentSocketOf, type Connection } from "../common/connection";
+import { PacemakerError } from "../common/errors";
 import { agentOf } from "./agent";
 import { withLines } from "./armor";
 import type { Endpoint } from "./endpoint";

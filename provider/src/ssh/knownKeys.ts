@@ -1,4 +1,4 @@
-import type { Connection } from "../connection";
+import type { Connection } from "../common/connection";
 import { endpointOf } from "./endpoint";
 import { algorithmsFor, keyLine } from "./hostKey";
 import { knownTypes, loadTrust } from "./trust";

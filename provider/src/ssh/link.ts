@@ -1,4 +1,4 @@
-import { CHANNELS } from "./bounds";
+import { CHANNELS } from "./timeouts";
 import type { Client } from "./client";
 import type { Login, Way } from "./command";
 import type { Session } from "./session";

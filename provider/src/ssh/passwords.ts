@@ -1,4 +1,4 @@
-import { deferred, type Deferred } from "../deferred";
+import { deferred, type Deferred } from "../common/deferred";
 
 /** What became of one password of one user, for all hosts of a connection: they often share accounts, and those lock. */
 export interface Password {

@@ -1,6 +1,6 @@
-import type { Connection } from "../connection";
-import { PacemakerError, type ErrorKind } from "../errors";
-import { BOUNDS, type Bounds } from "./bounds";
+import type { Connection } from "../common/connection";
+import { PacemakerError, type ErrorKind } from "../common/errors";
+import { BOUNDS, type Bounds } from "./timeouts";
 import { login, type Client } from "./client";
 import { warnOnce } from "./debug";
 import {

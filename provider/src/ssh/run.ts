@@ -1,6 +1,6 @@
-import type { Connection } from "../connection";
-import { PacemakerError, type ErrorKind } from "../errors";
-import { OUTPUT_LIMIT, seconds, type Bounds } from "./bounds";
+import type { Connection } from "../common/connection";
+import { PacemakerError, type ErrorKind } from "../common/errors";
+import { OUTPUT_LIMIT, seconds, type Bounds } from "./timeouts";
 import { runLine, type Outcome } from "./channel";
 import {
   commandLine,

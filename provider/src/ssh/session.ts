@@ -1,6 +1,6 @@
 import type { ClientChannel } from "ssh2";
-import { pythonCommand } from "../python";
-import { shipped } from "../shipped";
+import { pythonCommand } from "../common/python";
+import { shipped } from "../common/nodeScripts";
 import type { Outcome } from "./channel";
 import type { Client } from "./client";
 import type { Login } from "./command";

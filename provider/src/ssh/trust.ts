@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import type { Connection } from "../connection";
-import { PacemakerError } from "../errors";
+import type { Connection } from "../common/connection";
+import { PacemakerError } from "../common/errors";
 import {
   algorithmsFor,
   fingerprint,

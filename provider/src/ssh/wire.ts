@@ -1,7 +1,7 @@
 import { connect as connectTcp } from "node:net";
 import type { Duplex } from "node:stream";
-import { PacemakerError } from "../errors";
-import { seconds, type Bounds } from "./bounds";
+import { PacemakerError } from "../common/errors";
+import { seconds, type Bounds } from "./timeouts";
 import type { Client } from "./client";
 import type { Endpoint } from "./endpoint";
 import { socketFailure, stageTimeout, type SshError } from "./failures";

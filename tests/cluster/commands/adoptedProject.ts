@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import type { Lab } from "../../../lab";
-import type { Report } from "../../../provider/src/rehearsal/report";
+import type { Report } from "../../../provider/src/commands/preview/report";
 import {
   configuration,
   epoch,

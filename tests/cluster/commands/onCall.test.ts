@@ -5,8 +5,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { inNamespace } from "../../../lab";
-import type { Answers } from "../../../provider/src/onCall/answer";
-import type { StatusReport } from "../../../provider/src/onCall/status";
+import type { Answers } from "../../../provider/src/commands/explain/answer";
+import type { StatusReport } from "../../../provider/src/commands/status/status";
 import {
   eventually,
   makeProject,

@@ -1,13 +1,13 @@
 /** What the product says of resources that do not run, asked as its user's commands ask, and how a test makes such causes. */
 import assert from "node:assert/strict";
 import { execOnNode, type Lab } from "../../../lab";
-import { lookForCauses } from "../../../provider/src/cluster/outcome/causes";
-import { explainNotStarted } from "../../../provider/src/cluster/outcome/explain";
+import { lookForCauses } from "../../../provider/src/diagnosis/collectEvidence";
+import { explainNotStarted } from "../../../provider/src/diagnosis/explain";
 import {
   clusterOf,
   type Cluster,
-} from "../../../provider/src/cluster/nodes/members";
-import { observe } from "../../../provider/src/cluster/transaction/observe";
+} from "../../../provider/src/cluster/nodes/nodeSet";
+import { observe } from "../../../provider/src/cluster/cibReader";
 
 /** The lab's cluster, as a user's commands reach it, without ssh between. */
 export function clusterAs(lab: Lab, user = "root"): Cluster {

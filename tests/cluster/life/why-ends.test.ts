@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { stopNode } from "../../../lab";
-import { removePrimitive } from "../../../provider/src/cluster/change/remove";
+import { removePrimitive } from "../../../provider/src/operations/delete";
 import { eventually, onLab, onNode, statuses, suitesOr } from "../harness";
 import { causes, clusterAs, commandsIn, dummy, meta, modify } from "./causes";
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { transact } from "../../../provider/src/cluster/transaction/transact";
-import type { PacemakerError } from "../../../provider/src/errors";
+import type { PacemakerError } from "../../../provider/src/common/errors";
 import { setMeta } from "../../../provider/src/pcs/commands";
-import { observe } from "../../../provider/src/cluster/transaction/observe";
+import { observe } from "../../../provider/src/cluster/cibReader";
 import {
   eventually,
   isControllerIdle,

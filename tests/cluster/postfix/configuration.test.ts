@@ -9,7 +9,7 @@ import {
   waitOnline,
   type Lab,
 } from "../../../lab";
-import { pythonCommand } from "../../../provider/src/python";
+import { pythonCommand } from "../../../provider/src/common/python";
 import { shown as shownCommand } from "../../../provider/src/ssh/command";
 import {
   eventually,

@@ -4,9 +4,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { execOnNode, labReset, type Lab } from "../../../lab";
-import { clusterOf } from "../../../provider/src/cluster/nodes/members";
-import { reportBy } from "../../../provider/src/cluster/report";
-import { postfixConfiguration } from "../../../provider/src/resources/postfixConfiguration";
+import { clusterOf } from "../../../provider/src/cluster/nodes/nodeSet";
+import { reportBy } from "../../../provider/src/common/reporter";
+import { postfixConfiguration } from "../../../provider/src/resources/files/postfixConfiguration";
 import { bringUp, eventually, onNode, suitesOr } from "../harness";
 
 const [key, cert] = ["key", "cert"].map((what) =>

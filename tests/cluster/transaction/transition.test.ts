@@ -6,14 +6,14 @@ import {
   advanceStaged,
   readAdvanced,
   withLost,
-} from "../../../provider/src/cluster/rehearsal/advance";
+} from "../../../provider/src/preview/shadow/scheduler";
 import {
   continued,
   readStaged,
   stagingScript,
 } from "../../../provider/src/cluster/transaction/stage";
 import { parseCib } from "../../../provider/src/model/cib";
-import { parseSimulation } from "../../../provider/src/model/simulation";
+import { parseSimulation } from "../../../provider/src/model/simulatedActions";
 import { parseStatus } from "../../../provider/src/model/status";
 import { descendants, parseXml } from "../../../provider/src/model/xml";
 import { cibText, onLab, suitesOr } from "../harness";

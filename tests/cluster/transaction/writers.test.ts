@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { clusterOf } from "../../../provider/src/cluster/nodes/members";
+import { clusterOf } from "../../../provider/src/cluster/nodes/nodeSet";
 import { transact } from "../../../provider/src/cluster/transaction/transact";
 import { setMeta } from "../../../provider/src/pcs/commands";
 import { execOnNode } from "../../../lab";

@@ -13,13 +13,13 @@ import {
   waitOnline,
   type Lab,
 } from "../../../lab";
-import { observe } from "../../../provider/src/cluster/transaction/observe";
+import { observe } from "../../../provider/src/cluster/cibReader";
 import {
   clusterOf,
   type Cluster,
-} from "../../../provider/src/cluster/nodes/members";
-import type { Connection } from "../../../provider/src/connection";
-import { PacemakerError } from "../../../provider/src/errors";
+} from "../../../provider/src/cluster/nodes/nodeSet";
+import type { Connection } from "../../../provider/src/common/connection";
+import { PacemakerError } from "../../../provider/src/common/errors";
 import type { Host } from "../../../provider/src/ssh/exec";
 import { createPool, type Pool } from "../../../provider/src/ssh/pool";
 import { answer, listen, startFake, type FakeOptions } from "../../ssh/fake";

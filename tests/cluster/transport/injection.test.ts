@@ -8,7 +8,7 @@ import {
 } from "../../../provider/src/cluster/transaction/stage";
 import { createPrimitive } from "../../../provider/src/pcs/commands";
 import { parseXml, type XmlElement } from "../../../provider/src/model/xml";
-import { metaAttributes } from "../../../provider/src/resources/inputs";
+import { metaAttributes } from "../../../provider/src/lifecycle/schema";
 import { cibText, configuration, onEveryNode } from "../harness";
 import { onTransportLab } from "./lab";
 

@@ -174,7 +174,7 @@ onTransportLab("a first host that fails", (lab) => {
     const { hosts, user, privateKey } = labConnection(lab());
     const main = join(
       project.dir,
-      "node_modules/pulumi-pacemaker/dist/cli/main.js",
+      "node_modules/pulumi-pacemaker/dist/commands/main.js",
     );
     const printed = await runInLab(
       lab(),

@@ -2,7 +2,7 @@
 import type { WantedFile } from "../../model/files";
 import { fullName } from "../../model/unit";
 import { instanceOf } from "../../postfix/instance";
-import { shipped } from "../../shipped";
+import { shipped } from "../../common/nodeScripts";
 
 /** The unit cannot be started again while the script runs, so the script is ended after this many seconds. */
 const reportSeconds = 10;

@@ -1,7 +1,7 @@
 /** Whether systemd knows the main process of a service, without which it does not notice a crash. */
 import { fullName } from "../../model/unit";
 import { instanceFunctions, instanceOf } from "../../postfix/instance";
-import { systemctl } from "../nodes/inspect";
+import { systemctl } from "../systemd/inspect";
 
 /**
  * - `known`: systemd knows it, or will at the next start.

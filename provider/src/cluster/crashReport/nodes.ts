@@ -1,13 +1,13 @@
 /** Compares, installs and removes the files of `reportCrashes` on every node. */
-import { PacemakerError } from "../../errors";
+import { PacemakerError } from "../../common/errors";
 import { fullName } from "../../model/unit";
 import { isDone, planFiles, type FilesPlan } from "../../plan/files";
 import { instanceOf } from "../../postfix/instance";
-import { lookEverywhere, type FilesNode } from "../files/everywhere";
+import { lookEverywhere, type FilesNode } from "../files/inspect";
 import { inWords, rollOut } from "../files/rollout";
 import { deleteFiles } from "../files/script";
-import { systemctl } from "../nodes/inspect";
-import type { Cluster } from "../nodes/members";
+import { systemctl } from "../systemd/inspect";
+import type { Cluster } from "../nodes/nodeSet";
 import { crashReportFiles, dropInFolder } from "./dropIn";
 import {
   findMaster,

@@ -1,8 +1,8 @@
 /** Deletes files from every node. */
-import { PacemakerError } from "../../errors";
-import type { Cluster } from "../nodes/members";
-import { warn } from "../report";
-import { lookEverywhere } from "./everywhere";
+import { PacemakerError } from "../../common/errors";
+import type { Cluster } from "../nodes/nodeSet";
+import { warn } from "../../common/reporter";
+import { lookEverywhere } from "./inspect";
 import { inWords } from "./rollout";
 import { deleteFiles } from "./script";
 

@@ -1,9 +1,9 @@
-import { PacemakerError } from "../../errors";
+import { PacemakerError } from "../../common/errors";
 import type { Build, WantedFile } from "../../model/files";
-import { asPacemakerError } from "../nodes/members";
-import { indent } from "../report";
+import { asPacemakerError } from "../nodes/nodeSet";
+import { indent } from "../../common/reporter";
 import { quoteArgv } from "../../ssh";
-import type { FilesNode } from "./everywhere";
+import type { FilesNode } from "./inspect";
 import {
   commitFiles,
   finishFiles,

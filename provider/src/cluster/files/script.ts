@@ -1,10 +1,10 @@
-import { PacemakerError } from "../../errors";
+import { PacemakerError } from "../../common/errors";
 import type { Build, SeenFile, WantedFile } from "../../model/files";
-import { findPython, pythonCommand } from "../../python";
-import { shipped } from "../../shipped";
+import { findPython, pythonCommand } from "../../common/python";
+import { shipped } from "../../common/nodeScripts";
 import type { Host } from "../../ssh";
 import { refuseOldPacemaker } from "../nodes/version";
-import { indent } from "../report";
+import { indent } from "../../common/reporter";
 
 /** What a command on a node said, and how it ended. */
 export interface Report {

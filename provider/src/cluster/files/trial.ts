@@ -1,5 +1,5 @@
-import { PacemakerError } from "../../errors";
-import { indent, type Tell } from "../report";
+import { PacemakerError } from "../../common/errors";
+import { indent, type Tell } from "../../common/reporter";
 import type { NodeRollout } from "./rollout";
 import { probeService, type Finding } from "./script";
 

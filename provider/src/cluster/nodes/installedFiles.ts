@@ -1,7 +1,7 @@
 /** What `healthCheck` and `reportCrashes` have installed on the nodes. Any login user can ask. */
 import { createHash } from "node:crypto";
 import { agentFiles } from "../../postfix/healthCheck/agentFiles";
-import { reachEach, type Cluster, type Member } from "./members";
+import { reachEach, type Cluster, type Member } from "./nodeSet";
 
 /** Returns the nodes where a file of the agent is missing or is not that of this version. Nodes that do not answer are left out. */
 export async function nodesWithOtherAgent(

@@ -1,7 +1,7 @@
-import { PacemakerError } from "../../errors";
+import { PacemakerError } from "../../common/errors";
 import type { ClusterStatus } from "../../model/status";
-import { reachEach, type Cluster, type Member, type Reach } from "./members";
-import { warn, type Tell } from "../report";
+import { reachEach, type Cluster, type Member, type Reach } from "./nodeSet";
+import { warn, type Tell } from "../../common/reporter";
 
 /**
  * The members that can be worked on. A node that the cluster knows to be offline is left out and named, unless only its

@@ -1,7 +1,7 @@
-import { PacemakerError, type ErrorKind } from "../../errors";
+import { PacemakerError, type ErrorKind } from "../../common/errors";
 import type { ExecResult } from "../../ssh";
-import { indent } from "../report";
-import type { Member } from "./members";
+import { indent } from "../../common/reporter";
+import type { Member } from "./nodeSet";
 
 const cibadmin = "/usr/sbin/cibadmin";
 

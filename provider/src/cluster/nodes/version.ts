@@ -1,5 +1,5 @@
 /** Refuses a Pacemaker that is older than 2.1: its crm_simulate, for one, prints no XML. */
-import { PacemakerError } from "../../errors";
+import { PacemakerError } from "../../common/errors";
 import type { Host } from "../../ssh";
 
 const oldestVersion = "2.1";

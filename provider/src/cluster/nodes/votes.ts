@@ -1,5 +1,5 @@
 import { parseVotes, type Votes } from "../../model/votes";
-import type { Member } from "./members";
+import type { Member } from "./nodeSet";
 
 /** Asks a node for the votes; undefined where it does not tell them. */
 export async function votesOf(member: Member): Promise<Votes | undefined> {

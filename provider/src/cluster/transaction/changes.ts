@@ -1,16 +1,11 @@
-import { within } from "../../deferred";
-import { PacemakerError } from "../../errors";
+import { within } from "../../common/deferred";
+import { PacemakerError } from "../../common/errors";
 import type { Cib } from "../../model/cib";
 import type { PcsCommand } from "../../pcs/commands";
-import type { Cluster } from "../nodes/members";
-import { patience, type Announcement } from "./announce";
-import type { Observation } from "./observe";
-import {
-  begin,
-  takenBack,
-  type Preparation,
-  type Prepared,
-} from "./preparation";
+import type { Cluster } from "../nodes/nodeSet";
+import { patience, type Announcement } from "./batchSlots";
+import type { Observation } from "../cibReader";
+import { begin, takenBack, type Preparation, type Prepared } from "./preCommit";
 
 /**
  * What to change, given what is there. Pure: it runs again whenever the cluster moved on meanwhile.

@@ -1,14 +1,17 @@
 import { randomBytes } from "node:crypto";
-import { PacemakerError } from "../../errors";
+import { PacemakerError } from "../../common/errors";
 import { cibadminWord, shown, type PcsCommand } from "../../pcs/commands";
-import type { Foresight } from "../preview/foresight";
+import type { Foresight } from "../../preview/transitionDiff";
 import { propertyNames } from "../../model/propertyNames";
-import { parseSimulation, type SimulatedAction } from "../../model/simulation";
+import {
+  parseSimulation,
+  type SimulatedAction,
+} from "../../model/simulatedActions";
 import { quoteArgv } from "../../ssh";
-import { indent } from "../report";
-import { shipped } from "../../shipped";
+import { indent } from "../../common/reporter";
+import { shipped } from "../../common/nodeScripts";
 import { file, ownFolder, sectionsOf, unable } from "./script";
-import { addedErrors, referenceCib } from "./verdict";
+import { addedErrors, referenceCib } from "./verifyCib";
 
 /** How a staging script begins and ends. */
 const begin = "# Applies commands to a copy of the configuration.\n{\n";

@@ -1,19 +1,19 @@
-import { deferred } from "../../deferred";
-import { PacemakerError } from "../../errors";
+import { deferred } from "../../common/deferred";
+import { PacemakerError } from "../../common/errors";
 import {
   type Observation,
   observe,
   observeRecent,
   push,
   sameConfiguration,
-} from "./observe";
-import { loseMember, type Cluster } from "../nodes/members";
+} from "../cibReader";
+import { loseMember, type Cluster } from "../nodes/nodeSet";
 import { objectsIn } from "../../model/cib";
-import { keptOn } from "../outcome/known";
-import { warn } from "../report";
-import { noteMade, takenAway, tellTakenAway } from "./again";
-import { gather } from "./announce";
-import { stageAnywhere, type StagedOn } from "./anywhere";
+import { keptOn } from "../await/activeNode";
+import { warn } from "../../common/reporter";
+import { noteMade, takenAway, tellTakenAway } from "./replay";
+import { gather } from "./batchSlots";
+import { stageAnywhere, type StagedOn } from "./stageOnAnyNode";
 import {
   confirm,
   dependsOn,
@@ -25,7 +25,7 @@ import {
   type ChangeOptions,
   type Plan,
 } from "./changes";
-import { untilBegun } from "./expected";
+import { untilBegun } from "./batchWindow";
 import {
   heldBack,
   holdBack,
@@ -34,7 +34,7 @@ import {
   ownerOf,
   planTogether,
   type Planned,
-} from "./together";
+} from "./batchPlan";
 
 /** How often a change is planned anew because somebody else changed the configuration at the same time. */
 const plans = 10;

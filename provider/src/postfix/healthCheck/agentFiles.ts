@@ -1,8 +1,8 @@
 /** The files of a health check's OCF agent, as they are installed on the nodes. */
 import { posix } from "node:path";
 import { agentProvider } from "../../model/healthCheck";
-import { runPython } from "../../python";
-import { shipped } from "../../shipped";
+import { runPython } from "../../common/python";
+import { shipped } from "../../common/nodeScripts";
 
 const libraries = `/usr/lib/ocf/lib/${agentProvider}`;
 const modules = ["__main__.py", "cluster.py", "probe.py"];

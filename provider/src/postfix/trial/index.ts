@@ -1,7 +1,7 @@
 import type { Finding, Trial } from "../../cluster/files/trial";
-import type { Tell } from "../../cluster/report";
-import { pythonCommand } from "../../python";
-import { shipped } from "../../shipped";
+import type { Tell } from "../../common/reporter";
+import { pythonCommand } from "../../common/python";
+import { shipped } from "../../common/nodeScripts";
 
 /** Makes modules of the sources in its first argument, and calls `main` of the last one. Nothing is installed. */
 const loader = `import json, sys, types

@@ -1,0 +1,118 @@
+import { drill, type DrillOptions } from "./run";
+import { clusterOf } from "../../cluster/nodes/nodeSet";
+import type { Connection } from "../../common/connection";
+import { asJson, asText, kinds, type Kind } from "./report";
+import { asSvg } from "./svg";
+import { command, wholeNumber, type Output } from "../command";
+import { connectionOptions, withConnection } from "../connection";
+import { writeText } from "../files";
+import { untilInterrupted } from "../interrupt";
+import { WrongUsage } from "../usage";
+
+interface DrillArguments extends Omit<DrillOptions, "tell" | "signal"> {
+  readonly json: boolean;
+  /** Where the picture goes. */
+  readonly svg?: string | undefined;
+}
+
+export const drillCommand = command({
+  usage: "[--kind KIND] [--group ID] [--svg FILE] [CONNECTION]",
+  help: `drill makes one fault on the node that runs the stack, has a client connect to its
+address every 20 ms, and reports how long nobody was served, and why. The fault is
+taken back, whatever happens; the node takes it back by itself where it is lost.
+It is refused where Pacemaker's simulation says that the stack would not survive.
+
+  --kind KIND          standby: the node is sent into standby (the default)
+                       kill: the service's process is killed; Pacemaker finds out
+                       hang: its processes are stopped by SIGSTOP; the stack's
+                       healthCheck finds out. Without one, only with --seconds
+                       stop-node: Pacemaker and corosync are stopped in order
+                       cut: corosync's traffic is dropped; not where fencing is on,
+                       nor where the node would go on alone (a cluster of two)
+  --group ID           the group, or the address (the only one)
+  --client-port PORT   where the client connects (25)
+  --no-greeting        a connection is enough: for what is no mail server
+  --mail-to ADDRESS    messages are sent meanwhile, and looked for in the queues
+  --mail-from ADDRESS  (the same)
+  --mails N            how many, one every quarter of a second (20)
+  --seconds N          how long the failover may take, and the way back (120)
+  --svg FILE           a picture of it
+  --json               for programs
+`,
+  options: {
+    ...connectionOptions,
+    json: { type: "boolean" },
+    kind: { type: "string" },
+    group: { type: "string" },
+    "client-port": { type: "string" },
+    "no-greeting": { type: "boolean" },
+    "mail-to": { type: "string" },
+    "mail-from": { type: "string" },
+    mails: { type: "string" },
+    seconds: { type: "string" },
+    svg: { type: "string" },
+  },
+  run: (values, output) => {
+    const { kind = "standby", json = false, group, svg } = values;
+    if (!(kinds as readonly string[]).includes(kind))
+      throw new WrongUsage(
+        `--kind ${kind}: must be one of ${kinds.join(", ")}`,
+      );
+    const greets = values["no-greeting"] !== true;
+    if (kind === "hang" && !greets)
+      throw new WrongUsage(
+        "--kind hang does not work with --no-greeting: a hung service still accepts connections",
+      );
+    const to = values["mail-to"];
+    const from = values["mail-from"] ?? to;
+    for (const address of [to, from])
+      if (address !== undefined && !/^[^\s<>]+@[^\s<>]+$/.test(address))
+        throw new WrongUsage(`${address}: must be a mail address`);
+    const mail =
+      to === undefined || from === undefined
+        ? undefined
+        : {
+            ...{ to, from, every: 250 },
+            count: wholeNumber("mails", values.mails ?? "20", 1, 1000),
+          };
+    const port = wholeNumber(
+      "client-port",
+      values["client-port"] ?? "25",
+      1,
+      65_535,
+    );
+    const seconds = wholeNumber("seconds", values.seconds ?? "120", 10, 3600);
+    return withConnection(values, (connection) =>
+      runDrill(
+        connection,
+        {
+          ...{ kind: kind as Kind, group, port, seconds, json, svg, mail },
+          greets,
+          allowsUncheckedHang: values.seconds !== undefined,
+        },
+        output,
+      ),
+    );
+  },
+});
+
+/** Runs a drill; the exit code is 0 when the stack was served again. */
+async function runDrill(
+  connection: Connection,
+  { json, svg, ...options }: DrillArguments,
+  { out, err }: Output,
+): Promise<number> {
+  const { report, probes } = await untilInterrupted(err, (signal) =>
+    drill(clusterOf(connection), {
+      ...options,
+      tell: (text) => err(`${text}\n`),
+      signal,
+    }),
+  );
+  out(
+    json ? `${JSON.stringify(asJson(report), undefined, 2)}\n` : asText(report),
+  );
+  // Last: a failover is not to be made again for a folder that is not there.
+  if (svg !== undefined) writeText(svg, asSvg(report, probes));
+  return report.noFailoverWithinMs === undefined ? 0 : 1;
+}

@@ -1,0 +1,61 @@
+import { clusterOf } from "../../cluster/nodes/nodeSet";
+import { probeSmtp, smtpTargetsIn } from "../../postfix/remote/greetings";
+import { lookAround } from "../../diagnosis/inspectCluster";
+import type { Connection } from "../../common/connection";
+import { answersTo, askable, primitivesAsked } from "./answer";
+import { answersAsText } from "./text";
+import { command, type Output } from "../command";
+import { connectionOptions, withConnection } from "../connection";
+import { WrongUsage } from "../usage";
+
+export const explainCommand = command({
+  usage: "[RESOURCE...] [--json] [CONNECTION]",
+  help: `explain says why something does not run: the cause, what else there is to see, and
+the commands that end it. Of what runs, it says why it is on that node. It
+connects to the address of each Postfix stack, from a node.
+
+  RESOURCE             the id of a resource, group, clone, fencing device or tag (all)
+  --json               for programs
+`,
+  options: { ...connectionOptions, json: { type: "boolean" } },
+  takesWords: true,
+  run: (values, output, ids) =>
+    withConnection(values, (connection) =>
+      explain(connection, { ids, json: values.json === true }, output),
+    ),
+});
+
+/** Explains what runs and what does not; the exit code is 1 where something does not. */
+async function explain(
+  connection: Connection,
+  { ids, json }: { readonly ids: readonly string[]; readonly json: boolean },
+  { out }: Output,
+): Promise<number> {
+  const cluster = clusterOf(connection);
+  const situation = await lookAround(cluster);
+  const known = askable(situation);
+  const unknown = ids.find((id) => !known.includes(id));
+  if (unknown !== undefined)
+    throw new WrongUsage(
+      `the cluster has no resource "${unknown}"; it has ${known.join(", ") || "none"}`,
+    );
+  const asked = primitivesAsked(situation, ids);
+  const targets = smtpTargetsIn(situation).filter(
+    ({ service, addressId }) => asked.has(service) || asked.has(addressId),
+  );
+  const answers = answersTo(
+    situation,
+    ids,
+    await probeSmtp(cluster, situation, targets),
+  );
+  if (ids.length > 0 && answers.answers.length === 0)
+    throw new WrongUsage(
+      `${ids.join(", ")} holds no resource: there is nothing that could run`,
+    );
+  out(
+    json
+      ? `${JSON.stringify(answers, undefined, 2)}\n`
+      : answersAsText(answers, ids.length > 0),
+  );
+  return answers.answers.some(({ state }) => state !== "runs") ? 1 : 0;
+}

@@ -1,0 +1,32 @@
+import { clusterOf } from "../../cluster/nodes/nodeSet";
+import { lookAround } from "../../diagnosis/inspectCluster";
+import type { Connection } from "../../common/connection";
+import { graphOf } from "./svg";
+import { command, type Output } from "../command";
+import { connectionOptions, withConnection } from "../connection";
+import { writeText } from "../files";
+
+export const graphCommand = command({
+  usage: "[--svg FILE] [CONNECTION]",
+  help: `graph draws the cluster: nodes as columns, what runs there, and the constraints that
+order it and keep it together or apart.
+
+  --svg FILE           where the picture goes (the standard output)
+`,
+  options: { ...connectionOptions, svg: { type: "string" } },
+  run: (values, output) =>
+    withConnection(values, (connection) =>
+      graph(connection, values.svg, output),
+    ),
+});
+
+async function graph(
+  connection: Connection,
+  svg: string | undefined,
+  { out }: Output,
+): Promise<number> {
+  const drawn = graphOf(await lookAround(clusterOf(connection)));
+  if (svg === undefined) out(drawn);
+  else writeText(svg, drawn);
+  return 0;
+}

@@ -1,0 +1,132 @@
+import type { Connection } from "../common/connection";
+import { connectionSchema } from "../common/connectionSchema";
+import { PacemakerError } from "../common/errors";
+import { wireTo } from "../ssh";
+import { BOUNDS } from "../ssh/timeouts";
+import { endpointOf } from "../ssh/endpoint";
+import { presentedKey, type PresentedKey } from "../ssh/presentedKeys";
+import { quoteArgv } from "../ssh/quote";
+import { showOnNode } from "../ssh/trust";
+import { command, wholeNumber, type Output } from "./command";
+import { routeTo } from "./sshConfig/connection";
+import { sshConfigFile, sshConfigOption } from "./sshConfig/option";
+import { resolveHost } from "./sshConfig/resolve";
+import { WrongUsage } from "./usage";
+
+export const hostKeysCommand = command({
+  usage: "[--port PORT] [--ssh-config [FILE]] HOST...",
+  help: `host-keys asks the hosts of a cluster for their ssh host keys and prints them as
+the \`hostKeys\` of a connection: for a program, and as \`pulumi config set\`
+commands. It ends each connection within the key exchange, before any login: no
+user name and no identity is sent.
+
+What a host says of itself over the network proves nothing. Compare each
+fingerprint with what the node's own console shows before you use its key.
+
+  HOST                 an address, as in the connection's \`hosts\`
+  --port PORT          the ssh port of every host (22)
+  --ssh-config [FILE]  resolve each HOST as ssh does. This also reaches hosts behind a
+                       jump host: it logs in there, so that host's key must be known
+  --help               this text
+`,
+  options: { port: { type: "string" }, ...sshConfigOption },
+  takesWords: true,
+  run: async ({ port, "ssh-config": sshConfig }, output, hosts) => {
+    if (hosts.length === 0)
+      throw new WrongUsage("host-keys needs at least one HOST");
+    if (sshConfig !== undefined) {
+      if (port !== undefined) wholeNumber("port", port, 1, 65535);
+      const options = { file: sshConfigFile(sshConfig), port };
+      const resolved = hosts.map((host) => resolveHost(host, options));
+      return hostKeys(await routeTo(await Promise.all(resolved)), output);
+    }
+    const connection = connectionSchema.safeParse({
+      hosts,
+      ...(port !== undefined && { port: port === "" ? NaN : Number(port) }),
+    });
+    if (!connection.success)
+      throw new WrongUsage(
+        connection.error.issues
+          .map(({ path: [field, index], message }) =>
+            field === "port"
+              ? `--port ${port}: ${message}`
+              : `${hosts[Number(index)]}: ${message}`,
+          )
+          .join("\n"),
+      );
+    return hostKeys(connection.data, output);
+  },
+});
+
+type Answer =
+  | { readonly host: string; readonly key: PresentedKey }
+  | { readonly host: string; readonly error: PacemakerError };
+
+/** Prints the hostKeys of the connection's hosts; the exit code is 1 where one has not answered. */
+async function hostKeys(
+  connection: Connection,
+  { out, err }: Output,
+): Promise<number> {
+  const answers = await Promise.all(
+    connection.hosts.map(async (host): Promise<Answer> => {
+      try {
+        const endpoint = endpointOf(connection, host);
+        const key = await presentedKey(endpoint, BOUNDS, () =>
+          wireTo(connection, endpoint),
+        );
+        return { host, key };
+      } catch (error) {
+        if (error instanceof PacemakerError) return { host, error };
+        throw error;
+      }
+    }),
+  );
+  const found = answers.flatMap((one) => ("key" in one ? [one] : []));
+  const failed = answers.flatMap((one) => ("error" in one ? [one] : []));
+  if (found.length > 0) {
+    out(`${forProgram(found)}\n\n${forConfig(found)}\n`);
+    err(`\n${warning(found)}\n`);
+  }
+  for (const { error } of failed) err(`\n${error.kind}: ${error.message}\n`);
+  return failed.length > 0 ? 1 : 0;
+}
+
+type Found = readonly { readonly host: string; readonly key: PresentedKey }[];
+
+function forProgram(found: Found): string {
+  return [
+    "// In a program, as part of the connection:",
+    "hostKeys: {",
+    ...found.map(
+      ({ host, key }) =>
+        `    ${JSON.stringify(host)}: ${JSON.stringify(key.line)},`,
+    ),
+    "},",
+  ].join("\n");
+}
+
+function forConfig(found: Found): string {
+  return [
+    "# Or in the stack's configuration:",
+    ...found.map(({ host, key }) =>
+      quoteArgv([
+        ...["pulumi", "config", "set", "--path"],
+        `pacemaker:connection.hostKeys[${JSON.stringify(host)}]`,
+        key.line,
+      ]),
+    ),
+  ].join("\n");
+}
+
+function warning(found: Found): string {
+  const width = Math.max(...found.map(({ host }) => host.length));
+  return [
+    "NOT VERIFIED: this is what the hosts, or something on the way to them, said of themselves just now. Compare each",
+    "fingerprint with the one that the node's own console shows (its screen, the hypervisor's or the provider's console,",
+    "or a login that you trust already) before you use the key:",
+    ...found.map(
+      ({ host, key }) =>
+        `  ${host.padEnd(width)}  ${showOnNode(key.type)}  must print  ${key.fingerprint}`,
+    ),
+  ].join("\n");
+}

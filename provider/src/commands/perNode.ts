@@ -1,0 +1,52 @@
+/** The parameters of main.cf that the stack declares with a value for each node. */
+import type { Connection } from "../common/connection";
+import { folderOf, instanceOf, usualInstance } from "../postfix/instance";
+import type { MainChanges } from "../postfix/mainCf";
+import type { PerNodeValues } from "../postfix/sync";
+import { mainOn, type MainValue } from "../postfix/desiredFiles";
+import type { Declared } from "./status/drift";
+import type { ConnectionValues } from "./connection";
+import { declaredIn } from "./stackState";
+
+/**
+ * Reads the declared `perNode` values of main.cf from the stack's state. The result is empty if the connection is not the
+ * stack's, or the state cannot be read.
+ */
+export async function perNodeInStack(
+  values: ConnectionValues,
+  connection: Connection,
+): Promise<Map<string, PerNodeValues>> {
+  if (values.host !== undefined || values.connection !== undefined)
+    return new Map();
+  return perNodeIn((await declaredIn(values, connection)).found);
+}
+
+/** By the folder of the Postfix instance. Several resources may configure one instance. */
+export function perNodeIn(
+  resources: readonly Declared[],
+): Map<string, PerNodeValues> {
+  const byFolder = new Map<string, Map<string, MainChanges>>();
+  for (const { name: resource, kind, state } of resources) {
+    if (kind !== "postfixConfiguration") continue;
+    const { unit = "postfix", main = {} } = state as {
+      unit?: string;
+      main?: Record<string, MainValue>;
+    };
+    const folder = folderOf(instanceOf(unit) ?? usualInstance);
+    const byNode = byFolder.get(folder) ?? new Map<string, MainChanges>();
+    byFolder.set(folder, byNode);
+    for (const [name, value] of Object.entries(main))
+      for (const node of nodesOf(value))
+        byNode.set(node, {
+          ...byNode.get(node),
+          ...mainOn(resource, { folder, main: { [name]: value } }, node),
+        });
+  }
+  return byFolder;
+}
+
+function nodesOf(value: MainValue): string[] {
+  return typeof value === "object" && value !== null && "perNode" in value
+    ? Object.keys(value.perNode)
+    : [];
+}

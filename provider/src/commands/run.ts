@@ -1,0 +1,125 @@
+import { parseArgs } from "node:util";
+import { PacemakerError } from "../common/errors";
+import { adoptCommand } from "./adopt";
+import { parse, type Command, type Output } from "./command";
+import { connectionHelp } from "./connection";
+import { drillCommand } from "./drill/command";
+import { explainCommand } from "./explain/command";
+import { graphCommand } from "./graph/command";
+import { hostKeysCommand } from "./hostKeys";
+import { lintCommand } from "./lintCommand";
+import { previewCommand } from "./preview/command";
+import { queuesCommand } from "./queues";
+import { bindSshConfig } from "./sshConfig/option";
+import { statusCommand } from "./status/command";
+import { WrongUsage } from "./usage";
+
+const commands: Readonly<Record<string, Command>> = {
+  status: statusCommand,
+  explain: explainCommand,
+  graph: graphCommand,
+  preview: previewCommand,
+  lint: lintCommand,
+  adopt: adoptCommand,
+  queues: queuesCommand,
+  drill: drillCommand,
+  "host-keys": hostKeysCommand,
+};
+
+const named = (name: string): Command | undefined =>
+  Object.hasOwn(commands, name) ? commands[name] : undefined;
+
+const ends = `CONNECTION:
+${connectionHelp}
+Exit code: 0 when every host has answered and, after --drain, nothing is left; 1
+when some have not (what the others said is printed all the same), or mail
+remains, or something that explain was asked about does not run, or a change of
+the preview would be refused, or lint has found something, or "pulumi up" of what
+adopt writes would not leave all as it is; 2 when the command is wrong;
+3 when the preview is beyond --max-disruption or --survives.
+`;
+
+/** @param names the commands that it is about */
+function helpOf(names: readonly string[]): string {
+  const usages = names.map(
+    (name) => `pulumi-pacemaker ${name} ${commands[name]!.usage}`,
+  );
+  return [
+    `Usage: ${usages.join("\n       ")}\n`,
+    ...names.map((name) => commands[name]!.help),
+    ends,
+  ].join("\n");
+}
+
+const usage = 2;
+
+/** Runs the command line, and gives the exit code. */
+export async function run(
+  argv: readonly string[],
+  output: Output,
+): Promise<number> {
+  try {
+    const [name, ...rest] = commandFirst(argv);
+    const isHelp = argv.some((word) => word === "--help" || word === "-h");
+    if (isHelp || name === "help") {
+      const about = name === "help" ? rest[0] : name;
+      output.out(helpOf(about !== undefined && named(about) ? [about] : all));
+      return 0;
+    }
+    if (name === undefined) {
+      parse(
+        bindSshConfig(argv, () => true),
+        allOptions,
+      );
+      throw new WrongUsage(`a command is missing: ${inWords(all)}`);
+    }
+    const found = named(name);
+    if (!found) throw new WrongUsage(`there is no command "${name}"`);
+    return await found.run(name, rest, output);
+  } catch (error) {
+    if (error instanceof WrongUsage) {
+      output.err(
+        `pulumi-pacemaker: ${error.message}\nSee: pulumi-pacemaker --help\n`,
+      );
+      return usage;
+    }
+    if (!(error instanceof PacemakerError)) throw error;
+    output.err(`${error.kind}: ${error.message}\n`);
+    return 1;
+  }
+}
+
+const all = Object.keys(commands);
+
+const allOptions = Object.assign(
+  {},
+  ...Object.values(commands).map(({ options }) => options),
+) as Command["options"];
+
+const inWords = (names: readonly string[]): string =>
+  `${names.slice(0, -1).join(", ")} or ${names.at(-1)}`;
+
+/** The command that a command line names, if there is such a command. */
+export function commandName(argv: readonly string[]): string | undefined {
+  const [name] = commandFirst(argv);
+  return name !== undefined && named(name) ? name : undefined;
+}
+
+/** The command and the other words: options may stand before it. */
+function commandFirst(argv: readonly string[]): readonly string[] {
+  const args = bindSshConfig(argv, (word) => !named(word));
+  const { tokens } = parseArgs({
+    args,
+    allowPositionals: true,
+    strict: false,
+    tokens: true,
+    options: allOptions,
+  });
+  const first = tokens.find((token) => token.kind === "positional");
+  if (!first) return [];
+  return [
+    first.value,
+    ...args.slice(0, first.index),
+    ...argv.slice(first.index + 1),
+  ];
+}

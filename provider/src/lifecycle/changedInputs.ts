@@ -1,0 +1,52 @@
+/** What differs between the state and the program, and whether the cluster minds. */
+import { isDeepStrictEqual } from "node:util";
+import type { Properties } from "./boundary";
+import { holdsUnknown } from "./schema";
+
+/** Inputs that say how to work, not what the cluster shall be: a change of these alone does not touch it. */
+const manners = [
+  "connection",
+  "adopt",
+  "rollback",
+  "strandedMail",
+  "verifySync",
+  "maxDisruption",
+  "survives",
+];
+
+/** Inputs that only restrict what a change of other inputs may be. A change of these alone is not an update. */
+const restrictions = ["hotAddresses"];
+
+/** In state: the resource exists, but its outcome was not reached. */
+export const incomplete = "incomplete";
+
+/** What has to be known of a kind. */
+interface Described {
+  readonly inputNames: readonly string[];
+  readonly isUnfinished?: (state: never) => boolean;
+}
+
+/** The names of the inputs that differ, or may. */
+export function changedInputs(
+  { inputNames }: Described,
+  olds: Properties,
+  news: Properties,
+): string[] {
+  return inputNames.filter(
+    (name) =>
+      !restrictions.includes(name) &&
+      (holdsUnknown(news[name]) || !isDeepStrictEqual(olds[name], news[name])),
+  );
+}
+
+/** Whether the inputs differ in something that the cluster is to be. */
+export function touchesCluster(names: readonly string[]): boolean {
+  return names.some((name) => !manners.includes(name));
+}
+
+/** Whether the state says that something is left to do. Pulumi itself remembers a failed outcome only until the next refresh. */
+export function isUnfinished(kind: Described, state: Properties): boolean {
+  return (
+    state[incomplete] === true || kind.isUnfinished?.(state as never) === true
+  );
+}

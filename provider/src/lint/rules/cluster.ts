@@ -1,0 +1,217 @@
+/** Settings of the whole cluster, and of its nodes. */
+import { isFencing } from "../../model/cib";
+import { parseDuration } from "../../model/duration";
+import { metaHolder, metaOf, metaWayOut } from "../../model/inherited";
+import { isFalse, isTrue } from "../../model/placement";
+import { findProperty } from "../../model/propertyNames";
+import { votersIn, type Evidence, type Remark, type Rule } from "../evidence";
+
+export const clusterRules = {
+  "no-fencing": (evidence) => {
+    const { name, value: enabled } = fencingProperty(evidence);
+    if (votersIn(evidence).length < 2) return [];
+    const devices = allDevicesIn(evidence);
+    if (isFalse(enabled))
+      return [
+        {
+          object: "cluster",
+          why:
+            `A node that is not heard of any more is not switched off (${name}=false): the others start its resources ` +
+            "while they may still run there, and both write to the same data.",
+          ...(devices.length > 0
+            ? { command: `pcs property set ${name}=true` }
+            : { otherwise: declareFencing(name) }),
+        },
+      ];
+    if (devicesIn(evidence).length > 0 || isFencedByWatchdog(evidence))
+      return [];
+    return devices.length > 0
+      ? [
+          {
+            object: "cluster",
+            why: "Every fencing device is disabled: a node that is lost cannot be switched off, and what ran there starts nowhere else.",
+            command: `pcs stonith enable ${devices.map(({ id }) => id).join(" ")}`,
+          },
+        ]
+      : [
+          {
+            object: "cluster",
+            why: `There is no fencing device, and without one Pacemaker starts nothing (${name} is true).`,
+            otherwise: declareFencing(name),
+          },
+        ];
+  },
+
+  "unfenced-node": (evidence) => {
+    const { value: enabled } = fencingProperty(evidence);
+    const hosts = devicesIn(evidence).map(hostsOf);
+    // What a device finds out by itself is not known here.
+    if (isFalse(enabled) || hosts.length === 0 || hosts.includes(undefined))
+      return [];
+    if (isFencedByWatchdog(evidence)) return [];
+    const fenced = hosts.flatMap((names) => names ?? []);
+    return votersIn(evidence)
+      .filter((node) => !fenced.includes(node.toLowerCase()))
+      .map((node) => ({
+        object: node,
+        why: `No fencing device is for ${node}: once it is lost, the cluster waits for its fencing, and starts nothing that may run there.`,
+        otherwise: `Name ${node} in the device's pcmk_host_list or pcmk_host_map ("pcs stonith update"); of a StonithDevice, in its input "hosts".`,
+      }));
+  },
+
+  "quorum-ignored": (evidence) =>
+    evidence.placement.properties["no-quorum-policy"] === "ignore" &&
+    votersIn(evidence).length > 1
+      ? [
+          {
+            object: "cluster",
+            why:
+              "Nodes that do not hear each other all go on (no-quorum-policy=ignore), and each runs every resource. Of two nodes, the " +
+              "one that is left has quorum by corosync's two_node, without this.",
+            command: "pcs property set no-quorum-policy=stop",
+          },
+        ]
+      : [],
+
+  "two-node-quorum": (evidence) => {
+    const { quorumFlags: flags } = evidence;
+    const survives = ["2Node", "Qdevice", "AutoTieBreaker"];
+    if (!flags || votersIn(evidence).length !== 2) return [];
+    return flags.some((flag) => survives.includes(flag))
+      ? []
+      : [
+          {
+            object: "cluster",
+            why: "Both nodes are needed for quorum: where one is lost, the other one stops everything.",
+            otherwise:
+              `Set "two_node: 1" in the section "quorum" of /etc/corosync/corosync.conf on one node, and run "pcs cluster sync corosync" and ` +
+              `"pcs cluster reload corosync" there; or add a third vote ("pcs quorum device add").`,
+          },
+        ];
+  },
+
+  "no-wait-for-all": ({ quorumFlags: flags }) =>
+    flags?.includes("2Node") && !flags.includes("WaitForAll")
+      ? [
+          {
+            object: "cluster",
+            why:
+              "A node that starts and does not hear the other one has quorum at once (wait_for_all is off): it fences the other one, which " +
+              "does the same when it is back, and so on.",
+            otherwise: `While the cluster is stopped on both nodes, run "pcs quorum update wait_for_all=1".`,
+          },
+        ]
+      : [],
+
+  maintenance: (evidence) => [
+    ...maintainedCluster(evidence),
+    ...maintainedNodes(evidence),
+    ...unmanaged(evidence),
+  ],
+
+  standby: ({ placement }) =>
+    placement.nodes
+      .filter(({ attributes }) => {
+        const found = attributes.get("standby");
+        return isTrue(found?.value) && !found?.isTransient;
+      })
+      .map(({ name }) => ({
+        object: name,
+        why: `${name} is in standby: it runs nothing, and nothing can move there.`,
+        command: `pcs node unstandby ${name}`,
+      })),
+
+  "all-stopped": ({ placement }) =>
+    isTrue(placement.properties["stop-all-resources"])
+      ? [
+          {
+            object: "cluster",
+            why: "Every resource is kept stopped (stop-all-resources=true).",
+            command: "pcs property set stop-all-resources=false",
+          },
+        ]
+      : [],
+} satisfies Record<string, Rule>;
+
+const fencingProperty = ({ placement }: Evidence) =>
+  findProperty(placement.properties, "stonith-enabled");
+
+const declareFencing = (name: string): string =>
+  `Declare a StonithDevice, and "${name}": true in ClusterProperties; by hand, "pcs stonith create", then "pcs property set ` +
+  `${name}=true".`;
+
+const allDevicesIn = ({ cib }: Evidence) =>
+  [...cib.primitives.values()].filter(isFencing);
+
+/** Without those that are disabled: no node may use them. */
+const devicesIn = (evidence: Evidence) =>
+  allDevicesIn(evidence).filter(({ id }) => {
+    const { placement, now } = evidence;
+    const role = metaOf(placement, id, "target-role", now)?.value ?? "";
+    return !/^stopped$/i.test(role);
+  });
+
+/** Where sbd's watchdog switches a node off that is alone, no device is needed. */
+function isFencedByWatchdog({ placement }: Evidence): boolean {
+  const { properties } = placement;
+  const has = properties["have-watchdog"];
+  const timeout = findProperty(properties, "stonith-watchdog-timeout").value;
+  return isTrue(has) && (parseDuration(timeout ?? "0") ?? 1) > 0;
+}
+
+/** The nodes that a device is for, in small letters; undefined where it finds out by itself, or takes any. */
+function hostsOf({
+  options,
+}: ReturnType<typeof devicesIn>[number]): string[] | undefined {
+  const { pcmk_host_list: list, pcmk_host_map: map } = options;
+  const check = options.pcmk_host_check ?? "static-list";
+  if (check !== "static-list" || (list === undefined && map === undefined))
+    return undefined;
+  const mapped = (map ?? "").split(/[;\s]+/).map((one) => one.split(/[:=]/)[0]);
+  return [...(list ?? "").split(/[,;\s]+/), ...mapped].map((one) =>
+    (one ?? "").toLowerCase(),
+  );
+}
+
+const untouched = "Pacemaker neither restarts nor moves";
+
+function maintainedCluster({ placement }: Evidence): Remark[] {
+  return isTrue(placement.properties["maintenance-mode"])
+    ? [
+        {
+          object: "cluster",
+          why: `The cluster is in maintenance: ${untouched} what fails.`,
+          command: "pcs property set maintenance-mode=false",
+        },
+      ]
+    : [];
+}
+
+function maintainedNodes({ placement }: Evidence): Remark[] {
+  return placement.nodes
+    .filter(({ attributes }) => isTrue(attributes.get("maintenance")?.value))
+    .map(({ name }) => ({
+      object: name,
+      why: `${name} is in maintenance: ${untouched} what fails there.`,
+      command: `pcs node unmaintenance ${name}`,
+    }));
+}
+
+function unmanaged({ placement, now }: Evidence): Remark[] {
+  const found = new Map<string, Remark>();
+  for (const id of placement.objects.keys())
+    for (const [name, keeps] of [
+      ["is-managed", isFalse],
+      ["maintenance", isTrue],
+    ] as const) {
+      const value = metaOf(placement, id, name, now);
+      if (!value || !keeps(value.value)) continue;
+      const object = value.by === "itself" ? id : value.holder;
+      found.set(`${object} ${name}`, {
+        object,
+        why: `${untouched} it when it fails: ${metaHolder(value)} says ${name}=${value.value}.`,
+        command: metaWayOut(value, name),
+      });
+    }
+  return [...found.values()];
+}

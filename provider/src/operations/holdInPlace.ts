@@ -1,0 +1,55 @@
+/** Keeps resources that are about to be deleted from starting, moving or being promoted. */
+import { contentOf, type Cib } from "../model/cib";
+import { banExcept, preferNode, type NewHold } from "../model/holds";
+import { indexById } from "../model/lookup";
+import type { Reference } from "../model/references";
+import { isTrue } from "../model/placement";
+import type { PcsCommand } from "../pcs/commands";
+import { instancesOf } from "../cluster/await/clone";
+import type { Observation } from "../cluster/cibReader";
+
+/**
+ * A resource that runs prefers its current node, and one that does not run is banned from all nodes. The same applies
+ * to the promoted role of a clone.
+ *
+ * @param constraint the id of the constraint that Pulumi deletes, or that no longer names the resources
+ * @param isConstraintKept whether that constraint stays in the CIB. If not, a clone is also banned from the nodes that
+ *   have no instance, because a preference does not keep further instances from starting.
+ */
+export function holdInPlace(
+  { cib, status }: Observation,
+  constraint: string,
+  resources: readonly string[],
+  isConstraintKept: boolean,
+): PcsCommand[] {
+  return resources.flatMap((resource) => {
+    const clone = cib.clones.get(resource);
+    const primitives = contentOf(cib, clone?.content ?? resource);
+    if (primitives.length === 0) return [];
+    const keepOn = (hold: NewHold, nodes: readonly string[]): PcsCommand[] =>
+      nodes.length === 0 || (clone && !isConstraintKept)
+        ? banExcept(cib, hold, nodes)
+        : nodes.flatMap((node) => preferNode(cib, hold, node));
+    const hold: NewHold = { purpose: "deleting", constraint, resource };
+    const active = primitives.flatMap(
+      (id) => status.resources.get(id)?.nodes ?? [],
+    );
+    const { promotedNodes } = instancesOf(status, primitives);
+    return [
+      ...keepOn(hold, [...new Set(active)]),
+      ...(isTrue(clone?.meta.promotable)
+        ? keepOn({ ...hold, role: "Promoted" }, promotedNodes)
+        : []),
+    ];
+  });
+}
+
+/** The objects that a constraint on this id applies to: the resources of a tag, and the clone in place of its content. */
+export function constrainedObjects(cib: Cib, id: string): string[] {
+  const [tag] = cib.memo(indexById<Reference>, cib.references)([id]);
+  if (tag?.kind === "tag")
+    return tag.resources.flatMap((one) => constrainedObjects(cib, one));
+  const { parent } = cib.primitives.get(id) ?? cib.groups.get(id) ?? {};
+  const clone = cib.clones.get(parent?.id ?? "");
+  return [clone?.content === id ? clone.id : id];
+}

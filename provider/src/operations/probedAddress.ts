@@ -1,0 +1,66 @@
+/**
+ * Pacemaker stops a changed resource with the parameters that it was started with. A node that has only found the resource
+ * by a probe, for example after `pcs resource refresh`, does not know these and passes the new ones. The agent would then
+ * leave the old address on the interface.
+ */
+import { parseHistory } from "../model/history";
+import { unstage, waitingFor } from "../model/staging";
+import type { Declared } from "../plan/primitive";
+import type { Cluster } from "../cluster/nodes/nodeSet";
+import type { Plan } from "../cluster/transaction/changes";
+import type { Observation } from "../cluster/cibReader";
+import { rehearse, transact } from "../cluster/transaction/transact";
+import { changesAddress } from "./heldAddress";
+import { sayingWhatStays, stopResources } from "./stop";
+
+/**
+ * Makes a change of a primitive. If it changes an address that was found by a probe, the address is stopped first.
+ *
+ * @param plan the change, which also starts the primitive again
+ * @param commit writes the change
+ */
+export async function withProbedAddressStopped<Result>(
+  cluster: Cluster,
+  seen: Observation,
+  wanted: Declared,
+  plan: Plan,
+  commit: () => Promise<Result>,
+): Promise<Result> {
+  if (!changesProbedAddress(seen, wanted)) return commit();
+  const { id } = wanted;
+  // Nothing may stop for a change that pcs refuses.
+  await rehearse(cluster, plan);
+  return sayingWhatStays(cluster, [id], async () => {
+    await stopResources(cluster, id, () => [id], id);
+    try {
+      return await commit();
+    } catch (error) {
+      await transact(cluster, `start ${id} again`, ({ cib }) =>
+        unstage(waitingFor(cib, id)),
+      ).catch(() => undefined);
+      throw error;
+    }
+  });
+}
+
+function changesProbedAddress(
+  { cib, status, whole }: Observation,
+  { id, group, options }: Declared,
+): boolean {
+  const found = cib.primitives.get(id);
+  if (!found || found.group !== group || !changesAddress(found, options))
+    return false;
+  // An address that Pacemaker does not manage cannot be stopped.
+  const { nodes = [], managed } = status.resources.get(id) ?? {};
+  if (!managed) return false;
+  const history = parseHistory(whole).filter(
+    ({ resource, interval, exitCode }) =>
+      resource === id && interval === 0 && exitCode === 0,
+  );
+  return nodes.some((node) => {
+    const tasks = history
+      .filter((operation) => operation.node === node)
+      .map(({ task }) => task);
+    return tasks.includes("monitor") && !tasks.includes("start");
+  });
+}

@@ -1,0 +1,86 @@
+import { z } from "zod";
+import type * as pulumi from "@pulumi/pulumi";
+import { parseRule } from "../../model/ruleLanguage";
+import type { LocationConstraintArgs } from "../../sdk/locationConstraint";
+import {
+  checkOneWay,
+  constraintLife,
+  constraintSchema,
+  role,
+  score,
+} from "./lifecycle";
+import { define, inputsOf } from "../../lifecycle/define";
+import { id, text, wrong } from "../../lifecycle/schema";
+
+const rule = z
+  .string({
+    error: (issue) =>
+      wrong(
+        issue.input,
+        `a rule in pcs's language, such as "#uname eq node-01"`,
+      ),
+  })
+  .superRefine((value, context) => {
+    try {
+      parseRule(value);
+    } catch (error) {
+      const shown = value.length > 200 ? `${value.slice(0, 200)}…` : value;
+      context.addIssue({
+        code: "custom",
+        message: `${JSON.stringify(shown)} ${(error as Error).message}`,
+      });
+    }
+  });
+
+const discoveryWords = `"always", "never" or "exclusive"`;
+
+const schema = inputsOf<LocationConstraintArgs<pulumi.Input<string>>>()({
+  resource: id,
+  node: text(`a node's name, such as "node-01"`, (value) =>
+    /^[^\s"<>&]+$/.test(value),
+  ).optional(),
+  rule: rule.optional(),
+  score: score.optional(),
+  scoreAttribute: text(
+    `the name of a node attribute, such as "pingd"`,
+    (value) => /^[^\s"<>&\p{Cc}]+$/u.test(value),
+  ).optional(),
+  role: role.optional(),
+  resourceDiscovery: z
+    .enum(["always", "never", "exclusive"], {
+      error: (issue) => wrong(issue.input, discoveryWords),
+    })
+    .optional(),
+  ...constraintSchema,
+}).superRefine((inputs, context) => {
+  checkOneWay(inputs, context, { one: ["node"], other: "rule" });
+  if (inputs.scoreAttribute === undefined) return;
+  const issue = { code: "custom" as const, path: ["scoreAttribute"] };
+  if (inputs.rule === undefined)
+    context.addIssue({
+      ...issue,
+      message: `needs a rule that selects the nodes, such as "defined pingd"`,
+    });
+  if (inputs.score !== undefined)
+    context.addIssue({
+      ...issue,
+      message: `cannot be given beside score: a rule has either a fixed score or a score attribute`,
+    });
+});
+
+type Inputs = z.output<typeof schema>;
+
+const life = constraintLife<Inputs>("location");
+
+export const locationConstraint = define()({
+  name: "locationConstraint",
+  schema,
+  ...life,
+  // The schema cannot have this default, because it applies only without a score attribute.
+  normalise: (inputs) =>
+    life.normalise(
+      inputs.score === undefined && inputs.scoreAttribute === undefined
+        ? { ...inputs, score: "INFINITY" }
+        : inputs,
+    ),
+});

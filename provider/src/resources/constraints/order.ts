@@ -1,0 +1,43 @@
+import { z } from "zod";
+import type * as pulumi from "@pulumi/pulumi";
+import type { OrderConstraintArgs } from "../../sdk/orderConstraint";
+import {
+  action,
+  checkOneWay,
+  constraintLife,
+  constraintSchema,
+  orderSets,
+} from "./lifecycle";
+import { define, inputsOf } from "../../lifecycle/define";
+import { flag, id, wrong } from "../../lifecycle/schema";
+
+const kindWords = `"Mandatory", "Optional" or "Serialize"`;
+
+const schema = inputsOf<OrderConstraintArgs<pulumi.Input<string>>>()({
+  first: id.optional(),
+  then: id.optional(),
+  firstAction: action.optional(),
+  thenAction: action.optional(),
+  kind: z
+    .enum(["Mandatory", "Optional", "Serialize"], {
+      error: (issue) => wrong(issue.input, kindWords),
+    })
+    .optional(),
+  symmetrical: flag.optional(),
+  sets: orderSets,
+  ...constraintSchema,
+}).superRefine((inputs, context) =>
+  checkOneWay(inputs, context, {
+    one: ["first", "then"],
+    withOne: ["firstAction", "thenAction"],
+    other: "sets",
+  }),
+);
+
+type Inputs = z.output<typeof schema>;
+
+export const orderConstraint = define()({
+  name: "orderConstraint",
+  schema,
+  ...constraintLife<Inputs>("order"),
+});

@@ -1,0 +1,140 @@
+/** The input `operations` of a Primitive and of a StonithDevice. */
+import { z } from "zod";
+import { isPlainDuration, parseDuration } from "../../model/duration";
+import { monitorRole } from "../../plan/monitors";
+import type { Operations } from "../../plan/operations";
+import type { Properties } from "../../lifecycle/boundary";
+import {
+  asStrings,
+  attributes,
+  failuresOf,
+  text,
+  unknownValue,
+  type CheckFailure,
+} from "../../lifecycle/schema";
+
+const operation = attributes({
+  id: "Pacemaker's ids are its own",
+  name: "it stands before the attributes",
+}).superRefine((values, context) => {
+  for (const name of ["interval", "timeout"])
+    if (values[name] !== undefined && !isPlainDuration(String(values[name])))
+      context.addIssue({
+        code: "custom",
+        path: [name],
+        message: `is ${JSON.stringify(values[name])}, but must be a time with its unit, such as "30s"`,
+      });
+});
+
+type Attributes = z.output<typeof operation>;
+
+const monitorList = z
+  .array(operation)
+  .min(1, {
+    error: `is empty, but must have one monitor per role, or be left out`,
+  })
+  .superRefine(checkMonitorsDiffer);
+
+/** Checks that each monitor of a list is recurring, and has a role and an interval of its own. */
+function checkMonitorsDiffer(
+  monitors: readonly Attributes[],
+  context: z.RefinementCtx,
+): void {
+  const roles = new Set<string>();
+  const intervals = new Set<number>();
+  for (const [index, monitor] of monitors.entries()) {
+    const { role, interval } = asStrings(monitor);
+    const known = monitorRole(role);
+    if (known === undefined && role !== unknownValue)
+      context.addIssue({
+        code: "custom",
+        path: [index, "role"],
+        message: `is ${JSON.stringify(role)}, but must be "Promoted", "Unpromoted", "Started" or "Stopped"`,
+      });
+    if (known !== undefined && roles.has(known))
+      context.addIssue({
+        code: "custom",
+        path: [index, "role"],
+        message: `is ${JSON.stringify(role) ?? "missing"}, but each monitor of the list must have a different role`,
+      });
+    if (known !== undefined) roles.add(known);
+    const time = interval === undefined ? undefined : parseDuration(interval);
+    if (time === undefined) continue;
+    if (time === 0 || intervals.has(time))
+      context.addIssue({
+        code: "custom",
+        path: [index, "interval"],
+        message: `is ${JSON.stringify(interval)}, but each monitor of the list must have a different interval of more than zero`,
+      });
+    intervals.add(time);
+  }
+}
+
+/** A union of zod would report that neither form fits, and not which attribute is wrong. */
+const operationOrList = z
+  .custom<Attributes | Attributes[]>()
+  .superRefine((value, context) => {
+    const schema = Array.isArray(value) ? monitorList : operation;
+    for (const issue of schema.safeParse(value).error?.issues ?? [])
+      context.issues.push({ ...issue, path: [...issue.path] } as never);
+  });
+
+const operationName = text(
+  `the name of an operation, such as "monitor"`,
+  (value) => /^[a-z][a-z_-]*$/.test(value),
+);
+
+/** The attributes of operations by name. `monitor` may be a list. */
+export const operations = z
+  .record(operationName, operationOrList)
+  .superRefine((all, context) => {
+    for (const [name, value] of Object.entries(all))
+      if (name !== "monitor" && Array.isArray(value))
+        context.addIssue({
+          code: "custom",
+          path: [name],
+          message: `is a list, but must be an object of names and values: only monitor takes a list`,
+        });
+  });
+
+/** The plugin's form of the same inputs, which has the list in `monitors`. */
+const pluginForm = z.object({ monitors: monitorList.optional() });
+
+/** Checks the plugin's input `monitors`, and that the monitors are declared in only one place. */
+export function monitorsFailures(inputs: Properties): CheckFailure[] {
+  const { monitors } = inputs;
+  const { monitor } = (inputs.operations ?? {}) as Properties;
+  // An unknown value may turn out to be absent.
+  const isGiven = (value: unknown): boolean =>
+    value !== undefined && value !== unknownValue;
+  if (isGiven(monitors) && isGiven(monitor))
+    return [
+      {
+        property: "monitors",
+        reason: `monitors and operations.monitor cannot both be given: move operations.monitor into the list`,
+      },
+    ];
+  if (Array.isArray(monitor))
+    return [
+      {
+        property: "operations.monitor",
+        reason: `operations.monitor takes a list only in TypeScript: give the list as the input monitors`,
+      },
+    ];
+  return failuresOf(pluginForm, { monitors });
+}
+
+/** Returns the declared operations with every value as a string, as the CIB has them. */
+export function operationsOf(inputs: {
+  readonly operations?: z.output<typeof operations> | undefined;
+}): Operations | undefined {
+  return (
+    inputs.operations &&
+    Object.fromEntries(
+      Object.entries(inputs.operations).map(([name, one]) => [
+        name,
+        Array.isArray(one) ? one.map(asStrings) : asStrings(one),
+      ]),
+    )
+  );
+}

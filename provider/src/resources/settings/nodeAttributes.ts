@@ -1,0 +1,340 @@
+import { z } from "zod";
+import { PacemakerError } from "../../common/errors";
+import { clusterOf, type Cluster } from "../../cluster/nodes/nodeSet";
+import { explainNotStopped } from "../../diagnosis/explain";
+import { observe, observeShared } from "../../cluster/cibReader";
+import type { Cib } from "../../model/cib";
+import { nodeNames } from "../../model/nodeNames";
+import { parseBoolean, sameText } from "../../model/values";
+import {
+  attributesOf,
+  modeValues,
+  planNode,
+  utilizationOfNode,
+  type DeclaredNode,
+  type Mode,
+  type OwnedNode,
+} from "../../plan/nodeAttributes";
+import { readAttributes } from "../../plan/primitive";
+import type { Owned } from "../../plan/values";
+import { claimedElsewhere } from "../../manifest/claims";
+import { isSecretName } from "../../common/secretNames";
+import type {
+  NodeAttributesArgs,
+  NodeAttributesOutputs,
+} from "../../sdk/nodeAttributes";
+import { define, inputsOf } from "../../lifecycle/define";
+import { beforeBoth, handOver } from "./ownedValues";
+import {
+  adopt,
+  asStrings,
+  attributes,
+  connection,
+  flag,
+  id,
+  text,
+} from "../../lifecycle/schema";
+import type { Properties } from "../../lifecycle/boundary";
+import { declaredNodes } from "../../lifecycle/namedNodes";
+import { madeAnewAs, replacedBy } from "../../lifecycle/replacements";
+import { namedIn, sameIn, settingsLife, type SettingsPlan } from "./lifecycle";
+
+const capacityWords = `a whole number that is not negative`;
+
+const schema = inputsOf<NodeAttributesArgs>()({
+  connection,
+  resourceId: id,
+  adopt: adopt.optional(),
+  node: text(`the name of a node of the cluster`, (value) =>
+    /^[^\s/=]+$/.test(value),
+  ),
+  attributes: attributes({
+    standby: "it has an input of its own",
+    maintenance: "it has an input of its own",
+  }).optional(),
+  utilization: z
+    .record(
+      z.string(),
+      z
+        .number({ error: `must be ${capacityWords}` })
+        .refine((value) => Number.isInteger(value) && value >= 0, {
+          error: `must be ${capacityWords}`,
+        }),
+    )
+    .optional(),
+  standby: flag.optional(),
+  maintenance: flag.optional(),
+});
+
+type Inputs = z.output<typeof schema>;
+type Outputs = Partial<NodeAttributesOutputs>;
+
+const life = settingsLife<Inputs, Outputs>({
+  plan(cib, inputs, previous, isAhead) {
+    // The change itself is planned again, once the resource that makes the node is there.
+    if (isAhead && isStillToCome(cib, inputs)) return { commands: [] };
+    if (previous && previous.node !== inputs.node) {
+      const old = takenAway(cib, previous);
+      const plan = planned(cib, inputs, inputs, undefined);
+      return { ...plan, commands: [...old.commands, ...plan.commands] };
+    }
+    return planned(cib, inputs, inputs, previous ?? leftBy(inputs));
+  },
+  planRemoval: takenAway,
+
+  dangers({ cib }, { node, maintenance }) {
+    const found = attributesOf(cib, node)?.maintenance;
+    return maintenance === true && parseBoolean(found ?? "") !== true
+      ? [
+          `with maintenance, Pacemaker lets go of what runs on ${node}: what fails there is not noticed, and nothing is started, ` +
+            `stopped or moved until it is false again.`,
+        ]
+      : [];
+  },
+
+  corrected: (cluster, { node, ...given }, { before }) => ({
+    before: {
+      attributes: beforeBoth(
+        cluster,
+        Object.keys({ ...given.attributes, ...modeValues(modesOf(given)) }),
+        before?.attributes ?? {},
+        (name) => attributeClaim(node, name),
+      ),
+      utilization: beforeBoth(
+        cluster,
+        Object.keys(given.utilization ?? {}),
+        before?.utilization ?? {},
+        (name) => utilizationClaim(node, name),
+      ),
+    },
+  }),
+
+  prove: async (cluster, { resourceId, node, standby }) => {
+    if (standby === true) await refuseStillRunning(cluster, resourceId, node);
+  },
+});
+
+export const nodeAttributes = define<NodeAttributesOutputs>()({
+  name: "nodeAttributes",
+  schema,
+  isOutside: true,
+  claims: ({ node, ...given }: Inputs) => [
+    ...Object.keys({
+      ...given.attributes,
+      ...modeValues(modesOf(given)),
+    }).map((name) => attributeClaim(node, name)),
+    ...Object.keys(given.utilization ?? {}).map((name) =>
+      utilizationClaim(node, name),
+    ),
+  ],
+  ...life,
+
+  async read(state) {
+    const { cib } = await observeShared(clusterOf(state.connection));
+    const found = attributesOf(cib, state.node);
+    if (!found) return undefined;
+    const mode = (name: Mode) =>
+      state[name] === undefined
+        ? undefined
+        : parseBoolean(found[name] ?? "") === true;
+    return {
+      ...state,
+      attributes: readAttributes(found, state.attributes, sameText),
+      utilization: asNumbers(
+        readAttributes(utilizationOfNode(cib, state.node)!, state.utilization),
+      ),
+      standby: mode("standby"),
+      maintenance: mode("maintenance"),
+    };
+  },
+});
+
+/** Whether the node is a remote or guest node of the program that the CIB does not have yet. */
+function isStillToCome(cib: Cib, { connection, node }: Inputs): boolean {
+  return (
+    !nodeNames(cib).includes(node) &&
+    declaredNodes(clusterOf(connection)).includes(node)
+  );
+}
+
+/** What the resource had declared, and found, whose place this one takes: the values that both declare are ours already. */
+function leftBy(inputs: Inputs): (Inputs & Outputs) | undefined {
+  const olds = replacedBy(inputs as Properties) as
+    (Inputs & Outputs) | undefined;
+  const { before } = olds ?? {};
+  if (!olds || !before || olds.resourceId === inputs.resourceId)
+    return undefined;
+  if (olds.node !== inputs.node) return undefined;
+  const { attributes, utilization } = inputs;
+  const named = { ...attributes, ...modeValues(modesOf(inputs)) };
+  const { standby, maintenance, ...others } = olds;
+  return {
+    ...others,
+    ...(inputs.standby === undefined ? {} : { standby }),
+    ...(inputs.maintenance === undefined ? {} : { maintenance }),
+    attributes: namedIn(attributes, olds.attributes),
+    utilization: namedIn(utilization, olds.utilization),
+    before: {
+      attributes: namedIn(named, before.attributes),
+      utilization: namedIn(utilization, before.utilization),
+    },
+  };
+}
+
+const attributeClaim = (node: string, name: string): string =>
+  `${name} of the node ${node}`;
+const utilizationClaim = (node: string, name: string): string =>
+  `the utilization ${name} of the node ${node}`;
+
+function modesOf({
+  standby,
+  maintenance,
+}: Pick<Inputs, Mode>): DeclaredNode["modes"] {
+  return {
+    ...(standby === undefined ? {} : { standby }),
+    ...(maintenance === undefined ? {} : { maintenance }),
+  };
+}
+
+function asNumbers(
+  values: Record<string, string | number | boolean> | undefined,
+): Record<string, number> | undefined {
+  return (
+    values &&
+    Object.fromEntries(
+      Object.entries(values).map(([name, value]) => [name, Number(value)]),
+    )
+  );
+}
+
+/** What is set again at once: with the old value in between, the cluster would move resources twice. */
+function staying(state: Inputs): string[] {
+  const next = madeAnewAs(state) as Inputs | undefined;
+  if (next?.node !== state.node) return [];
+  const named = (given: Inputs) => ({
+    ...asStrings(given.attributes),
+    ...modeValues(modesOf(given)),
+  });
+  return [
+    ...sameIn(named(state), named(next)).map((name) =>
+      attributeClaim(state.node, name),
+    ),
+    ...sameIn(asStrings(state.utilization), asStrings(next.utilization)).map(
+      (name) => utilizationClaim(state.node, name),
+    ),
+  ];
+}
+
+/** @param kept the claims that are left to what takes its place */
+function planned(
+  cib: Cib,
+  { resourceId, node, adopt, ...given }: Inputs,
+  { connection }: Inputs,
+  previous: (Inputs & Outputs) | undefined,
+  kept: readonly string[] = [],
+): SettingsPlan<Outputs> {
+  const owned: OwnedNode | undefined = previous && {
+    attributes: {
+      values: {
+        ...asStrings(previous.attributes),
+        ...modeValues(modesOf(previous)),
+      },
+      before: previous.before?.attributes ?? {},
+    },
+    utilization: {
+      values: asStrings(previous.utilization),
+      before: previous.before?.utilization ?? {},
+    },
+  };
+  const cluster = clusterOf(connection);
+  const others = new Set([
+    ...claimedElsewhere(cluster, `nodeAttributes ${resourceId}`),
+    ...kept,
+  ]);
+  const namesOf = ({ values, before }: Owned) =>
+    Object.keys({ ...values, ...before });
+  const elsewhere = (
+    part: Owned | undefined,
+    claimOf: typeof attributeClaim,
+  ): ReadonlySet<string> =>
+    new Set(
+      (part ? namesOf(part) : []).filter((name) =>
+        others.has(claimOf(node, name)),
+      ),
+    );
+  // In a check, nothing is known yet of what was before.
+  if (owned && previous?.before)
+    for (const [part, claimOf] of [
+      [owned.attributes, attributeClaim],
+      [owned.utilization, utilizationClaim],
+    ] as const)
+      for (const name of namesOf(part))
+        if (others.has(claimOf(node, name)))
+          handOver(cluster, resourceId, claimOf(node, name), part.before[name]);
+  const { commands, before, left } = planNode(
+    cib,
+    {
+      what: resourceId,
+      node,
+      attributes: asStrings(given.attributes),
+      utilization: asStrings(given.utilization),
+      modes: modesOf(given),
+      adopts: adopt === "update",
+      isSecret: isSecretName,
+    },
+    owned,
+    {
+      attributes: elsewhere(owned?.attributes, attributeClaim),
+      utilization: elsewhere(owned?.utilization, utilizationClaim),
+    },
+  );
+  return {
+    commands,
+    outputs: { before },
+    warnings:
+      left.length > 0
+        ? [
+            `${left.join(", ")} of ${node} is not what was declared any more: somebody else has changed it, so it stays.`,
+          ]
+        : [],
+  };
+}
+
+/** A node that is gone has nothing of ours any more. */
+function takenAway(cib: Cib, state: Inputs & Outputs): SettingsPlan<Outputs> {
+  if (!cib.nodes.includes(state.node)) return { commands: [] };
+  return planned(
+    cib,
+    {
+      ...{ connection: state.connection, resourceId: state.resourceId },
+      node: state.node,
+    },
+    state,
+    state,
+    staying(state),
+  );
+}
+
+/** What is there still when the cluster has nothing left to do. */
+async function refuseStillRunning(
+  cluster: Cluster,
+  what: string,
+  node: string,
+): Promise<void> {
+  const { cib, status } = await observe(cluster);
+  const held = [...status.resources.values()].filter(
+    ({ nodes, managed, blocked }) =>
+      nodes.includes(node) && (managed || blocked),
+  );
+  if (held.length > 0)
+    throw new PacemakerError(
+      "cluster",
+      `${what}: ${node} is in standby, and still runs what the cluster could not stop:\n` +
+        `${explainNotStopped(
+          status,
+          cib,
+          held.map((one) => one.id),
+        )}\n` +
+        `Fix the cause there, then run this again.`,
+    );
+}

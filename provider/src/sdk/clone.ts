@@ -1,0 +1,69 @@
+import type * as pulumi from "@pulumi/pulumi";
+import type { AttributeValue } from "./args";
+import type { ConstraintArgs } from "./constraint";
+import type { GateArgs } from "./disruption";
+import {
+  place,
+  refuseMisplaced,
+  withoutPlacement,
+  type PlacementArgs,
+} from "./placement";
+import { idOf, type ResourceReference } from "./reference";
+import { resourceClass, type CommonOutputs } from "./resource";
+
+export interface CloneArgs<Reference = ResourceReference>
+  extends ConstraintArgs, GateArgs, PlacementArgs {
+  /**
+   * The `Primitive`, or the `ResourceGroup` of primitives, that is cloned, or its id. To change it, change
+   * `resourceId` as well: it is another clone then.
+   */
+  resource: Reference;
+  /** Whether instances can be promoted. The agent must support it. Default false. */
+  promotable?: pulumi.Input<boolean | undefined>;
+  /**
+   * Whether each instance has a function of its own (`globally-unique`). Several of them can then run on one node.
+   * Default false.
+   */
+  unique?: pulumi.Input<boolean | undefined>;
+  /**
+   * Meta attributes of the clone, such as `clone-max`, `interleave` and `promoted-max`. The preview says whether a
+   * change restarts something. Default: none.
+   */
+  meta?: pulumi.Input<Record<string, pulumi.Input<AttributeValue>> | undefined>;
+}
+
+/** What it shows besides its inputs. */
+export interface CloneOutputs {
+  resource: string;
+  /**
+   * The nodes that run an instance, at the time of the last change or refresh. Empty while the clone waits for a
+   * constraint.
+   */
+  nodes: string[];
+  /** The nodes with a promoted instance. */
+  promotedNodes: string[];
+}
+
+/**
+ * Runs a resource or a group on several nodes at the same time (`pcs resource clone`, `pcs resource promotable`).
+ *
+ * Pass the resource itself or its `resourceId`. If the same program creates both, the resource stays stopped until
+ * the clone is there, and then starts on every node that may run it.
+ *
+ * @example
+ * new Clone("web-clone", { resource: web, meta: { interleave: true } });
+ */
+export class Clone extends resourceClass<
+  CloneArgs,
+  CommonOutputs & CloneOutputs
+>({
+  type: "Clone",
+  outputs: { nodes: null, promotedNodes: null },
+  isOn: ({ resource }) => [resource],
+  prepare: ({ resource, ...args }) => ({
+    ...withoutPlacement(args),
+    resource: idOf(resource),
+  }),
+  refuse: refuseMisplaced,
+  beside: place,
+}) {}

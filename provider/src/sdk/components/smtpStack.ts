@@ -1,0 +1,428 @@
+import { isIPv6 } from "node:net";
+import * as pulumi from "@pulumi/pulumi";
+import { hotMeta, whyDeclaredNotHot } from "../../postfix/hotStandby";
+import { connectionInput, type ConnectionArgs } from "../connection";
+import type { GateArgs, SurvivalArgs } from "../disruption";
+import type { VerifyArgs } from "../args";
+import type { Queue } from "../args";
+import { FloatingIp } from "../floatingIp";
+import {
+  PostfixConfiguration,
+  type PostfixArgs,
+} from "../postfixConfiguration";
+import { ResourceGroup } from "../resourceGroup";
+import { SystemdResource, type SystemdResourceArgs } from "../systemdResource";
+import type { StandbyKind, TimeoutsArgs } from "../args";
+import {
+  declareHealthCheck,
+  validateHealthCheck,
+  type HealthCheckArgs,
+} from "./healthCheck";
+import { withoutFrames } from "./errorWithoutStack";
+
+export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
+  /** How to reach the cluster. Default: the stack's configuration `pacemaker:connection`. */
+  connection?: pulumi.Input<ConnectionArgs> | undefined;
+  /** The address of the mail service, IPv4 or IPv6, without a prefix. */
+  ip: pulumi.Input<string>;
+  /** The length of the address's network prefix, in bits. */
+  cidrNetmask: pulumi.Input<number>;
+  /** The network interface for the address. Default: the interface of the node's route to the address. */
+  nic?: pulumi.Input<string | undefined>;
+  /**
+   * The systemd service. For a further instance of Postfix (postmulti) it is that instance's unit, such as
+   * "postfix@mx". Default: the real Postfix unit, which is found on the nodes.
+   */
+  unit?: pulumi.Input<string> | undefined;
+  /**
+   * The part of Postfix's configuration that is the same on every node. It is written before Postfix starts. Default:
+   * the configuration on the nodes is not changed.
+   */
+  postfix?: PostfixArgs | undefined;
+  /**
+   * Makes the cluster itself notice when Postfix crashes or hangs. systemd reports a crash at once, and a monitor holds
+   * an SMTP dialogue with Postfix. If that fails repeatedly, the address moves to a node where it passes. This installs
+   * a resource agent and a systemd drop-in on every node. Default: Pacemaker only asks systemd whether the unit is
+   * active.
+   *
+   * @example
+   * healthCheck: {}
+   */
+  healthCheck?: HealthCheckArgs | undefined;
+  /**
+   * Further members of the group, such as a second address or a milter: their `resourceId` outputs. Create them with
+   * `group` set to the id of the group, `NAME-stack`. They start after Postfix, in this order. A member with
+   * `place: "before"` starts between the address and Postfix. `listeningPorts` are checked at every address of the
+   * group. Default: none.
+   *
+   * @example
+   * members: [{ id: second.resourceId, place: "before" }, milter.resourceId]
+   */
+  members?: pulumi.Input<pulumi.Input<SmtpStackMember>[] | undefined>;
+  /**
+   * The first part of the ids in the cluster. Default: the Pulumi name. To rename a stack in Pulumi, keep its ids:
+   * `new SmtpStack("mail", { idPrefix: "smtp", ... }, { aliases: [{ name: "smtp" }] })`. Without these two, the new
+   * name is a new stack, and it is refused while the old one has the address. A change replaces the address, the
+   * service and the group.
+   */
+  idPrefix?: pulumi.Input<string | undefined>;
+  /**
+   * Single ids in the cluster, each in the place of the usual one. With them, the stack takes over a group that
+   * somebody has made under other ids. Default: `NAME_ip`, `NAME_service` and `NAME-stack`. A change replaces what
+   * gets another id.
+   *
+   * @example
+   * ids: { ip: "vip", service: "postfix", group: "mail" }
+   */
+  ids?:
+    | {
+        /** The id of the address. */
+        ip?: pulumi.Input<string | undefined>;
+        /** The id of the service. */
+        service?: pulumi.Input<string | undefined>;
+        /** The id of the group. */
+        group?: pulumi.Input<string | undefined>;
+        /** The id of the health check. Default `NAME_check`. */
+        check?: pulumi.Input<string | undefined>;
+      }
+    | undefined;
+  /**
+   * "cold": Postfix runs on the node that holds the address, and nowhere else. "hot": Postfix runs on every node, as
+   * the clone `NAME_service-clone`, and only the address moves, to a node where Postfix is healthy. A planned
+   * failover is then shorter than a second, and each node goes on delivering its own queue. Hot standby needs
+   * `inet_interfaces = all`. Changing this input does not interrupt the service. Default "cold".
+   */
+  standby?: pulumi.Input<StandbyKind | undefined>;
+  /**
+   * How long Postfix may take, such as { start: "10s", stop: "10s" }. Before Pacemaker 3.0.1, shorter timeouts make a
+   * cold failover shorter. But a stop that takes longer than its timeout has failed, and Pacemaker then fences the
+   * node. Default: the agent's own, 100 s.
+   */
+  timeouts?: pulumi.Input<TimeoutsArgs | undefined>;
+  /** How often Pacemaker checks the address and the service. Default "30s". */
+  monitorInterval?: pulumi.Input<string | undefined>;
+  /** How often Pacemaker checks the address, if not as often as the service. Default: `monitorInterval`. */
+  ipMonitorInterval?: pulumi.Input<string | undefined>;
+  /**
+   * What to do if the cluster already has resources with these ids that the program did not make. Default: the
+   * program takes them over if they are the same as declared, and refuses them with a list of the differences if they
+   * are not. "update": the program takes them over and changes them to what is declared.
+   */
+  adopt?: pulumi.Input<"update" | undefined>;
+  /**
+   * Whether to undo a change that does not succeed: the previous configuration is restored, or a new group is
+   * removed. What others have changed in the meantime stays. Default false.
+   */
+  rollback?: pulumi.Input<boolean | undefined>;
+  /**
+   * TCP ports that must be open at each address of the stack after it has started, such as [25, 465, 587]. Default
+   * [25].
+   */
+  listeningPorts?: pulumi.Input<pulumi.Input<number>[] | undefined>;
+  /**
+   * Checks the mail service by an SMTP dialogue, after each change of the stack and in a refresh. `{}` checks that it
+   * greets and answers EHLO. Default: no check.
+   *
+   * @example
+   * verify: { banner: "mail.example.org", certificate: { name: "mail.example.org", days: 14 } }
+   */
+  verify?: pulumi.Input<VerifyArgs | undefined>;
+  /**
+   * What to do with mail that is still in a node's queue when the stack is destroyed, gets another `unit`, or goes
+   * from hot to cold standby. Default: the change is refused while any node has a message, also a deferred one.
+   * "leave": the mail stays in the queue. For a destroy, run `pulumi up` with this input first.
+   */
+  strandedMail?: pulumi.Input<"leave" | undefined>;
+  /**
+   * Whether the preview and a refresh compare Postfix on all nodes and report each difference: main.cf, master.cf,
+   * the sources of maps, certificates and the version. It is for a Postfix that the program does not configure by
+   * `postfix`. Default false.
+   */
+  verifySync?: pulumi.Input<boolean | undefined>;
+}
+
+/** A further member of the stack's group. A plain id is a member that starts after Postfix. */
+export type SmtpStackMember =
+  | string
+  | {
+      /** The id of the member. */
+      id: pulumi.Input<string>;
+      /** Whether it starts before or after Postfix. Default "after". */
+      place?: pulumi.Input<"before" | "after" | undefined>;
+    };
+
+const smtpPort = 25;
+
+/**
+ * Postfix behind a floating address. In Pulumi and in the cluster there are `NAME_ip`, `NAME_service` and the group
+ * `NAME-stack`; `idPrefix` and `ids` give them other ids in the cluster.
+ *
+ * The address starts before Postfix, and stops after it. Postfix's own unit is stopped and disabled on every node,
+ * because only Pacemaker may start it. `pulumi up` succeeds when both run on one node, the address is on it, and port
+ * 25 is open there. If not, it fails and says what it found.
+ *
+ * @example
+ * new SmtpStack("smtp", { connection, ip: "192.0.2.25", cidrNetmask: 24 });
+ */
+export class SmtpStack extends pulumi.ComponentResource {
+  readonly ip: pulumi.Output<string>;
+  readonly cidrNetmask: pulumi.Output<number>;
+  readonly nic: pulumi.Output<string | undefined>;
+  readonly unit: pulumi.Output<string>;
+  readonly monitorInterval: pulumi.Output<string>;
+  /** The node that runs Postfix, at the time of the last change or refresh. */
+  readonly activeNode: pulumi.Output<string | undefined>;
+  /** The address with its prefix, such as "192.0.2.25/24". */
+  readonly address: pulumi.Output<string>;
+  /** The address and port that take mail, such as "192.0.2.25:25". */
+  readonly endpoint: pulumi.Output<string>;
+  /**
+   * The mail queue of each node, also of nodes where Postfix does not run, at the time of the last change or refresh.
+   * Nodes that could not be asked are missing.
+   */
+  readonly queues: pulumi.Output<Record<string, Queue> | undefined>;
+  /** The address. */
+  readonly floatingIp: FloatingIp;
+  /** The service. */
+  readonly service: SystemdResource;
+  /** The group of both. */
+  readonly group: ResourceGroup;
+  /** Postfix's configuration. Undefined unless `postfix` is set. */
+  readonly configuration: PostfixConfiguration | undefined;
+
+  constructor(
+    name: string,
+    args: SmtpStackArgs,
+    options?: pulumi.ComponentResourceOptions,
+  ) {
+    // JavaScript does not check it, and an address without a prefix would be one with the prefix "undefined".
+    if (args.cidrNetmask === undefined)
+      throw new pulumi.RunError(
+        `${name}: cidrNetmask is missing: it must be the length of the address's network prefix in bits, such as 24.`,
+      );
+    if (args.healthCheck !== undefined)
+      validateHealthCheck(name, args.healthCheck);
+    // Without the arguments: they would stand in the state a second time.
+    super("pacemaker:index:SmtpStack", name, {}, options);
+    const parent = { parent: this };
+    const connection = connectionInput(args.connection, name);
+    const prefix = givenOr(args.idPrefix, name);
+    const idOf = (part: string): pulumi.Input<string> =>
+      typeof prefix === "string"
+        ? `${prefix}${part}`
+        : pulumi.interpolate`${prefix}${part}`;
+    const ids = {
+      ip: givenOr(args.ids?.ip, idOf("_ip")),
+      service: givenOr(args.ids?.service, idOf("_service")),
+      group: givenOr(args.ids?.group, idOf("-stack")),
+      check: givenOr(args.ids?.check, idOf("_check")),
+    };
+    const common = {
+      connection,
+      group: ids.group,
+      monitorInterval: args.monitorInterval,
+      adopt: args.adopt,
+      rollback: args.rollback,
+      verify: args.verify,
+      maxDisruption: args.maxDisruption,
+    };
+    const { strandedMail } = args;
+    const listeningPorts = portsOf(args.listeningPorts);
+
+    this.floatingIp = new FloatingIp(
+      `${name}_ip`,
+      {
+        ...common,
+        monitorInterval: givenOr(args.ipMonitorInterval, args.monitorInterval),
+        resourceId: ids.ip,
+        ip: args.ip,
+        cidrNetmask: args.cidrNetmask,
+        nic: args.nic,
+      },
+      parent,
+    );
+    this.configuration =
+      args.postfix &&
+      new PostfixConfiguration(
+        `${name}_postfix`,
+        {
+          ...args.postfix,
+          main: mainFor(name, args),
+          hotAddresses: hotService(args).addresses,
+          connection,
+          resourceId: idOf("_postfix"),
+          service: ids.service,
+          address: ids.ip,
+          unit: args.unit,
+          maxDisruption: args.maxDisruption,
+        },
+        parent,
+      );
+    const checked = {
+      ...{ connection, ids, listeningPorts, timeouts: args.timeouts },
+      ...{ adopt: args.adopt, ip: args.ip, floatingIp: this.floatingIp },
+    };
+    const dependsOn = [
+      ...(this.configuration ? [this.configuration] : []),
+      ...(args.healthCheck
+        ? declareHealthCheck(name, args.healthCheck, checked, this)
+        : []),
+    ];
+    this.service = new SystemdResource(
+      `${name}_service`,
+      {
+        ...common,
+        resourceId: ids.service,
+        unit: args.unit ?? "postfix",
+        followWrapper: args.unit === undefined,
+        timeouts: args.timeouts,
+        standby: args.standby,
+        ...hotService(args),
+        strandedMail,
+        verifySync: args.verifySync,
+        ...(args.healthCheck ? { reportCrashes: true } : {}),
+      },
+      { ...parent, dependsOn },
+    );
+    this.group = new ResourceGroup(
+      `${name}-stack`,
+      {
+        connection,
+        resourceId: ids.group,
+        members: inOrder(
+          name,
+          this.floatingIp.resourceId,
+          this.service.resourceId,
+          args.members,
+          args.standby,
+        ),
+        standby: args.standby,
+        listeningPorts,
+        adopt: args.adopt,
+        rollback: args.rollback,
+        verify: args.verify,
+        maxDisruption: args.maxDisruption,
+        survives: args.survives,
+        strandedMail,
+      },
+      parent,
+    );
+
+    this.ip = this.floatingIp.ip;
+    this.cidrNetmask = this.floatingIp.cidrNetmask as pulumi.Output<number>;
+    this.nic = this.floatingIp.nic;
+    this.unit = this.service.unit;
+    this.monitorInterval = this.service.monitorInterval;
+    this.activeNode = this.group.activeNode;
+    this.queues = this.service.queues;
+    this.address = pulumi.interpolate`${args.ip}/${args.cidrNetmask}`;
+    this.endpoint = pulumi
+      .output(args.ip)
+      .apply((ip) => `${isIPv6(ip) ? `[${ip}]` : ip}:${smtpPort}`);
+    this.registerOutputs({
+      activeNode: this.activeNode,
+      address: this.address,
+      endpoint: this.endpoint,
+      queues: this.queues,
+    });
+  }
+}
+
+/** What is given as a text stays one: the program's other resources know it at once then. */
+function givenOr<Usual extends string | undefined>(
+  given: pulumi.Input<string | undefined>,
+  usual: pulumi.Input<Usual>,
+): pulumi.Input<string | Usual> {
+  if (given === undefined) return usual;
+  if (typeof given === "string") return given;
+  return pulumi
+    .all([given, usual])
+    .apply(([one, other]) => one ?? other) as pulumi.Output<string | Usual>;
+}
+
+function hotService({ standby, ip }: SmtpStackArgs): {
+  meta?: SystemdResourceArgs["meta"];
+  addresses?: SystemdResourceArgs["addresses"];
+} {
+  if (standby === undefined || standby === "cold") return {};
+  const whenHot = <Value>(value: pulumi.Input<Value>) =>
+    pulumi
+      .all([standby, value])
+      .apply(([kind, given]) => (kind === "hot" ? given : undefined));
+  return {
+    meta: whenHot(hotMeta) as SystemdResourceArgs["meta"],
+    addresses: whenHot(
+      pulumi.output(ip).apply((one) => [one]),
+    ) as SystemdResourceArgs["addresses"],
+  };
+}
+
+/** The parameters that are declared. What of them, or of master.cf, forbids standing by hot is known before any node is asked. */
+function mainFor(
+  name: string,
+  { postfix, standby, ip }: SmtpStackArgs,
+): NonNullable<SmtpStackArgs["postfix"]>["main"] {
+  if (standby === undefined || standby === "cold") return postfix?.main;
+  const { main, master } = postfix ?? {};
+  return pulumi
+    .all([standby, ip, pulumi.output(main), pulumi.output(master)])
+    .apply(([kind, address, parameters, services]) => {
+      const reasons =
+        kind === "hot"
+          ? whyDeclaredNotHot(parameters ?? {}, services ?? {}, address)
+          : [];
+      if (reasons.length > 0)
+        throw withoutFrames(
+          new pulumi.RunError(
+            `${name}: postfix: Postfix cannot stand by hot: ${reasons.join("; ")}. Or set standby to "cold".`,
+          ),
+        );
+      return parameters;
+    });
+}
+
+function portsOf(
+  given: SmtpStackArgs["listeningPorts"],
+): pulumi.Input<number[]> {
+  if (given === undefined) return [smtpPort];
+  return pulumi.output(given).apply((ports) => ports ?? [smtpPort]);
+}
+
+/** The members' ids in the order in which they start. */
+function inOrder(
+  name: string,
+  address: pulumi.Output<string>,
+  service: pulumi.Output<string>,
+  further: SmtpStackArgs["members"],
+  standby: SmtpStackArgs["standby"],
+): pulumi.Input<pulumi.Input<string>[]> {
+  if (further === undefined) return [address, service];
+  const all = pulumi.all([address, service, further, standby]);
+  return all.apply(([ip, unit, given, kind]) => {
+    const members = (given ?? []).map((member) =>
+      typeof member === "string" ? { id: member, place: undefined } : member,
+    );
+    const wrong = members.find(
+      ({ place }) => ![undefined, "before", "after"].includes(place),
+    );
+    if (wrong)
+      throw withoutFrames(
+        new pulumi.RunError(
+          `${name}: members: the place of ${wrong.id} is ${JSON.stringify(wrong.place)}, but must be "before" or "after", or left out.`,
+        ),
+      );
+    const after = members.find(({ place }) => place !== "before");
+    if (kind === "hot" && after)
+      throw withoutFrames(
+        new pulumi.RunError(
+          `${name}: members: ${after.id} would start after Postfix, and with standby "hot" Postfix runs on every node, which ` +
+            `${after.id} does not. Further addresses can be there, with place "before"; for anything else set standby to "cold".`,
+        ),
+      );
+    const placed = (before: boolean): string[] =>
+      members
+        .filter(({ place }) => (place === "before") === before)
+        .map(({ id }) => id);
+    return [ip, ...placed(true), unit, ...placed(false)];
+  });
+}

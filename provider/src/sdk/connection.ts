@@ -1,0 +1,100 @@
+import * as pulumi from "@pulumi/pulumi";
+import { maxJumpHosts, tooManyJumpHosts } from "../common/jumpHostLimit";
+import { markSecrets, type Secrets } from "./secrets";
+
+/** By host: its public key line ("ssh-ed25519 AAAA...") or fingerprint ("SHA256:..."), one or a list. */
+export interface HostKeys {
+  [host: string]: pulumi.Input<string | pulumi.Input<string>[]>;
+}
+
+/** How to reach the cluster's nodes by ssh. A change of the connection alone does not touch the cluster. */
+export interface ConnectionArgs {
+  /** The ssh address of every cluster node, in order of preference. */
+  hosts: pulumi.Input<pulumi.Input<string>[]>;
+  /** The ssh port of every host. Default 22. */
+  port?: pulumi.Input<number | undefined>;
+  /** The login user. Default root. */
+  user?: pulumi.Input<string | undefined>;
+  /**
+   * The text of a private key. The text of a public key selects that key from the ssh agent. Marked as a secret.
+   * Default: none.
+   */
+  privateKey?: pulumi.Input<string | undefined>;
+  /** The passphrase of an encrypted `privateKey`. Marked as a secret. Default: none. */
+  privateKeyPassword?: pulumi.Input<string | undefined>;
+  /** The login user's password. Marked as a secret. Default: none. */
+  password?: pulumi.Input<string | undefined>;
+  /** The path of the ssh agent's socket. Default: the environment's SSH_AUTH_SOCK. */
+  agentSocketPath?: pulumi.Input<string | undefined>;
+  /**
+   * By host, as it is written in `hosts`: the public key line ("ssh-ed25519 AAAA...") or the fingerprint
+   * ("SHA256:..."), one or a list. Default: the keys in `knownHosts`.
+   */
+  hostKeys?: pulumi.Input<HostKeys | undefined>;
+  /** The text of a known_hosts file. Default: the user's and the system's files. */
+  knownHosts?: pulumi.Input<string | undefined>;
+  /**
+   * Whether to accept any key from a host that has none in `hostKeys`. Somebody between you and the host can then
+   * read and change everything. A warning says so. Default false.
+   */
+  insecureIgnoreHostKey?: pulumi.Input<boolean | undefined>;
+  /**
+   * A jump host, with the same fields. If it names several hosts, the first one that answers is used. Default: none.
+   */
+  proxy?: pulumi.Input<ConnectionArgs> | undefined;
+  /**
+   * Whether to run commands by sudo: true for all of them, false for none. Default: only commands that need more
+   * rights than the user has.
+   */
+  sudo?: pulumi.Input<boolean | undefined>;
+}
+
+const secretFields = ["privateKey", "privateKeyPassword", "password"];
+
+/** What is secret in a connection. */
+export const connectionSecrets: Secrets = (name) =>
+  secretFields.includes(name) ||
+  (name === "proxy" ? connectionSecrets : undefined);
+
+/** Why a resource without a connection cannot be. */
+export function noConnection(resource: string): Error {
+  return new pulumi.RunError(
+    `${resource}: there is no connection. Give it as the input "connection", or for the whole stack: ` +
+      `pulumi config set --path 'pacemaker:connection.hosts[0]' ADDRESS, and so on for each node.`,
+  );
+}
+
+/**
+ * The connection to give to a resource: the one that was given, else the stack's `pacemaker:connection`. What is secret
+ * in it is marked, so that it stands encrypted in the state.
+ *
+ * @throws Error when there is neither, or when it has too many jump hosts.
+ */
+export function connectionInput(
+  given: pulumi.Input<ConnectionArgs> | undefined,
+  resource: string,
+): pulumi.Input<ConnectionArgs> {
+  const connection =
+    given ??
+    new pulumi.Config("pacemaker").getObject<ConnectionArgs>("connection");
+  if (connection === undefined) throw noConnection(resource);
+  return markSecrets(withinLimit(connection, resource), connectionSecrets);
+}
+
+/** Refuses a `proxy` chain that is too long, before Pulumi serializes it. */
+function withinLimit<Value>(hop: Value, resource: string, depth = 0): Value {
+  if (hop instanceof Promise)
+    return hop.then((value: unknown) =>
+      withinLimit(value, resource, depth),
+    ) as Value;
+  if (pulumi.Output.isInstance(hop))
+    return hop.apply((value) => withinLimit(value, resource, depth)) as Value;
+  if (typeof hop !== "object" || hop === null) return hop;
+  if (depth > maxJumpHosts)
+    throw new pulumi.RunError(
+      `${resource}: connection.proxy ${tooManyJumpHosts}.`,
+    );
+  return "proxy" in hop
+    ? { ...hop, proxy: withinLimit(hop.proxy, resource, depth + 1) }
+    : hop;
+}

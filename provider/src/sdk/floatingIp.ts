@@ -1,0 +1,48 @@
+import type * as pulumi from "@pulumi/pulumi";
+import type { GateArgs } from "./disruption";
+import {
+  place,
+  refuseMisplaced,
+  withoutPlacement,
+  type PlacementArgs,
+} from "./placement";
+import { resourceClass, type MemberOutputs } from "./resource";
+import type { AttributeValue, MemberArgs } from "./args";
+
+export interface FloatingIpArgs extends MemberArgs, GateArgs, PlacementArgs {
+  /** The address, IPv4 or IPv6, without a prefix. A change restarts the address and every later member of its group. */
+  ip: pulumi.Input<string>;
+  /** The length of the network prefix, in bits. Default: the prefix of the node's route to the address. */
+  cidrNetmask?: pulumi.Input<number | undefined>;
+  /** The network interface for the address. Default: the interface of the node's route to the address. */
+  nic?: pulumi.Input<string | undefined>;
+  /** Further parameters of the agent ocf:heartbeat:IPaddr2, such as `arp_count`. Default: none. */
+  options?: pulumi.Input<
+    Record<string, pulumi.Input<AttributeValue>> | undefined
+  >;
+}
+
+/** What it shows besides its inputs. */
+export interface FloatingIpOutputs {
+  /** The node that holds the address. Undefined for a member of a group: the group's `activeNode` has it. */
+  activeNode: string | undefined;
+}
+
+/**
+ * A floating IP address. Pacemaker keeps it on one node of the cluster (agent ocf:heartbeat:IPaddr2).
+ *
+ * @example
+ * new FloatingIp("web_ip", { ip: "192.0.2.80", cidrNetmask: 24, group: "web" });
+ */
+export class FloatingIp extends resourceClass<
+  FloatingIpArgs,
+  MemberOutputs & FloatingIpOutputs
+>({
+  type: "FloatingIp",
+  waits: true,
+  prepare: withoutPlacement,
+  refuse: refuseMisplaced,
+  beside: place,
+  outputs: { activeNode: null },
+  exclusive: ({ ip }) => ip,
+}) {}

@@ -1,0 +1,135 @@
+import type * as pulumi from "@pulumi/pulumi";
+import { resourceClass, type CommonOutputs } from "./resource";
+import type { ConnectionArgs } from "./connection";
+import type { GateArgs } from "./disruption";
+import { secretContents, type SynchronizedFileArgs } from "./secretFiles";
+
+/**
+ * A value of main.cf. The items of a list are joined by ", ". With null, the parameter is removed and Postfix's own
+ * default applies.
+ */
+export type PostfixValue = string | number | boolean | string[] | null;
+
+/** A value of main.cf for all nodes, or one for each node. */
+export type PostfixSetting =
+  PostfixValue | { perNode: Record<string, PostfixValue> };
+
+/** A lookup table. */
+export interface PostfixMapArgs {
+  /**
+   * The lines of the table. Indentation that all entries share is removed. An alias may have a colon after its name or
+   * not. A line that Postfix would drop is refused. Marked as a secret and encrypted in Pulumi's state.
+   */
+  content: pulumi.Input<string>;
+  /**
+   * The type of the table, such as "lmdb" or "regexp". Default: the node's own `default_database_type`, unless the
+   * configuration only reads the file as text.
+   */
+  type?: pulumi.Input<string | undefined>;
+  /** The user who owns the file. Default "root". */
+  owner?: pulumi.Input<string | undefined>;
+  /** The group of the file. Default "postfix". */
+  group?: pulumi.Input<string | undefined>;
+  /** The file mode in octal digits. Default "0640". */
+  mode?: pulumi.Input<string | undefined>;
+}
+
+/**
+ * The part of Postfix's configuration that is managed on every node. What is not named here stays as it is on each
+ * node.
+ */
+export interface PostfixArgs {
+  /**
+   * Parameters of main.cf by name. A value is a text, a number, true or false, a list of texts, null for Postfix's own
+   * default, or `{ perNode: { NODE: value } }`. The preview refuses a parameter that Postfix does not know. Default:
+   * none.
+   *
+   * @example
+   * main: { myhostname: "mail.example.org", relayhost: "[relay.example.org]:587", mynetworks: ["127.0.0.0/8", "10.0.0.0/8"] }
+   * main: { myhostname: { perNode: { "node-01": "mx1.example.org", "node-02": "mx2.example.org" } } }
+   */
+  main?: pulumi.Input<Record<string, pulumi.Input<PostfixSetting>> | undefined>;
+  /**
+   * Services of master.cf by "service/type": the fields after these two, or null to remove the service. Default:
+   * none.
+   *
+   * @example
+   * master: { "submission/inet": "n - y - - smtpd -o smtpd_tls_security_level=encrypt" }
+   */
+  master?: pulumi.Input<
+    Record<string, pulumi.Input<string | null>> | undefined
+  >;
+  /**
+   * Lookup tables, by name in /etc/postfix or by absolute path. Each node builds them with its own postmap. In
+   * main.cf, `$default_database_type:/etc/postfix/NAME` refers to a table whatever type the node uses. Default: none.
+   */
+  maps?: pulumi.Input<Record<string, pulumi.Input<PostfixMapArgs>> | undefined>;
+  /**
+   * The certificate with its chain, and its key, both in PEM. They are written to smtpd-cert.pem and smtpd-key.pem in
+   * /etc/postfix, and `smtpd_tls_cert_file` and `smtpd_tls_key_file` are set to them. Only root can read the key, and
+   * it is marked as a secret. Default: none.
+   */
+  tls?: pulumi.Input<
+    { key: pulumi.Input<string>; cert: pulumi.Input<string> } | undefined
+  >;
+  /** Further files, by name in /etc/postfix or by absolute path. Default: none. */
+  files?: pulumi.Input<
+    Record<string, pulumi.Input<SynchronizedFileArgs>> | undefined
+  >;
+  /**
+   * Whether a change is tried before it goes live. Each node runs a throw-away Postfix on the new files and holds an
+   * SMTP dialogue with each of its services, also in the preview. After the rollout, the running Postfix gets the same
+   * dialogue, and the old files are restored if it answers worse. With false, both are skipped, and `postfix check`
+   * still runs. Default true.
+   */
+  trial?: pulumi.Input<boolean | undefined>;
+}
+
+export interface PostfixConfigurationArgs extends PostfixArgs, GateArgs {
+  /** How to reach the cluster. Default: the stack's configuration `pacemaker:connection`. */
+  connection?: pulumi.Input<ConnectionArgs> | undefined;
+  /** A part of the names of temporary files on the nodes. Default: the Pulumi name. */
+  resourceId?: pulumi.Input<string> | undefined;
+  /**
+   * The id of the resource that runs Postfix, as a text: with the resource's output `resourceId`, it would start before
+   * it is configured. If a reload is not enough, the cluster restarts this resource. Default: none.
+   */
+  service?: pulumi.Input<string | undefined>;
+  /** The id of the address that clients use. The node that holds it is changed last. Default: `service`. */
+  address?: pulumi.Input<string | undefined>;
+  /**
+   * The IP addresses for which Postfix is in hot standby. A change of the configuration is refused if Postfix could then
+   * not run on a node without them. A change of this input alone is not an update. `SmtpStack` sets it. Default: none.
+   */
+  hotAddresses?: pulumi.Input<pulumi.Input<string>[] | undefined>;
+  /**
+   * The systemd service of a further instance of Postfix (postmulti), such as "postfix@mx". Everything said here
+   * about /etc/postfix then applies to /etc/postfix-mx. Default: the usual instance.
+   */
+  unit?: pulumi.Input<string | undefined>;
+}
+
+/** What it shows besides its inputs. */
+export interface PostfixConfigurationOutputs {
+  /** Nodes that were offline and do not have the configuration yet. The next `pulumi up` brings it. */
+  pendingNodes: string[] | undefined;
+  /**
+   * Files that a refresh found changed, by node and path, without their content. The next `pulumi up` restores them.
+   */
+  drift: Record<string, Record<string, string>> | undefined;
+}
+
+/** Postfix's configuration on every node of the cluster. An `SmtpStack` with `postfix` creates one by itself. */
+export class PostfixConfiguration extends resourceClass<
+  PostfixConfigurationArgs,
+  CommonOutputs & PostfixConfigurationOutputs
+>({
+  type: "PostfixConfiguration",
+  outputs: { pendingNodes: null, drift: null },
+  secrets: (name) =>
+    name === "maps" || name === "files"
+      ? secretContents
+      : name === "tls"
+        ? (part) => part === "key" || undefined
+        : undefined,
+}) {}

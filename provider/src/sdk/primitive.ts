@@ -1,0 +1,127 @@
+import type * as pulumi from "@pulumi/pulumi";
+import type { AgentOptions } from "./agentOptions";
+import type { AttributeValue, ResourceArgs } from "./args";
+import type { GateArgs } from "./disruption";
+import {
+  place,
+  refuseMisplaced,
+  withoutPlacement,
+  type PlacementArgs,
+} from "./placement";
+import { resourceClass, type CommonOutputs } from "./resource";
+
+/** Names and values. */
+type Attributes = Record<string, pulumi.Input<AttributeValue>>;
+
+/** Any agent, as pcs spells it; an editor proposes those whose options it knows. */
+export type AgentName = keyof AgentOptions | (string & {});
+
+/** What every agent of resource-agents takes, and none describes. */
+interface Traced {
+  /** Whether it writes a trace of each operation. */
+  trace_ra?: pulumi.Input<AttributeValue>;
+  /** Where to. */
+  trace_file?: pulumi.Input<AttributeValue>;
+}
+
+/** The options of an agent: by name, where they are known; any, where the agent is another one or not known beforehand. */
+export type OptionsOf<Agent extends AgentName> =
+  Agent extends keyof AgentOptions ? AgentOptions[Agent] & Traced : Attributes;
+
+export interface PrimitiveArgs<Agent extends AgentName = string>
+  extends Omit<ResourceArgs, "verify">, GateArgs, PlacementArgs {
+  /**
+   * The resource agent, as pcs spells it: "ocf:heartbeat:Filesystem", "systemd:nginx", "lsb:nginx" or
+   * "service:nginx". It must be installed on every node where the resource may run. A change replaces the resource:
+   * the old one is deleted first.
+   */
+  agent: pulumi.Input<Agent>;
+  /**
+   * The parameters of the agent (`pcs resource describe AGENT` lists them). An editor knows the names for all agents
+   * of Debian 12 and 13. The preview checks them against the agent on the nodes. A change restarts the resource and
+   * every later member of its group, unless the agent can reload the parameter: the preview says which. Secrets are
+   * encrypted in Pulumi's state, but everybody who may read the cluster's configuration can read them there. Default:
+   * none.
+   */
+  options?: pulumi.Input<OptionsOf<Agent> | undefined>;
+  /**
+   * Attributes of operations, such as `interval`, `timeout` and `on-fail`, by the name of the operation. Operations
+   * that are not named here get the agent's own values when the resource is created, and are left alone afterwards. A
+   * change restarts nothing.
+   *
+   * `monitor` also takes a list, with one monitor per `role`. A promotable clone needs one for "Promoted" and one for
+   * "Unpromoted", with different intervals. A resource that is created with declared monitors gets none of the agent's
+   * own. A monitor that you remove from the list is deleted.
+   *
+   * @example
+   * operations: { monitor: { interval: "20s", timeout: "40s" }, stop: { timeout: "60s" } }
+   * @example
+   * operations: { monitor: [{ role: "Promoted", interval: "15s" }, { role: "Unpromoted", interval: "16s" }] }
+   */
+  operations?: pulumi.Input<
+    | Record<string, pulumi.Input<Attributes | pulumi.Input<Attributes>[]>>
+    | undefined
+  >;
+  /** How much of a node's capacity the resource uses, such as { memory: 2048 }. Default: none. */
+  utilization?: pulumi.Input<Attributes | undefined>;
+  /**
+   * The id of the group that the resource is a member of. The resource stays stopped until the group starts it.
+   * Default: no group, and the resource starts at once.
+   */
+  group?: pulumi.Input<string | undefined>;
+}
+
+/**
+ * The attributes of an operation, or the list of monitors if the program gave a list: `Array.isArray` tells them apart. The type
+ * lets a program read an attribute without that check.
+ */
+export type OperationOutput =
+  | Record<string, AttributeValue>
+  | (Record<string, AttributeValue>[] & Record<string, AttributeValue>);
+
+/** The input `operations`, as an output. */
+export interface OperationsOutputs {
+  operations: Record<string, OperationOutput> | undefined;
+}
+
+/** What it shows besides its inputs. */
+export interface PrimitiveOutputs {
+  /** The node that runs the resource. Undefined for a member of a group: the group's `activeNode` has it. */
+  activeNode: string | undefined;
+}
+
+/**
+ * A resource of the cluster, with any resource agent (`pcs resource create`).
+ *
+ * For an address use `FloatingIp`, and for a systemd service `SystemdResource`. They know more: `SystemdResource`
+ * also stops and disables the unit on the nodes, which a `Primitive` does not.
+ *
+ * @example
+ * new Primitive("spool", {
+ *   agent: "ocf:heartbeat:Filesystem",
+ *   options: { device: "/dev/drbd0", directory: "/var/spool/postfix", fstype: "ext4" },
+ *   operations: { monitor: { interval: "20s", timeout: "40s" } },
+ *   group: "mail",
+ * });
+ */
+export class Primitive<
+  Agent extends AgentName = AgentName,
+> extends resourceClass<
+  PrimitiveArgs,
+  CommonOutputs & OperationsOutputs & PrimitiveOutputs
+>({
+  type: "Primitive",
+  waits: true,
+  prepare: withoutPlacement,
+  refuse: refuseMisplaced,
+  beside: place,
+  outputs: { activeNode: null },
+}) {
+  constructor(
+    name: string,
+    args: PrimitiveArgs<Agent>,
+    options?: pulumi.CustomResourceOptions,
+  ) {
+    super(name, args as PrimitiveArgs, options);
+  }
+}

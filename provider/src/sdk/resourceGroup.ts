@@ -1,0 +1,65 @@
+import type * as pulumi from "@pulumi/pulumi";
+import type { GateArgs, SurvivalArgs } from "./disruption";
+import {
+  place,
+  refuseMisplaced,
+  withoutPlacement,
+  type PlacementArgs,
+} from "./placement";
+import { resourceClass, type CommonOutputs } from "./resource";
+import type { ResourceArgs, StandbyKind } from "./args";
+
+export interface ResourceGroupArgs
+  extends ResourceArgs, GateArgs, SurvivalArgs, PlacementArgs {
+  /**
+   * The ids of the members, in the order in which they start. They stop in the reverse order. Use the `resourceId`
+   * outputs of the members, so that Pulumi creates them first.
+   */
+  members: pulumi.Input<pulumi.Input<string>[]>;
+  /**
+   * "cold": the cluster has a group, and all members run on one node. "hot": the last member, a service, runs on
+   * every node as the clone `ID-clone`; the addresses before it are on a node where the service is healthy. The
+   * service must have the same `standby`. The cluster has no group then, but a colocation and an order constraint for
+   * each address, and `meta` is the clone's. Changing this input does not interrupt the service. Default "cold".
+   */
+  standby?: pulumi.Input<StandbyKind | undefined>;
+  /** TCP ports that must be open at the addresses of the group after it has started. Default: none is checked. */
+  listeningPorts?: pulumi.Input<pulumi.Input<number>[] | undefined>;
+  /**
+   * What to do with mail that is still in a node's queue when a group with Postfix is deleted. Default: the delete is
+   * refused. "leave": the mail stays in the queue. Run `pulumi up` with this input before the delete.
+   */
+  strandedMail?: pulumi.Input<"leave" | undefined>;
+}
+
+/** What it shows besides its inputs. */
+export interface ResourceGroupOutputs {
+  standby: "hot" | undefined;
+  /**
+   * The node that runs the members; with hot standby, the node that holds the addresses. Undefined while an operator
+   * has disabled the group.
+   */
+  activeNode: string | undefined;
+}
+
+/**
+ * A group of resources that run on one node, start in order and stop in the reverse order.
+ *
+ * Create the members with `group` set to the id of the group. They stay stopped until the group starts all of them,
+ * in one change. Deleting the group stops its members, from last to first, and then dissolves it.
+ *
+ * @example
+ * new ResourceGroup("web", { members: [address.resourceId, service.resourceId] });
+ */
+export class ResourceGroup extends resourceClass<
+  ResourceGroupArgs,
+  CommonOutputs & ResourceGroupOutputs
+>({
+  type: "ResourceGroup",
+  waits: true,
+  isGroup: true,
+  prepare: withoutPlacement,
+  refuse: refuseMisplaced,
+  beside: place,
+  outputs: { activeNode: null },
+}) {}

@@ -1,0 +1,70 @@
+import type * as pulumi from "@pulumi/pulumi";
+import type { AttributeValue, ResourceArgs } from "./args";
+import type { OperationsOutputs } from "./primitive";
+import { resourceClass, type CommonOutputs } from "./resource";
+import { isSecretName } from "../common/secretNames";
+
+type Attributes = Record<string, pulumi.Input<AttributeValue>>;
+
+export interface StonithDeviceArgs extends Omit<ResourceArgs, "verify"> {
+  /**
+   * The fence agent, such as "fence_ipmilan" (`pcs stonith list` shows what is installed). A change replaces the
+   * device: the old one is deleted first.
+   */
+  agent: pulumi.Input<string>;
+  /**
+   * The parameters of the agent, and Pacemaker's own ones for devices, such as `pcmk_delay_base` (`pcs stonith
+   * describe AGENT`). Options with a name like a password are marked as secrets: they are encrypted in Pulumi's
+   * state, and in no argument and no message. Everybody who may read the cluster's configuration can read them there.
+   * Default: none.
+   */
+  options?: pulumi.Input<Attributes | undefined>;
+  /**
+   * The nodes that the device can fence: a list of names (`pcmk_host_list`), or the device's plug by node
+   * (`pcmk_host_map`), or its plugs: "1,2". Default: what the agent says itself.
+   *
+   * @example
+   * hosts: { "node-01": 1, "node-02": 2 }
+   */
+  hosts?: pulumi.Input<
+    | pulumi.Input<string>[]
+    | Record<string, pulumi.Input<string | number>>
+    | undefined
+  >;
+  /** Attributes of operations, by the name of the operation, as for a `Primitive`. */
+  operations?: pulumi.Input<
+    | Record<string, pulumi.Input<Attributes | pulumi.Input<Attributes>[]>>
+    | undefined
+  >;
+}
+
+/** What it shows besides its inputs. */
+export interface StonithDeviceOutputs {
+  /** The node that monitors the device. Every node can use it. */
+  activeNode: string | undefined;
+}
+
+/**
+ * A fencing device (`pcs stonith create`). The preview refuses options that the agent on the nodes does not have.
+ * `pulumi up` waits until a node monitors the device: a device that does not answer fails the update.
+ *
+ * @example
+ * const power = new StonithDevice("power", {
+ *   agent: "fence_apc_snmp",
+ *   options: { ip: "192.0.2.9", community: config.requireSecret("apc") },
+ *   hosts: { "node-01": 1, "node-02": 2 },
+ * });
+ * new ClusterProperties("fencing", { properties: { "stonith-enabled": true } }, { dependsOn: power });
+ */
+export class StonithDevice extends resourceClass<
+  StonithDeviceArgs,
+  CommonOutputs & OperationsOutputs & StonithDeviceOutputs
+>({
+  type: "StonithDevice",
+  outputs: { activeNode: null },
+  waits: true,
+  secrets: (name) =>
+    name === "options"
+      ? (option) => isSecretName(option) || undefined
+      : undefined,
+}) {}

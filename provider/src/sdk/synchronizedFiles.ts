@@ -1,0 +1,90 @@
+import type * as pulumi from "@pulumi/pulumi";
+import { resourceClass, type CommonOutputs } from "./resource";
+import { secretContents, type SynchronizedFileArgs } from "./secretFiles";
+import type { ConnectionArgs } from "./connection";
+import type { GateArgs } from "./disruption";
+
+/** The same as an output. */
+export interface SynchronizedFile {
+  content: string;
+  owner: string;
+  group: string;
+  mode: string;
+}
+
+export interface SynchronizedFilesArgs extends GateArgs {
+  /** How to reach the cluster. Default: the stack's configuration `pacemaker:connection`. */
+  connection?: pulumi.Input<ConnectionArgs> | undefined;
+  /** A part of the names of temporary files on the nodes. Default: the Pulumi name. */
+  resourceId?: pulumi.Input<string> | undefined;
+  /**
+   * The files by absolute path. Their folders must exist or be in `folders`, and no part of a path may be a symbolic
+   * link. Existing files are replaced.
+   */
+  files: pulumi.Input<Record<string, pulumi.Input<SynchronizedFileArgs>>>;
+  /** Folders that are created for the files if they are missing, with the owner root and the mode 0755. Default: none. */
+  folders?: pulumi.Input<pulumi.Input<string>[] | undefined>;
+  /**
+   * Whether a file is deleted from the nodes when it is removed from `files`, or when the resource is deleted. Empty
+   * `folders` are deleted with it, and `activate` runs afterwards. Default false: the files stay.
+   */
+  removeOnDelete?: pulumi.Input<boolean | undefined>;
+  /**
+   * A command that must succeed on every node before any file is replaced: the absolute path of a program, and its
+   * arguments. `{PATH}` stands for the new copy of that file, or of the folder that contains it. The command runs as
+   * root, also in the preview. It must end within 60 s and must not change anything. Default: no check.
+   *
+   * @example
+   * check: ["/usr/sbin/haproxy", "-c", "-f", "{/etc/haproxy/haproxy.cfg}"]
+   */
+  check?: pulumi.Input<pulumi.Input<string>[] | undefined>;
+  /**
+   * A command that makes the service use the new files. It runs as root on the nodes where a file was replaced, and
+   * must end within 120 s. If it fails, the old files are restored on every node. It must not start a service that
+   * the cluster manages: use `try-reload-or-restart`, which does nothing if the service is stopped. Default: none.
+   *
+   * @example
+   * activate: ["/usr/bin/systemctl", "try-reload-or-restart", "haproxy"]
+   */
+  activate?: pulumi.Input<pulumi.Input<string>[] | undefined>;
+  /**
+   * The id of the resource that reads the files, as a text: with the resource's output `resourceId`, it would start
+   * before it has them. The node where it runs is changed last. Default: the order of `connection.hosts`.
+   */
+  service?: pulumi.Input<string | undefined>;
+}
+
+/** What it shows besides its inputs. */
+export interface SynchronizedFilesOutputs {
+  files: Record<string, SynchronizedFile>;
+  /** Nodes that were offline and do not have the files yet. The next `pulumi up` brings them. */
+  pendingNodes: string[] | undefined;
+  /**
+   * Files that a refresh found changed, by node and path, without their content. The next `pulumi up` restores them.
+   */
+  drift: Record<string, Record<string, string>> | undefined;
+}
+
+/**
+ * Files that are the same on every node of the cluster.
+ *
+ * The new files are copied to all nodes and checked there before the first one is replaced. If one node fails, the
+ * old files are restored on all nodes.
+ *
+ * @example
+ * const files = new SynchronizedFiles("proxy_files", {
+ *   files: { "/etc/haproxy/haproxy.cfg": { content } },
+ *   check: ["/usr/sbin/haproxy", "-c", "-f", "{/etc/haproxy/haproxy.cfg}"],
+ *   activate: ["/usr/bin/systemctl", "try-reload-or-restart", "haproxy"],
+ *   service: "proxy",
+ * });
+ * new SystemdResource("proxy", { unit: "haproxy" }, { dependsOn: files });
+ */
+export class SynchronizedFiles extends resourceClass<
+  SynchronizedFilesArgs,
+  CommonOutputs & SynchronizedFilesOutputs
+>({
+  type: "SynchronizedFiles",
+  outputs: { pendingNodes: null, drift: null },
+  secrets: (name) => (name === "files" ? secretContents : undefined),
+}) {}
