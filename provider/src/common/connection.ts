@@ -1,3 +1,5 @@
+/** The ssh connection settings of a cluster, their defaults, and comparisons between connections. */
+
 /** How to reach a cluster's nodes by ssh. */
 export interface Connection {
   /** The ssh address of every cluster node, in order of preference. */
@@ -6,44 +8,53 @@ export interface Connection {
   port?: number;
   /** The login user. Default root. */
   user?: string;
-  /** The text of a private key; of a public key, to choose this one among those that the agent holds. */
+  /** The text of a private key. A public key is also accepted, and selects the matching key in the ssh agent. */
   privateKey?: string;
   /** The passphrase of an encrypted privateKey. */
   privateKeyPassword?: string;
   password?: string;
-  /** The agent's socket. Default: the environment's SSH_AUTH_SOCK. */
+  /** The path of the ssh agent's socket. Default: the environment variable SSH_AUTH_SOCK. */
   agentSocketPath?: string;
-  /** By host: its public key line ("ssh-ed25519 AAAA...") or fingerprint ("SHA256:..."), one or a list. */
+  /**
+   * Pins each host to a public key line ("ssh-ed25519 AAAA...") or a fingerprint ("SHA256:..."), or to a list of them.
+   */
   hostKeys?: Record<string, string | string[]>;
   /** The text of a known_hosts file. Default: the user's and the system's files. */
   knownHosts?: string;
-  /** Accept any key of a host without a pinned one. Whoever is on the way can then read and change everything. */
+  /**
+   * Accept any key from a host that has no pinned key. An attacker on the network path can then read and change all
+   * traffic.
+   */
   insecureIgnoreHostKey?: boolean;
-  /** The jump host; with several hosts, the first that answers. */
+  /** The jump host. If it lists several hosts, the first that answers is used. */
   proxy?: Connection;
-  /** Whether to run commands by sudo. Default: where the command needs more than the user has. */
+  /** Whether to run commands with sudo. Default: only the commands that need more rights than the login user has. */
   sudo?: boolean;
 }
 
-/** The ssh port in use. */
+/** Returns the connection's ssh port, or the default. */
 export function portOf(connection: Connection): number {
   return connection.port ?? 22;
 }
 
-/** The login user in use. */
+/** Returns the connection's login user, or the default. */
 export function userOf(connection: Connection): string {
   return connection.user ?? "root";
 }
 
 /**
- * The agent's socket in use, if there is one; read when connecting, so that state stays what the user wrote. An empty
- * path, which no input may have, turns the agent off.
+ * Returns the path of the ssh agent's socket, if any. SSH_AUTH_SOCK is read at connection time, so that the Pulumi
+ * state holds only the user's input. An empty path disables the agent. It is for internal use, and is rejected as an
+ * input.
  */
 export function agentSocketOf(connection: Connection): string | undefined {
   return (connection.agentSocketPath ?? process.env.SSH_AUTH_SOCK) || undefined;
 }
 
-/** Whether two connections lead to the same node. Behind other jump hosts, the same private address is another one. */
+/**
+ * Whether two connections have a host in common. If both use jump hosts, they must also have a jump host in common,
+ * because the same private address can be a different machine behind another jump host.
+ */
 export function shareNode(
   { hosts = [], proxy }: Partial<Connection>,
   other: Connection,
@@ -54,13 +65,22 @@ export function shareNode(
   );
 }
 
-/** Whether it is surely the same cluster: a node may have gone to another one, and behind a jump host the same addresses are others. */
-export function isSameCluster(old: Connection, now: Connection): boolean {
-  const still = old.hosts.filter((host) => now.hosts.includes(host));
+/**
+ * Whether two connections certainly lead to the same cluster. They must use the same port, and both must be direct or
+ * share a jump host. More than half of the old hosts must remain, because a single node may have moved to another
+ * cluster.
+ */
+export function isSameCluster(
+  previous: Connection,
+  current: Connection,
+): boolean {
+  const remainingHosts = previous.hosts.filter((host) =>
+    current.hosts.includes(host),
+  );
   return (
-    2 * still.length > old.hosts.length &&
-    portOf(old) === portOf(now) &&
-    (old.proxy === undefined) === (now.proxy === undefined) &&
-    shareNode(old, now)
+    2 * remainingHosts.length > previous.hosts.length &&
+    portOf(previous) === portOf(current) &&
+    (previous.proxy === undefined) === (current.proxy === undefined) &&
+    shareNode(previous, current)
   );
 }

@@ -1,61 +1,71 @@
+/** Validates the `connection` input. */
 import { isIP } from "node:net";
 import { z } from "zod";
 import type { Connection } from "./connection";
 import { parsePin } from "../ssh/hostKey";
 
-const HOSTNAME =
+const hostnamePattern =
   /^(?=.{1,253}\.?$)([A-Za-z0-9_]([A-Za-z0-9_-]{0,61}[A-Za-z0-9_])?\.)*[A-Za-z0-9_]([A-Za-z0-9_-]{0,61}[A-Za-z0-9_])?\.?$/;
 
-/** Why a text is not a host's address; undefined when it is one. */
+/** Returns the reason why the text is not a valid hostname or IP address, or undefined if it is valid. */
 function hostProblem(host: string): string | undefined {
-  const wanted =
+  const expected =
     'must be a hostname, an IPv4 or an IPv6 address, such as "192.0.2.11"';
   if (isIP(host) !== 0) return undefined;
   if (host.startsWith("["))
-    return `${wanted}; write an IPv6 address without brackets, and the port in \`port\``;
-  if (host.includes("@")) return `${wanted}; the user goes into \`user\``;
-  if (/^[^:]+:\d+$/.test(host)) return `${wanted}; the port goes into \`port\``;
+    return `${expected}; write an IPv6 address without brackets, and the port in \`port\``;
+  if (host.includes("@")) return `${expected}; the user goes into \`user\``;
+  if (/^[^:]+:\d+$/.test(host))
+    return `${expected}; the port goes into \`port\``;
   const lastLabel = host.replace(/\.$/, "").split(".").at(-1) ?? "";
-  if (!HOSTNAME.test(host) || /^\d+$/.test(lastLabel)) return wanted;
+  if (!hostnamePattern.test(host) || /^\d+$/.test(lastLabel)) return expected;
   return undefined;
 }
 
-const host = z.string().superRefine((value, context) => {
+const hostSchema = z.string().superRefine((value, context) => {
   const problem = hostProblem(value);
   if (problem) context.addIssue({ code: "custom", message: problem });
 });
 
-const pin = z.custom<string>().superRefine((value: unknown, context) => {
-  const parsed =
-    typeof value === "string"
-      ? parsePin(value)
-      : {
-          problem:
-            "must be the text of a key line or of a fingerprint, or a list of such texts",
-        };
-  if ("problem" in parsed)
-    context.addIssue({ code: "custom", message: parsed.problem });
-});
+const hostKeySchema = z
+  .custom<string>()
+  .superRefine((value: unknown, context) => {
+    const parsed =
+      typeof value === "string"
+        ? parsePin(value)
+        : {
+            problem:
+              "must be the text of a key line or of a fingerprint, or a list of such texts",
+          };
+    if ("problem" in parsed)
+      context.addIssue({ code: "custom", message: parsed.problem });
+  });
 
-// A plain union would say only "Invalid input"; this reports each key's own problem, at the host's own path.
-const pins = z.custom<string | string[]>().superRefine((value, context) => {
-  const parsed = Array.isArray(value)
-    ? z
-        .array(pin)
-        .min(1, "must be at least one key line or fingerprint")
-        .safeParse(value)
-    : pin.safeParse(value);
-  for (const issue of parsed.error?.issues ?? []) {
-    context.addIssue({
-      code: "custom",
-      message: issue.message,
-      path: [...issue.path],
-    });
-  }
-});
+// A zod union would report only "Invalid input". This schema reports the problem of each host key, under the host's
+// path.
+const hostKeysSchema = z
+  .custom<string | string[]>()
+  .superRefine((value, context) => {
+    const parsed = Array.isArray(value)
+      ? z
+          .array(hostKeySchema)
+          .min(1, "must be at least one key line or fingerprint")
+          .safeParse(value)
+      : hostKeySchema.safeParse(value);
+    for (const issue of parsed.error?.issues ?? []) {
+      context.addIssue({
+        code: "custom",
+        message: issue.message,
+        path: [...issue.path],
+      });
+    }
+  });
 
-/** Adds what one property alone cannot tell. */
-function checkWhole(
+/**
+ * Checks the rules that involve several values: no host is listed twice, and `hostKeys` names only hosts that are
+ * listed.
+ */
+function checkHostsAndKeys(
   connection: Connection,
   context: z.core.$RefinementCtx<Connection>,
 ): void {
@@ -88,10 +98,13 @@ function checkWhole(
   }
 }
 
-/** The `connection` input. Never parse it with `reportInput`: the issues would hold secrets. */
+/**
+ * The schema of the `connection` input. Never parse with zod's `reportInput` option, because the issues would then
+ * contain secrets.
+ */
 export const connectionSchema: z.ZodType<Connection> = z
   .strictObject({
-    hosts: z.array(host).min(1, "must be at least one address"),
+    hosts: z.array(hostSchema).min(1, "must be at least one address"),
     port: z
       .int("must be a whole number from 1 to 65535")
       .min(1, "must be a port from 1 to 65535")
@@ -111,7 +124,7 @@ export const connectionSchema: z.ZodType<Connection> = z
       .string()
       .min(1, "must be the path of an agent's socket")
       .optional(),
-    hostKeys: z.record(z.string(), pins).optional(),
+    hostKeys: z.record(z.string(), hostKeysSchema).optional(),
     knownHosts: z.string().optional(),
     insecureIgnoreHostKey: z.boolean().optional(),
     get proxy(): z.ZodOptional<z.ZodType<Connection>> {
@@ -119,4 +132,4 @@ export const connectionSchema: z.ZodType<Connection> = z
     },
     sudo: z.boolean().optional(),
   })
-  .superRefine(checkWhole);
+  .superRefine(checkHostsAndKeys);

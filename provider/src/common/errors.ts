@@ -1,17 +1,19 @@
+/** The error class for failures that are reported to the user. */
+
 /**
- * What went wrong, in terms that a program or a test can rely on.
+ * The category of a failure. Programs and tests can rely on these values.
  *
- * - `validation`: the program's inputs are wrong; nothing was touched.
- * - `configuration`: a key, an algorithm or a setting that cannot work; retrying is useless.
- * - `connect`: no connection to a node could be made; nothing was sent.
- * - `auth`: the node refused the identity. Never retried, so that nobody is locked out.
+ * - `validation`: the program's inputs are invalid; nothing was changed.
+ * - `configuration`: a key, an algorithm or a setting cannot work; retrying does not help.
+ * - `connect`: no connection to a node could be established; nothing was sent.
+ * - `auth`: the node rejected the login. Never retried, to avoid locking the account.
  * - `trust`: the node's host key is unknown or wrong.
- * - `rights`: the user may not do on the node what is needed.
- * - `quorum`: no reachable node is a member of the quorate partition.
- * - `conflict`: the cluster holds something else under this name, or others kept changing it meanwhile.
- * - `timeout`: a bounded wait ended.
- * - `unknown-outcome`: the connection was lost during a change; it may or may not have happened.
- * - `cluster`: the cluster refused or failed to do what was asked.
+ * - `rights`: the login user lacks a required permission on the node.
+ * - `quorum`: no reachable node is in the quorate partition.
+ * - `conflict`: the cluster has a different object under this name, or other clients kept changing the cluster.
+ * - `timeout`: a wait reached its time limit.
+ * - `unknown-outcome`: the connection was lost during a change, which may or may not have been applied.
+ * - `cluster`: the cluster rejected the request or failed to carry it out.
  */
 export type ErrorKind =
   | "validation"
@@ -26,28 +28,34 @@ export type ErrorKind =
   | "unknown-outcome"
   | "cluster";
 
-/** Others' words may stand in a message, such as an unknown ssh server's, and a terminal would obey what they hold. */
-const withoutControls = (text: string): string =>
+/**
+ * Escapes control characters other than newline and tab. A message can include untrusted text, such as an unknown ssh
+ * server's output, and a terminal would execute the escape sequences in that text.
+ */
+const escapeControlCharacters = (text: string): string =>
   text.replace(
     /[^\P{Cc}\n\t]/gu,
-    (one) => `\\x${one.charCodeAt(0).toString(16).padStart(2, "0")}`,
+    (character) =>
+      `\\x${character.charCodeAt(0).toString(16).padStart(2, "0")}`,
   );
 
-/** An error whose message is meant for the person who runs `pulumi up`: what, where, why, what to do next. */
+/**
+ * An error whose message is written for the user who runs `pulumi up`: what failed, where, why, and what to do next.
+ */
 export class PacemakerError extends Error {
   override readonly name = "PacemakerError";
 
-  /** Whether it says that a unit, an agent or a program is not there on a node, and nothing else. */
+  /** Whether the only problem is that a systemd unit, an agent or a program is missing on a node. */
   readonly isOfMissing: boolean;
 
   constructor(
     readonly kind: ErrorKind,
     message: string,
-    /** The ssh address that the error is about, where there is one. */
+    /** The ssh address of the host that the error concerns, if any. */
     readonly host?: string,
     { isOfMissing = false } = {},
   ) {
-    super(withoutControls(message));
+    super(escapeControlCharacters(message));
     this.isOfMissing = isOfMissing;
   }
 }

@@ -1,18 +1,19 @@
 /**
- * The limit of a `proxy` chain. Our code and Pulumi's both walk a connection recursively, so each place where a
- * connection comes in checks the limit first. This file imports nothing, because programs load it.
+ * The maximum length of a `proxy` chain. Both this package and Pulumi traverse a connection recursively, so every entry
+ * point checks this limit first. This file has no imports, because Pulumi programs load it.
  */
 export const maxJumpHosts = 16;
 
-/** The reason for a refusal. It follows the name of the property, `connection.proxy`. */
+/** The error text for a chain that is too long. Callers put the property name, `connection.proxy`, before it. */
 export const tooManyJumpHosts =
   `is nested more than ${maxJumpHosts} deep: a connection can go through at most ${maxJumpHosts} jump hosts in a row. ` +
   `List alternative jump hosts in the \`hosts\` of one proxy`;
 
 /**
- * Whether an unchecked connection has a longer chain than the limit. A chain that contains itself has.
+ * Whether the `proxy` chain of an unvalidated connection is longer than `maxJumpHosts`. A circular chain counts as too
+ * long.
  *
- * @param unwrap gives the value inside a wrapper, such as a Pulumi secret
+ * @param unwrap Returns the value inside a wrapper, such as a Pulumi secret.
  */
 export function hasTooManyJumpHosts(
   connection: unknown,

@@ -1,18 +1,20 @@
+/** Loads the Python and shell scripts that the provider runs on the nodes. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-const texts = new Map<string, string>();
+const scriptCache = new Map<string, string>();
 
 /**
- * The text of a file that lies beside the code and is run on the nodes, without the comment at its head, which nobody reads
- * there. The build copies the file.
+ * Returns the text of a script that runs on the nodes, without its leading comment, which is not needed on a node. The
+ * build copies each script next to the compiled module that uses it.
  *
- * @param folder of the module that asks: `__dirname`
+ * @param folder The `__dirname` of the calling module.
  */
 export function shipped(folder: string, name: string): string {
   const path = join(folder, name);
   const text =
-    texts.get(path) ?? readFileSync(path, "utf8").replace(/^(#.*\n)+/, "");
-  texts.set(path, text);
+    scriptCache.get(path) ??
+    readFileSync(path, "utf8").replace(/^(#.*\n)+/, "");
+  scriptCache.set(path, text);
   return text;
 }

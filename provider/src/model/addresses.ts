@@ -1,17 +1,28 @@
+/** Finds the IP addresses and network interfaces that the cluster's resources manage. */
 import { PacemakerError } from "../common/errors";
 import type { Cib, Primitive } from "./cib";
 import { isLinkLocal, sameAddress } from "./network";
 
-/** The agents that put an address on an interface, or take it off; IPsrcaddr only uses one. */
-const agents = /^ocf:(heartbeat|percona):(IPaddr2?|IPv6addr|AliasIP)$/;
+/**
+ * The resource agents that add an IP address to an interface. IPsrcaddr is not listed, because it only uses an existing
+ * address.
+ */
+const addressAgentPattern =
+  /^ocf:(heartbeat|percona):(IPaddr2?|IPv6addr|AliasIP)$/;
 
-/** The address that a resource of the cluster puts on its node's interface, where it is one of these. */
+/**
+ * Returns the IP address that a primitive adds to its node, without the prefix length. Returns undefined if the
+ * primitive does not use an IP address agent.
+ */
 export function heldAddress({ agent, options }: Primitive): string | undefined {
-  const held = options.ip ?? options.ipv6addr;
-  return agents.test(agent) ? held?.split("/")[0] : undefined;
+  const address = options.ip ?? options.ipv6addr;
+  return addressAgentPattern.test(agent) ? address?.split("/")[0] : undefined;
 }
 
-/** Whether a resource makes the interface, such as a VLAN's: it is only where that is active, and other nodes know nothing of it. */
+/**
+ * Whether a cluster resource creates the network interface `nic`, such as a VLAN or a bridge. Such an interface exists
+ * only on the nodes where that resource is active.
+ */
 export function isMadeByCluster(
   primitives: ReadonlyMap<string, Pick<Primitive, "agent" | "options">>,
   nic: string | undefined,
@@ -27,17 +38,20 @@ export function isMadeByCluster(
   );
 }
 
-/** Whether it is in a network namespace of its own, of which the node's own tables show nothing. */
+/**
+ * Whether an IP address resource uses a separate network namespace, so that the node's own address and routing tables
+ * do not show it.
+ */
 export const isInNamespace = ({
   options,
 }: Pick<Primitive, "options">): boolean =>
   options.network_namespace !== undefined;
 
 /**
- * An address is held once in a cluster: a second resource would take it away from the first. What runs in a container has an
- * address of its own network.
+ * Checks that no primitive other than `id` manages the IP address `ip`. A second resource with the same address would
+ * take it away from the first. Primitives in a bundle are ignored, because a container has its own network.
  *
- * @throws PacemakerError (conflict) that names the resource that holds it.
+ * @throws PacemakerError (conflict) that names the resource that already has the address.
  */
 export function refuseSecondHolder(
   { primitives }: Pick<Cib, "primitives">,
@@ -46,18 +60,18 @@ export function refuseSecondHolder(
   nic?: string,
 ): void {
   for (const other of primitives.values()) {
-    const held = heldAddress(other);
+    const address = heldAddress(other);
     const nics = [nic, other.options.nic];
-    const isApart =
+    const mayShareAddress =
       (isLinkLocal(ip) && nics[0] !== nics[1]) ||
-      // Servers behind a balancer hold its address on their loopback.
-      nics.some((one) => /^(lo|dummy)/.test(one ?? ""));
+      // Servers behind a load balancer also hold the balancer's address, on a loopback or dummy interface.
+      nics.some((name) => /^(lo|dummy)/.test(name ?? ""));
     if (
       other.id === id ||
-      held === undefined ||
-      isApart ||
+      address === undefined ||
+      mayShareAddress ||
       other.parent?.kind === "bundle" ||
-      !sameAddress(held, ip)
+      !sameAddress(address, ip)
     )
       continue;
     throw new PacemakerError(

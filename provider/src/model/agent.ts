@@ -1,18 +1,20 @@
+/** Parses the result of a resource agent's `validate-all` action. */
 import { child, parseXml } from "./xml";
 
-/** What an agent says of the options that it is given. */
+/** A resource agent's answer to whether the given options are valid. */
 export interface Verdict {
   readonly isValid: boolean;
-  /** Its own words, one sentence a line; empty where it said nothing. */
+  /** The agent's explanation, one message per line. Empty if the agent printed nothing. */
   readonly reason: string;
-  /** Whether it is what lacks on the node. */
+  /** Whether validation failed because the agent, or a program that it needs, is not installed on the node. */
   readonly isMissing: boolean;
 }
 
 /**
- * Reads what `crm_resource --validate --output-as=xml` prints.
+ * Parses the output of `crm_resource --validate --output-as=xml`.
  *
- * @returns undefined where it is no verdict of an agent, such as of a Pacemaker that knows no `--validate`.
+ * @returns undefined if the output has no result from an agent, for example because this version of Pacemaker does not
+ *   support `--validate`.
  */
 export function parseValidation(text: string): Verdict | undefined {
   let root;
@@ -24,9 +26,9 @@ export function parseValidation(text: string): Verdict | undefined {
   const action = child(root, "resource-agent-action");
   const status = child(action, "agent-status")?.attributes;
   if (!status) {
-    const said = child(child(child(root, "status"), "errors"), "error");
+    const error = child(child(child(root, "status"), "errors"), "error");
     return /is not a known resource|not found|No such (file|device)/i.test(
-      said?.text ?? "",
+      error?.text ?? "",
     )
       ? { isValid: false, reason: "", isMissing: true }
       : undefined;
@@ -36,16 +38,16 @@ export function parseValidation(text: string): Verdict | undefined {
     .map((line) =>
       line
         .replace(/^ocf-exit-reason:/, "")
-        // The agent's log, by Pacemaker's own functions for agents: a date, a level, then the sentence.
+        // Remove the date and log level that the OCF logging functions put before a message.
         .replace(/^.*?\b(?:ERROR|WARNING|INFO|CRITICAL): /, "")
         .trim(),
     )
-    // IPaddr2's name for the function that found nothing: the sentence before it says what.
+    // IPaddr2's "[findif] failed" only names an internal function. The line before it gives the cause.
     .filter((line) => line !== "" && line !== "[findif] failed");
   return {
     isValid: status.code === "0",
     reason: [...new Set(lines)].join("\n"),
-    // OCF_ERR_INSTALLED: the agent, or a program that it needs.
+    // Exit code 5 is OCF_ERR_INSTALLED: the agent, or a program that it needs, is missing.
     isMissing: status.code === "5",
   };
 }

@@ -1,40 +1,49 @@
+/**
+ * Reads the `instance_attributes` and `meta_attributes` sets of resources, and resolves `id-ref` references and
+ * templates.
+ */
 import { inPrecedence, parseScore } from "./score";
 import { child, children, descendants, type XmlElement } from "./xml";
 
-/** A set of names and values of a resource: its options, or its meta attributes. */
+/** A set of name-value pairs of a resource: its agent options (instance attributes) or its meta attributes. */
 export interface AttributeSet {
-  /** Where a resource only refers to it, the id of the set that it refers to. */
+  /** The id of the set. If the resource has only an `id-ref`, this is the id of the referenced set. */
   readonly id: string;
   /**
-   * - `own`: stands in the resource itself, and holds at all times
-   * - `rule`: holds only while its rule does
-   * - `foreign`: stands elsewhere: in another resource (id-ref), or in the template
+   * - `own`: defined in the resource itself, and applies unconditionally
+   * - `rule`: applies only while its rule is true
+   * - `foreign`: defined in another resource (`id-ref`) or in the resource's template
    */
   readonly kind: "own" | "rule" | "foreign";
-  /** Whether others refer to it: what is changed in it changes for them too. */
+  /** Whether an `id-ref` points to the set or to one of its pairs, so that a change would also affect other objects. */
   readonly isShared: boolean;
   readonly score: number;
   readonly values: Readonly<Record<string, string>>;
-  /** By name: the id of the pair that holds it. */
+  /** The id of each `<nvpair>`, by attribute name. */
   readonly ids: Readonly<Record<string, string>>;
 }
 
 export type SetName = "instance_attributes" | "meta_attributes";
 
-/** Everything of one configuration that a resource may refer to. */
+/** An index of a CIB's configuration section, used to resolve `id-ref` references. */
 export interface Shelf {
-  /** By id. */
+  /** The elements of the configuration, by id. */
   readonly elements: ReadonlyMap<string, XmlElement>;
-  /** The ids that something refers to, each with those elements that have an id and hold the reference. */
+  /**
+   * Maps each id that an `id-ref` points to, to the ids of the objects (usually resources) that contain such a
+   * reference.
+   */
   readonly referrers: ReadonlyMap<string, readonly string[]>;
 }
 
-/** Elements whose id is another one's, which they name, or that of a user of the nodes. */
+/**
+ * The elements whose `id` attribute does not define a CIB id, but names another object or a user account on the nodes.
+ */
 export const naming = new Set([
   ...["obj_ref", "resource_ref", "role", "acl_target"],
 ]);
 
-/** @param configuration the CIB's `<configuration>` */
+/** Indexes the elements of a CIB's `<configuration>` by id, and records which objects refer to each id. */
 export function shelfOf(configuration: XmlElement): Shelf {
   const elements = new Map<string, XmlElement>();
   const referrers = new Map<string, string[]>();
@@ -47,40 +56,52 @@ export function shelfOf(configuration: XmlElement): Shelf {
       owners.push(owner);
       referrers.set(reference, owners);
     }
-    // A resource that refers is what a person knows, not the set or the operation in it.
-    const isKnown = ["primitive", "group", "clone", "master", "bundle"];
-    const next =
-      id !== undefined && isKnown.includes(element.name) ? id : owner;
-    for (const inner of element.children) visit(inner, next || (id ?? ""));
+    // Attribute a reference to the enclosing resource, because users know its id better than the id of a nested set or
+    // operation.
+    const resourceElementNames = [
+      "primitive",
+      "group",
+      "clone",
+      "master",
+      "bundle",
+    ];
+    const innerOwner =
+      id !== undefined && resourceElementNames.includes(element.name)
+        ? id
+        : owner;
+    for (const inner of element.children)
+      visit(inner, innerOwner || (id ?? ""));
   };
   for (const section of configuration.children) visit(section, "");
   return { elements, referrers };
 }
 
 /**
- * The sets of a resource, the one that counts first leading. A template's stand before the primitive's own.
+ * Returns the attribute sets of a resource and of its template, highest precedence first. At equal scores, the
+ * resource's own sets override the template's.
  */
 export function setsOf(
   element: XmlElement,
   setName: SetName,
-  shelf: Shelf,
+  index: Shelf,
   template?: XmlElement,
 ): AttributeSet[] {
-  const inOrder = [
-    ...children(template, setName).map((set) => readSet(set, shelf, true)),
-    ...children(element, setName).map((set) => readSet(set, shelf, false)),
+  const sets = [
+    ...children(template, setName).map((set) => readSet(set, index, true)),
+    ...children(element, setName).map((set) => readSet(set, index, false)),
   ];
-  return inPrecedence(inOrder, ({ score }) => score);
+  return inPrecedence(sets, ({ score }) => score);
 }
 
+/** Parses one attribute set, and resolves an `id-ref` on the set or on its pairs. */
 function readSet(
-  given: XmlElement,
+  setElement: XmlElement,
   { elements, referrers }: Shelf,
   isForeign: boolean,
 ): AttributeSet {
-  const reference = given.attributes["id-ref"];
-  const set = (reference && elements.get(reference)) || given;
-  const id = reference ?? given.attributes.id ?? "";
+  const reference = setElement.attributes["id-ref"];
+  const set = (reference && elements.get(reference)) || setElement;
+  const id = reference ?? setElement.attributes.id ?? "";
   const values: Record<string, string> = {};
   const ids: Record<string, string> = {};
   for (const pair of children(set, "nvpair")) {
@@ -111,32 +132,38 @@ function readSet(
   };
 }
 
-/** What holds at all times: sets under a rule are left out. */
+/**
+ * Merges attribute sets, given highest precedence first, into the values that apply unconditionally. Sets with a rule
+ * are skipped.
+ */
 export function effective(
   sets: readonly AttributeSet[],
 ): Record<string, string> {
   const values: Record<string, string> = {};
-  for (const { kind, values: given } of sets)
+  for (const { kind, values: setValues } of sets)
     if (kind !== "rule")
-      for (const [name, value] of Object.entries(given))
+      for (const [name, value] of Object.entries(setValues))
         if (!(name in values)) values[name] = value;
   return values;
 }
 
-/** Which of the objects in an element others refer to, with who refers: those would lose it with the element. */
+/**
+ * Returns the objects inside a resource element that other objects refer to by `id-ref`: each one's id (`part`) and the
+ * ids of the referrers (`by`). Deleting the resource would break these references.
+ */
 export function sharedParts(
   element: XmlElement,
   { referrers }: Shelf,
 ): { readonly part: string; readonly by: readonly string[] }[] {
-  const own = element.attributes.id ?? "";
-  // A group that goes leaves its members.
+  const resourceId = element.attributes.id ?? "";
+  // Skip the members of a group, because they stay in the CIB when the group is removed.
   const parts = element.children.filter(
     ({ name }) => element.name !== "group" || name !== "primitive",
   );
-  const all = parts.flatMap((part) => [part, ...descendants(part)]);
-  return all.flatMap(({ attributes }) => {
+  const elements = parts.flatMap((part) => [part, ...descendants(part)]);
+  return elements.flatMap(({ attributes }) => {
     const by = (referrers.get(attributes.id ?? "") ?? []).filter(
-      (referrer) => referrer !== own,
+      (referrer) => referrer !== resourceId,
     );
     return by.length > 0 ? [{ part: attributes.id ?? "", by }] : [];
   });

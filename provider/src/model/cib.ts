@@ -1,3 +1,4 @@
+/** Parses the configuration section of the CIB into primitives, groups, clones and constraints. */
 import {
   effective,
   naming,
@@ -17,52 +18,61 @@ import { child, children, descendants, parseXml, type XmlElement } from "./xml";
 export { type Constraint } from "./constraints";
 export { type Reference } from "./references";
 
-/** The CIB's version. Every change of the configuration moves `epoch`, status traffic moves `numUpdates`. */
+/** The CIB's version. A configuration change increments `epoch`, and a status update increments `numUpdates`. */
 export interface CibVersion {
   readonly adminEpoch: number;
   readonly epoch: number;
   readonly numUpdates: number;
 }
 
+/** An operation (`<op>`) that is configured for a primitive. */
 export interface Operation {
   readonly id: string;
   readonly name: string;
   readonly interval: string;
   /** All attributes but `id`, `name` and `interval`, such as `timeout`. */
   readonly attributes: Readonly<Record<string, string>>;
-  /** What it holds besides, such as an option of the agent's for this operation alone. */
+  /** The child elements of the `<op>`, such as agent options that apply only to this operation. */
   readonly nested?: readonly XmlElement[];
-  /** Whether it stands elsewhere: in the template, or in another resource (id-ref). */
+  /** Whether the operation is defined in the primitive's template or in another resource (`id-ref`). */
   readonly isForeign?: true;
 }
 
-/** What makes several instances of what it holds, or runs it in containers. */
+/** The clone or bundle that contains a resource. */
 export interface Parent {
   readonly kind: "clone" | "bundle";
   readonly id: string;
 }
 
-/** What primitives and groups have in common. */
+/** The fields that primitives, groups and clones have in common. */
 interface ResourceObject {
   readonly id: string;
-  /** What holds at all times, wherever it stands; sets under a rule are left out. */
+  /**
+   * The effective meta attributes, including those from the template and from referenced sets. Sets with a rule are
+   * skipped.
+   */
   readonly meta: Readonly<Record<string, string>>;
-  /** The clone or bundle that holds it, whether by itself or in its group. */
+  /** The clone or bundle that contains the resource, directly or through its group. */
   readonly parent?: Parent;
-  /** Where all this was read. None: nothing but plain sets. */
+  /**
+   * The XML that the resource was parsed from. If absent, the resource is treated as having only simple attribute sets.
+   */
   readonly source?: Source;
 }
 
-/** What a resource is written down as. */
+/** The XML definition of a resource. */
 export interface Source {
   readonly element: XmlElement;
-  /** The template that it is made from. */
+  /** The `<template>` element that the primitive is based on. */
   readonly template?: XmlElement;
-  /** The sets that `meta` comes of, the one that counts first leading. */
+  /** The sets from which `meta` is computed, highest precedence first. */
   readonly metaSets: readonly AttributeSet[];
-  /** Of a primitive, those that `options` comes of. */
+  /** The sets from which a primitive's `options` are computed, highest precedence first. */
   readonly optionSets: readonly AttributeSet[];
-  /** What in it others refer to: it would be lost to them with it. */
+  /**
+   * The objects inside the resource (`part`) that other objects (`by`) refer to. Deleting the resource would break
+   * these references.
+   */
   readonly sharedParts: readonly {
     readonly part: string;
     readonly by: readonly string[];
@@ -72,16 +82,22 @@ export interface Source {
 /** A primitive of the CIB. */
 export interface Primitive extends ResourceObject {
   readonly kind: "primitive";
-  /** As pcs spells it: `ocf:heartbeat:IPaddr2`, `systemd:postfix`. Of one made from a template, the template's. */
+  /**
+   * The resource agent in pcs notation, such as `ocf:heartbeat:IPaddr2` or `systemd:postfix`. A primitive that is based
+   * on a template has the template's agent.
+   */
   readonly agent: string;
-  /** The id of the template that it is made from. */
+  /** The id of the template that the primitive is based on. */
   readonly template?: string;
-  /** As `meta`. */
+  /**
+   * The effective instance attributes, including those from the template and from referenced sets. Sets with a rule are
+   * skipped.
+   */
   readonly options: Readonly<Record<string, string>>;
   readonly operations: readonly Operation[];
-  /** The id of the group that holds it. */
+  /** The id of the group that the primitive is a member of. */
   readonly group?: string;
-  /** Whether it stands by itself: in no group, no clone and no bundle. */
+  /** Whether the primitive is a top-level resource, outside any group, clone or bundle. */
   readonly isAlone: boolean;
 }
 
@@ -90,15 +106,19 @@ export interface Group extends ResourceObject {
   readonly members: readonly string[];
 }
 
-/** A clone, anonymous, unique or promotable. */
+/** A clone of any type: anonymous, globally unique or promotable. */
 export interface Clone extends ResourceObject {
   readonly kind: "clone";
-  /** The id of the primitive or the group of which it makes instances. */
+  /** The id of the cloned primitive or group. */
   readonly content: string;
 }
 
+/** A parsed CIB, without its status section. */
 export interface Cib {
-  /** The whole document, with an empty status: it is most of a large CIB, and no change of the configuration needs it. */
+  /**
+   * The CIB's XML with an empty status section. The status is most of a large CIB, and configuration changes do not
+   * need it.
+   */
   readonly text: string;
   readonly version: CibVersion;
   readonly nodes: readonly string[];
@@ -107,25 +127,30 @@ export interface Cib {
   readonly clones: ReadonlyMap<string, Clone>;
   readonly constraints: readonly Constraint[];
   readonly references: readonly Reference[];
-  /** Whether any primitive is made from a template: pcs 0.12.0 stumbles over each. */
+  /**
+   * Whether any primitive is based on a template. If so, some pcs 0.12.0 commands fail, and cibadmin is used instead.
+   */
   readonly hasTemplates?: boolean;
-  /** What kind of object holds each id of the configuration: ids are unique across all of them. */
+  /** Maps each id in the configuration to the name of its XML element. Ids are unique across all element types. */
   readonly ids: ReadonlyMap<string, string>;
-  /** Keeps the indexes of this CIB's parts. */
+  /** Caches the indexes that are computed from this CIB. */
   readonly memo: Memo;
 }
 
-/** What the configuration calls it: old schemas have a name of its own for a promotable clone. */
+/**
+ * Returns the name of a resource's XML element. It differs from `kind` for `<master>`, the promotable clone of old
+ * schemas.
+ */
 export const tagOf = ({ kind, source }: Primitive | Group | Clone): string =>
   source?.element.name ?? kind;
 
 /**
- * Reads the text that `cibadmin --query` prints.
+ * Parses the output of `cibadmin --query`.
  *
- * @throws Error when the text is not a CIB.
+ * @throws Error if the text is not a CIB.
  */
-export function parseCib(printed: string): Cib {
-  const text = withoutStatus(printed);
+export function parseCib(output: string): Cib {
+  const text = withoutStatus(output);
   const root = parseXml(text);
   const configuration = child(root, "configuration");
   if (root.name !== "cib" || !configuration)
@@ -139,11 +164,11 @@ export function parseCib(printed: string): Cib {
   const primitives = new Map<string, Primitive>();
   const groups = new Map<string, Group>();
   const clones = new Map<string, Clone>();
-  const shelf = shelfOf(configuration);
-  collect(
+  const index = shelfOf(configuration);
+  collectResources(
     child(configuration, "resources"),
     {},
-    { primitives, groups, clones, shelf },
+    { primitives, groups, clones, index },
   );
   return {
     text,
@@ -173,9 +198,9 @@ function versionOf({ attributes }: XmlElement): CibVersion {
 }
 
 /**
- * Reads the one element that `cibadmin --query --no-children` prints.
+ * Parses the output of `cibadmin --query --no-children`, which is the `<cib>` element alone.
  *
- * @throws Error when the text is not a CIB's.
+ * @throws Error if the root element is not `<cib>`.
  */
 export function parseCibHeader(text: string): {
   version: CibVersion;
@@ -190,7 +215,10 @@ export function parseCibHeader(text: string): {
   };
 }
 
-/** No value can hold these tags: there, "<" is written "&lt;". */
+/**
+ * Empties the status section without parsing the XML. A text search is safe, because attribute values escape "<" as
+ * "&lt;".
+ */
 function withoutStatus(text: string): string {
   const start = text.lastIndexOf("<status>");
   const end = text.lastIndexOf("</status>");
@@ -198,64 +226,66 @@ function withoutStatus(text: string): string {
   return `${text.slice(0, start)}<status/>${text.slice(end + "</status>".length)}`;
 }
 
-interface Found {
+interface ResourceCollector {
   readonly primitives: Map<string, Primitive>;
   readonly groups: Map<string, Group>;
   readonly clones: Map<string, Clone>;
-  readonly shelf: Shelf;
+  readonly index: Shelf;
 }
 
-function collect(
+/** Parses the resources below `parent` recursively, and adds them to the maps in `collector`. */
+function collectResources(
   parent: XmlElement | undefined,
-  place: { readonly group?: string; readonly parent?: Parent },
-  found: Found,
+  ancestors: { readonly group?: string; readonly parent?: Parent },
+  collector: ResourceCollector,
 ): void {
-  const { shelf } = found;
+  const { index } = collector;
   for (const element of parent?.children ?? []) {
     const { id = "" } = element.attributes;
-    const { template: from } = element.attributes;
-    const template = from === undefined ? from : shelf.elements.get(from);
-    const sets = (name: SetName) => setsOf(element, name, shelf, template);
+    const { template: templateId } = element.attributes;
+    const template =
+      templateId === undefined ? templateId : index.elements.get(templateId);
+    const readSets = (name: SetName) => setsOf(element, name, index, template);
     const source: Source = {
       element,
       ...(template ? { template } : {}),
-      metaSets: sets("meta_attributes"),
-      optionSets: sets("instance_attributes"),
-      sharedParts: sharedParts(element, shelf),
+      metaSets: readSets("meta_attributes"),
+      optionSets: readSets("instance_attributes"),
+      sharedParts: sharedParts(element, index),
     };
     const common = {
       id,
       meta: effective(source.metaSets),
-      ...(place.parent ? { parent: place.parent } : {}),
+      ...(ancestors.parent ? { parent: ancestors.parent } : {}),
       source,
     };
     if (element.name === "primitive") {
-      found.primitives.set(id, {
+      collector.primitives.set(id, {
         kind: "primitive",
         ...common,
         agent: agentOf(template ?? element),
-        ...(from === undefined ? {} : { template: from }),
+        ...(templateId === undefined ? {} : { template: templateId }),
         options: effective(source.optionSets),
-        operations: operationsOf(element, shelf, template),
-        ...(place.group === undefined ? {} : { group: place.group }),
+        operations: effectiveOperations(element, index, template),
+        ...(ancestors.group === undefined ? {} : { group: ancestors.group }),
         isAlone: parent?.name === "resources",
       });
     } else if (element.name === "group") {
-      found.groups.set(id, {
+      collector.groups.set(id, {
         kind: "group",
         ...common,
         members: children(element, "primitive").map(
           (member) => member.attributes.id ?? "",
         ),
       });
-      collect(element, { ...place, group: id }, found);
+      collectResources(element, { ...ancestors, group: id }, collector);
     } else if (["clone", "master", "bundle"].includes(element.name)) {
       const kind = element.name === "bundle" ? "bundle" : "clone";
       if (kind === "clone")
-        found.clones.set(id, {
+        collector.clones.set(id, {
           kind,
           ...common,
-          // Whatever its sets say.
+          // A `<master>` element is always promotable, regardless of its meta attributes.
           ...(element.name === "master"
             ? { meta: { ...common.meta, promotable: "true" } }
             : {}),
@@ -264,7 +294,11 @@ function collect(
               ["primitive", "group"].includes(name),
             )?.attributes.id ?? "",
         });
-      collect(element, { ...place, parent: { kind, id } }, found);
+      collectResources(
+        element,
+        { ...ancestors, parent: { kind, id } },
+        collector,
+      );
     }
   }
 }
@@ -274,42 +308,57 @@ function agentOf(primitive: XmlElement): string {
   return [standard, provider, type].filter(Boolean).join(":");
 }
 
-/** Whether it is a fencing device. */
-export function isFencing(found: Primitive | undefined): boolean {
-  return found?.agent.startsWith("stonith:") === true;
+/** Whether the primitive exists and is a fencing device. */
+export function isFencing(primitive: Primitive | undefined): boolean {
+  return primitive?.agent.startsWith("stonith:") === true;
 }
 
-/** By Pacemaker's "template_op_key": its name, and its role but for those that are not promoted. */
-function kindOf({ name, attributes }: Operation): string {
+/**
+ * Returns the key by which a primitive's operation overrides one of its template: the name and the role, with
+ * Unpromoted treated as Started. This follows Pacemaker's `template_op_key`.
+ */
+function templateOperationKey({ name, attributes }: Operation): string {
   const role = roleOf(attributes.role ?? "Started");
   return `${name} ${role === "unpromoted" ? "started" : role}`;
 }
 
-/** A primitive's own operation takes the place of the template's of the same name and role, whatever their intervals. */
-function operationsOf(
+/**
+ * Returns a primitive's own operations and those that it inherits from its template. An own operation overrides the
+ * template's operations with the same name and role, regardless of their intervals.
+ */
+function effectiveOperations(
   primitive: XmlElement,
-  shelf: Shelf,
+  index: Shelf,
   template: XmlElement | undefined,
 ): Operation[] {
-  const own = operationsIn(primitive, shelf);
-  const inherited = template ? operationsIn(template, shelf) : [];
+  const own = parseOperations(primitive, index);
+  const inherited = template ? parseOperations(template, index) : [];
   return [
     ...own,
     ...inherited
       .filter(
-        (operation) => !own.some((one) => kindOf(one) === kindOf(operation)),
+        (operation) =>
+          !own.some(
+            (ownOperation) =>
+              templateOperationKey(ownOperation) ===
+              templateOperationKey(operation),
+          ),
       )
       .map((operation) => ({ ...operation, isForeign: true as const })),
   ];
 }
 
-function operationsIn(element: XmlElement, { elements }: Shelf): Operation[] {
-  return children(element, "operations").flatMap((given) => {
-    const reference = given.attributes["id-ref"];
-    const list = (reference && elements.get(reference)) || given;
-    return children(list, "op").map((one) => {
-      const other = one.attributes["id-ref"];
-      const operation = (other && elements.get(other)) || one;
+/** Parses the operations of a primitive or template, and resolves an `id-ref` on the list or on an operation. */
+function parseOperations(
+  element: XmlElement,
+  { elements }: Shelf,
+): Operation[] {
+  return children(element, "operations").flatMap((listElement) => {
+    const listReference = listElement.attributes["id-ref"];
+    const list = (listReference && elements.get(listReference)) || listElement;
+    return children(list, "op").map((opElement) => {
+      const opReference = opElement.attributes["id-ref"];
+      const operation = (opReference && elements.get(opReference)) || opElement;
       const { id, name, interval, ...attributes } = operation.attributes;
       return {
         id: id ?? "",
@@ -319,7 +368,7 @@ function operationsIn(element: XmlElement, { elements }: Shelf): Operation[] {
         ...(operation.children.length > 0
           ? { nested: operation.children }
           : {}),
-        ...(reference !== undefined || other !== undefined
+        ...(listReference !== undefined || opReference !== undefined
           ? { isForeign: true as const }
           : {}),
       };
@@ -327,21 +376,22 @@ function operationsIn(element: XmlElement, { elements }: Shelf): Operation[] {
   });
 }
 
-/** What changes of their own are made in, beside resources and what names them. */
-const settings = [
+/** The configuration sections that hold cluster settings, as opposed to resources, constraints and tags. */
+const settingsSections = [
   ...["crm_config", "nodes", "rsc_defaults", "op_defaults"],
   ...["fencing-topology", "acls", "alerts"],
 ];
 
 /**
- * The text of the sections that hold resources and what names them, and of those that a difference touches. Changes are planned
- * from these, and differences go by positions: where the text is the same, both still fit. All else may differ.
+ * Returns the XML of the CIB sections that a diff depends on: resources, constraints, tags, and each settings section
+ * that the diff touches. Changes are planned from these sections, and a diff addresses elements by position. So if this
+ * text is the same in two CIBs, the plan and the diff are valid for both.
  */
 export function objectsIn({ text }: Cib, diff: string): string {
   return [
     ...["resources", "constraints", "tags"],
-    ...settings.filter((section) =>
-      // One that is made stands inside the difference, and not in its path.
+    ...settingsSections.filter((section) =>
+      // If the diff creates the section, the section appears as an element in the diff and not in a path.
       new RegExp(`/configuration/${section}\\b|<${section}[\\s/>]`).test(diff),
     ),
   ]
@@ -354,7 +404,10 @@ export function objectsIn({ text }: Cib, diff: string): string {
     .join("\n");
 }
 
-/** The resource and, where it is a member of a group, the members after it: those that run only while it does. */
+/**
+ * Returns the id of a resource and, if it is a group member, the ids of the later members, which can run only while it
+ * runs.
+ */
 export function withFollowers(cib: Cib, id: string): readonly string[] {
   const group = cib.primitives.get(id)?.group;
   const members = group ? cib.groups.get(group)?.members : undefined;
@@ -362,14 +415,14 @@ export function withFollowers(cib: Cib, id: string): readonly string[] {
 }
 
 /**
- * Whether the configuration may name the primitive outside of itself: in a constraint, a tag, a permission. Any attribute of
- * that value counts, whatever it means.
+ * Whether a constraint, tag, ACL permission or other element may refer to the object `id`. Any second attribute with
+ * that value counts, so false positives are possible.
  */
 export function mayBeNamed({ text }: Cib, id: string): boolean {
   return text.split(`="${id}"`).length > 2;
 }
 
-/** The order of two versions of one cluster's CIB: negative when `a` is older than `b`. */
+/** Compares two versions of one cluster's CIB. The result is negative if `a` is older than `b`. */
 export function compareVersions(a: CibVersion, b: CibVersion): number {
   return (
     a.adminEpoch - b.adminEpoch ||
@@ -378,12 +431,15 @@ export function compareVersions(a: CibVersion, b: CibVersion): number {
   );
 }
 
-/** "0.12.3", as crm_verify and cibadmin spell a version. */
+/** Formats a CIB version as crm_verify and cibadmin do, for example "0.12.3". */
 export function formatVersion(version: CibVersion): string {
   return `${version.adminEpoch}.${version.epoch}.${version.numUpdates}`;
 }
 
-/** The primitives that a clone of this primitive or group makes instances of; none where it is not there. */
+/**
+ * Returns the members of the group `content`, or `content` itself if it is a primitive. These are the primitives that a
+ * clone of it runs. The result is empty if the id is neither.
+ */
 export function contentOf(cib: Cib, content: string): readonly string[] {
   return (
     cib.groups.get(content)?.members ??

@@ -1,4 +1,7 @@
-/** Where a resource's names and values are written: into a set that is ours to write, never into one that others share. */
+/**
+ * Builds the commands that write a resource's attributes. Values are written to a set that belongs to the resource
+ * alone, never to a shared set.
+ */
 import {
   clearAttributes,
   modifyResource,
@@ -12,58 +15,62 @@ import { tagOf, type Cib, type Clone, type Group, type Primitive } from "./cib";
 type Values = Readonly<Record<string, string>>;
 
 /**
- * Sets values, and takes away those that are empty. What pcs does right is said in its words: it knows the first set alone,
- * whatever that is, and no primitive that is made from a template.
+ * Returns the commands that set a resource's options or meta attributes. An empty value removes the attribute. Simple
+ * cases use pcs. The others use cibadmin, because pcs always writes to the first set and does not support primitives
+ * that are based on a template.
  */
 export function setAttributes(
   cib: Cib,
-  found: Primitive | Group | Clone,
+  resource: Primitive | Group | Clone,
   setName: SetName,
   values: Values,
 ): PcsCommand[] {
   if (Object.keys(values).length === 0) return [];
-  const { id } = found;
-  if (isPlain(found, setName))
+  const { id } = resource;
+  if (isPlain(resource, setName))
     return [(setName === "meta_attributes" ? setMeta : setOptions)(id, values)];
   const entries = Object.entries(values);
-  const gone = entries.filter(([, value]) => value === "");
-  const wanted = entries.filter(([, value]) => value !== "");
+  const toRemove = entries.filter(([, value]) => value === "");
+  const toSet = entries.filter(([, value]) => value !== "");
   return [
-    ...(gone.length > 0
+    ...(toRemove.length > 0
       ? [
           clearAttributes(
-            ...[tagOf(found), id, setName],
-            gone.map(([name]) => name),
+            ...[tagOf(resource), id, setName],
+            toRemove.map(([name]) => name),
           ),
         ]
       : []),
-    ...(wanted.length > 0
+    ...(toSet.length > 0
       ? [
-          writeTo(
+          writeToSet(
             cib,
-            found,
+            resource,
             setName,
-            setFor(
+            chooseTargetSet(
               cib,
-              found,
+              resource,
               setName,
-              wanted.map(([name]) => name),
+              toSet.map(([name]) => name),
             ),
-            Object.fromEntries(wanted),
+            Object.fromEntries(toSet),
           ),
         ]
       : []),
   ];
 }
 
-/** Whether all there is of these is one set of the resource's own, as pcs makes it, or nothing yet. */
+/**
+ * Whether pcs can edit these attributes correctly: the resource uses no template, and has at most one set, which is its
+ * own, is not shared, and has no rule or score.
+ */
 export function isPlain(
-  found: Primitive | Group | Clone,
+  resource: Primitive | Group | Clone,
   setName: SetName,
 ): boolean {
-  const sets = setsIn(found, setName);
+  const sets = setsIn(resource, setName);
   return (
-    !("template" in found) &&
+    !("template" in resource) &&
     sets.length <= 1 &&
     sets.every(
       ({ kind, isShared, score }) => kind === "own" && !isShared && score === 0,
@@ -71,6 +78,7 @@ export function isPlain(
   );
 }
 
+/** Returns a parsed resource's meta attribute sets or option sets, highest precedence first. */
 export function setsIn(
   { source }: Primitive | Group | Clone,
   setName: SetName,
@@ -79,97 +87,118 @@ export function setsIn(
   return setName === "meta_attributes" ? source.metaSets : source.optionSets;
 }
 
-function writeTo(
+/** Returns the cibadmin command that writes values to the given set. Existing pairs keep their ids. */
+function writeToSet(
   cib: Cib,
-  found: Primitive | Group | Clone,
+  resource: Primitive | Group | Clone,
   setName: SetName,
-  set: OwnSet,
+  set: TargetSet,
   values: Values,
 ): PcsCommand {
-  const known = setsIn(found, setName).find(({ id }) => id === set.id)?.ids;
+  const pairIds = setsIn(resource, setName).find(
+    ({ id }) => id === set.id,
+  )?.ids;
   const pairs = Object.entries(values).map(([name, value]) => ({
-    id: known?.[name] ?? freeId(cib, `${set.id}-${name}`),
+    id: pairIds?.[name] ?? freeId(cib, `${set.id}-${name}`),
     name,
     value,
   }));
-  return modifyResource(tagOf(found), found.id, setName, set, pairs);
+  return modifyResource(tagOf(resource), resource.id, setName, set, pairs);
 }
 
 /**
- * Marks of ours, and the role that goes with them. Where nothing but plain values stands there, they join those; where
- * others' would be hidden or hide them, they go into a set of their own, which goes with them.
+ * Returns the command that sets the provider's marks (`pulumi-*` meta attributes) and the related Pacemaker attributes,
+ * such as `target-role`. They go into the resource's normal set if pcs can edit it and no existing Pacemaker attribute
+ * would be overwritten. Otherwise they go into a separate set with top precedence, which is removed with the marks.
  */
 export function setMarks(
   cib: Cib,
-  found: Primitive,
+  resource: Primitive,
   values: Values,
 ): PcsCommand {
-  const isHiding = Object.keys(values).some(
-    (name) => name in found.meta && !name.startsWith("pulumi-"),
+  const wouldOverwrite = Object.keys(values).some(
+    (name) => name in resource.meta && !name.startsWith("pulumi-"),
   );
-  const marks = markSet(cib, found.id);
-  if (!isHiding && isPlain(found, "meta_attributes"))
-    return setMeta(found.id, values);
-  return writeTo(cib, found, "meta_attributes", marks, values);
+  const marksSet = markSet(cib, resource.id);
+  if (!wouldOverwrite && isPlain(resource, "meta_attributes"))
+    return setMeta(resource.id, values);
+  return writeToSet(cib, resource, "meta_attributes", marksSet, values);
 }
 
-interface OwnSet {
+interface TargetSet {
   readonly id: string;
   readonly score?: string;
 }
 
-/** The set of its own whose values count, or a new one that is put last, with a score by which it does. */
-function setFor(
+/**
+ * Chooses the set in which the attributes `names` take effect. That is the resource's own unshared set, unless it has
+ * none or a set with higher precedence defines one of the names. In those cases it is a new set, appended last, with a
+ * score that overrides the other sets.
+ */
+function chooseTargetSet(
   cib: Cib,
-  found: Primitive | Group | Clone,
+  resource: Primitive | Group | Clone,
   setName: SetName,
   names: readonly string[],
-): OwnSet {
-  const sets = setsIn(found, setName).filter(({ kind }) => kind !== "rule");
-  const isOurs = ({ id, kind, isShared }: AttributeSet) =>
-    kind === "own" && !isShared && id !== markSet(cib, found.id).id;
-  const own = sets.findIndex(isOurs);
-  const before = sets.slice(0, own < 0 ? sets.length : own);
-  const hiding = before.filter(({ values }) =>
+): TargetSet {
+  const sets = setsIn(resource, setName).filter(({ kind }) => kind !== "rule");
+  const isWritable = ({ id, kind, isShared }: AttributeSet) =>
+    kind === "own" && !isShared && id !== markSet(cib, resource.id).id;
+  const writableIndex = sets.findIndex(isWritable);
+  const higherPrecedence = sets.slice(
+    0,
+    writableIndex < 0 ? sets.length : writableIndex,
+  );
+  const overriding = higherPrecedence.filter(({ values }) =>
     names.some((name) => name in values),
   );
-  if (own >= 0 && hiding.length === 0) return { id: sets[own]!.id };
-  const score = Math.max(0, ...hiding.map((set) => set.score));
+  if (writableIndex >= 0 && overriding.length === 0)
+    return { id: sets[writableIndex]!.id };
+  const score = Math.max(0, ...overriding.map((set) => set.score));
   return {
-    id: freeId(cib, `${found.id}-${setName}-own`),
+    id: freeId(cib, `${resource.id}-${setName}-own`),
     ...(score > 0 ? { score: String(score) } : {}),
   };
 }
 
-/** The set that holds our marks where they must not stand among others' values: it counts before all others. */
-export function markSet(cib: Cib, id: string): Required<OwnSet> {
-  const own = `${id}-pulumi`;
-  const isTaken = (cib.ids.get(own) ?? "meta_attributes") !== "meta_attributes";
-  return { id: isTaken ? freeId(cib, own) : own, score: "INFINITY" };
+/**
+ * Returns the id and score of the separate meta attribute set for the provider's marks. The score gives it precedence
+ * over all other sets.
+ */
+export function markSet(cib: Cib, id: string): Required<TargetSet> {
+  const setId = `${id}-pulumi`;
+  const isTaken =
+    (cib.ids.get(setId) ?? "meta_attributes") !== "meta_attributes";
+  return { id: isTaken ? freeId(cib, setId) : setId, score: "INFINITY" };
 }
 
-export function freeId(cib: Cib, wanted: string): string {
-  let id = wanted;
-  for (let count = 1; cib.ids.has(id); count += 1) id = `${wanted}-${count}`;
+/** Returns `preferredId`, with a numeric suffix if the CIB already uses that id. */
+export function freeId(cib: Cib, preferredId: string): string {
+  let id = preferredId;
+  for (let count = 1; cib.ids.has(id); count += 1)
+    id = `${preferredId}-${count}`;
   return id;
 }
 
-/** Whether our marks stand in a set of their own. */
-export function hasMarkSet(cib: Cib, found: Primitive): boolean {
-  const { id } = markSet(cib, found.id);
-  return setsIn(found, "meta_attributes").some((set) => set.id === id);
+/** Whether the primitive has a separate meta attribute set for the provider's marks. */
+export function hasMarkSet(cib: Cib, resource: Primitive): boolean {
+  const { id } = markSet(cib, resource.id);
+  return setsIn(resource, "meta_attributes").some((set) => set.id === id);
 }
 
-/** Configurations whose schema is older than 3.7 call the roles otherwise. */
+/**
+ * Returns a function that translates an attribute value for this CIB's schema. Schemas before 3.7 call the roles
+ * Promoted and Unpromoted "Master" and "Slave". All other values are returned unchanged.
+ */
 export function wordsFor({
   text,
 }: Cib): (name: string, value: string) => string {
   const [, major, minor] =
     /validate-with="pacemaker-(\d+)\.(\d+)"/.exec(text) ?? [];
-  const isOld =
+  const isOldSchema =
     major !== undefined && Number(major) * 100 + Number(minor) < 307;
   return (name, value) =>
-    isOld && name.endsWith("role")
+    isOldSchema && name.endsWith("role")
       ? ({ Promoted: "Master", Unpromoted: "Slave" }[value] ?? value)
       : value;
 }

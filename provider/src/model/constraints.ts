@@ -1,30 +1,31 @@
+/** Parses the constraints of a CIB, and recognizes temporary location constraints. */
 import { child, type XmlElement } from "./xml";
 
-/** A constraint as the configuration has it. */
+/** A constraint in the CIB. */
 export interface Constraint {
   readonly kind: "colocation" | "order" | "location" | "ticket";
   readonly id: string;
-  /** All of its attributes, the id among them. */
+  /** All XML attributes of the constraint, including `id`. */
   readonly attributes: Readonly<Record<string, string>>;
-  /** Whether its attributes are all of it: no sets, no rule. */
+  /** Whether the constraint has no child elements, such as resource sets or rules. */
   readonly isPlain: boolean;
-  /** All of it, as it is written down. */
+  /** The constraint's complete XML element. */
   readonly element: XmlElement;
 }
 
-const kinds: Readonly<Record<string, Constraint["kind"]>> = {
+const kindsByElementName: Readonly<Record<string, Constraint["kind"]>> = {
   rsc_colocation: "colocation",
   rsc_order: "order",
   rsc_location: "location",
   rsc_ticket: "ticket",
 };
 
-/** @param configuration the CIB's `<configuration>` */
+/** Parses the constraints in a CIB's `<configuration>` element. */
 export function constraintsIn(configuration: XmlElement): Constraint[] {
   return (child(configuration, "constraints")?.children ?? []).flatMap(
     (element) => {
       const { name, attributes, children } = element;
-      const kind = kinds[name];
+      const kind = kindsByElementName[name];
       return kind === undefined
         ? []
         : [
@@ -40,14 +41,18 @@ export function constraintsIn(configuration: XmlElement): Constraint[] {
   );
 }
 
-/** A location constraint that somebody has made for a time: it says nothing of what is wanted in the long run. */
+/**
+ * A temporary location constraint, such as a ban from `pcs resource move`. It is not part of the intended
+ * configuration.
+ */
 export interface Temporary {
+  /** The creator of the constraint. */
   readonly by: "operator" | "DRBD" | "provider";
-  /** The command that ends it; DRBD ends its own. */
+  /** The command that removes the constraint. Absent for DRBD, which removes its own constraints. */
   readonly end?: string;
 }
 
-/** What it is, if it is one: their ids tell. */
+/** Recognizes a temporary location constraint by its id. Returns undefined for any other constraint. */
 export function temporary({
   kind,
   id,
@@ -56,21 +61,27 @@ export function temporary({
   if (kind !== "location") return undefined;
   if (/^cli-(ban|prefer)-/.test(id))
     return { by: "operator", end: `pcs resource clear ${attributes.rsc}` };
-  // The bans of crm_resource before Pacemaker 1.1.10: "clear" does not find these.
+  // crm_resource used this prefix for bans before Pacemaker 1.1.10. "pcs resource clear" does not remove them.
   if (id.startsWith("cli-standby-"))
     return { by: "operator", end: `pcs constraint delete ${id}` };
-  // "pcs resource relocate run" takes its own away, unless it is interrupted.
+  // "pcs resource relocate run" removes its own constraints, unless it is interrupted.
   if (id.startsWith("pcs-relocate-"))
     return { by: "operator", end: "pcs resource relocate clear" };
   if (isHold(id)) return { by: "provider", end: `pcs constraint delete ${id}` };
   return isOfDrbd(id) ? { by: "DRBD" } : undefined;
 }
 
-/** The id of a hold (see holds.ts): its purpose, a digest, and the id of the constraint that it stands in for. */
+/**
+ * Matches the id of a hold (see holds.ts), which consists of its purpose, a digest, and the id of the constraint that
+ * it stands in for.
+ */
 export const holdIdPattern = /^pulumi-(deleting|waiting)-[0-9a-f]{8}-(.+)$/;
 
 export const isHold = (id: string): boolean => holdIdPattern.test(id);
 
-/** Made by crm-fence-peer.sh where the data are outdated, and taken away by crm-unfence-peer.sh once they are not. */
+/**
+ * Whether a constraint id belongs to DRBD's fence handler. crm-fence-peer.sh adds the constraint when a peer's data is
+ * outdated, and crm-unfence-peer.sh removes it after the resync.
+ */
 export const isOfDrbd = (id: string): boolean =>
   id.startsWith("drbd-fence-by-handler-");

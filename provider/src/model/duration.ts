@@ -1,5 +1,7 @@
-/** In milliseconds; Pacemaker takes any text that begins so, in either case. */
-const units: readonly (readonly [RegExp, number])[] = [
+/** Parses and compares Pacemaker durations. */
+
+/** Milliseconds per unit. Pacemaker matches only the beginning of a unit's name, and ignores case. */
+const millisecondsPerUnit: readonly (readonly [RegExp, number])[] = [
   [/^(ms|msec)/i, 1],
   [/^(us|usec)/i, 0.001],
   [/^($|s)/i, 1000],
@@ -7,14 +9,15 @@ const units: readonly (readonly [RegExp, number])[] = [
   [/^h/i, 3_600_000],
 ];
 
-const iso = /^P(?:(\d+)W)?(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+)S)?)?$/i;
+const isoDurationPattern =
+  /^P(?:(\d+)W)?(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+)S)?)?$/i;
 
 /**
- * Milliseconds of a duration as Pacemaker spells it ("30", "30s", "5min", "500ms", or by ISO 8601 "PT30S"), or undefined where
- * the text is none. A bare number counts seconds ("Pacemaker Explained", time specification).
+ * Parses a Pacemaker duration ("30", "30s", "5min", "500ms", or ISO 8601 "PT30S") into milliseconds. A number without a
+ * unit means seconds ("Pacemaker Explained", time specification). Returns undefined if the text is not a duration.
  */
 export function parseDuration(text: string): number | undefined {
-  const period = iso.exec(text.trim());
+  const period = isoDurationPattern.exec(text.trim());
   if (period) {
     const parts = period.slice(1).map((part) => Number(part ?? 0));
     const [weeks = 0, days = 0, hours = 0, minutes = 0, seconds = 0] = parts;
@@ -25,11 +28,13 @@ export function parseDuration(text: string): number | undefined {
   }
   const match = /^(\d+)\s*([a-z]*)$/i.exec(text.trim());
   if (!match) return undefined;
-  const unit = units.find(([name]) => name.test(match[2] ?? ""));
+  const unit = millisecondsPerUnit.find(([pattern]) =>
+    pattern.test(match[2] ?? ""),
+  );
   return unit && Number(match[1]) * unit[1];
 }
 
-/** The spellings that pcs takes too: a number, with its unit where it has one. */
+/** Whether the text is a duration in a form that pcs also accepts: a whole number with an optional unit. */
 export function isPlainDuration(text: string): boolean {
   return (
     /^\d+\s*(us|usec|ms|msec|s|sec|m|min|h|hr)?$/.test(text.trim()) &&
@@ -37,7 +42,10 @@ export function isPlainDuration(text: string): boolean {
   );
 }
 
-/** Whether two spellings mean the same: "60" and "60s", "1min" and "PT1M". */
+/**
+ * Whether two durations are equal, such as "60" and "60s", or "1min" and "PT1M". Invalid durations are compared as
+ * text.
+ */
 export function sameDuration(a: string, b: string): boolean {
   const [left, right] = [parseDuration(a), parseDuration(b)];
   return left === undefined || right === undefined ? a === b : left === right;

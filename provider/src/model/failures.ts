@@ -1,8 +1,12 @@
+/** Reads the fail counts of resources from node attributes. */
 import { indexBy, type Lookup } from "./lookup";
 import type { NodeAttribute, NodeFacts, Placement } from "./placement";
 import { infinity, parseScore } from "./score";
 
-/** How often a resource has failed on a node: the sum of each operation's count, `fail-count-web_ip#start_0`. */
+/**
+ * Returns the fail count of a resource on a node. It is the sum of the per-operation counts, such as
+ * `fail-count-web_ip#start_0`, capped at INFINITY.
+ */
 export function failCount(
   placement: Placement,
   node: NodeFacts,

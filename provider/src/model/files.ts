@@ -1,67 +1,84 @@
+/** Describes the files that the provider distributes to the nodes, and compares them with the files found on a node. */
 import { createHash } from "node:crypto";
 
-/** A file as it shall be on a node. */
+/** The desired state of a file on a node. */
 export interface WantedFile {
   readonly path: string;
   readonly content: string;
   readonly owner: string;
   readonly group: string;
-  /** In octal digits, such as "0644". */
+  /** The file mode in octal digits, such as "0644". */
   readonly mode: string;
 }
 
-/** A file that a command makes on each node from another one, such as a database by postmap. */
+/** A file that a command generates on each node from a source file, such as a database built by postmap. */
 export interface Build {
-  /** `{PATH}` in it stands for the copy of PATH that it works on. */
+  /** The command. `{PATH}` in an argument is replaced with the path of the staged copy of the file or folder PATH. */
   readonly argv: readonly string[];
+  /** The path of the source file. */
   readonly from: string;
+  /** The path of the generated file. */
   readonly makes: string;
   readonly owner: string;
   readonly group: string;
   readonly mode: string;
-  /** Whether what was made there is known not to be what the command makes of `from`. */
+  /**
+   * Whether the generated file on the node is known to differ from what the command would generate from the source
+   * file.
+   */
   readonly isAltered?: boolean;
 }
 
-/** A command that has to succeed on a node before one of the paths is replaced there. */
+/** A command that must succeed on a node before any file in `paths` is replaced on that node. */
 export interface FileCheck {
-  /** `{PATH}` in it stands for the copy of PATH that it works on. */
+  /** The command. `{PATH}` in an argument is replaced with the path of the staged copy of the file or folder PATH. */
   readonly argv: readonly string[];
   readonly paths: readonly string[];
 }
 
 /**
- * A script of ours prints this character before a message of its own. Words of secret files are hidden in the output of a command,
- * except from this character to the end of the line, so no content of a file may stand there.
+ * The character that the provider's scripts print before a message of their own. Text from secret files is redacted in
+ * a command's output, except from this character to the end of the line. Such a message must therefore never include
+ * file content.
  */
 export const ownWords = "\x1e";
 
-/** A file as it was found. Without `sha256` there is none. */
+/** The observed state of a file on a node. If `sha256` is absent, the file does not exist. */
 export interface SeenFile {
-  /** Whether a rollout that replaced it was broken off: what reads it may not know of it yet. */
+  /**
+   * Whether a rollout was interrupted after it replaced the file, so that the service may not have reloaded the file
+   * yet.
+   */
   readonly isUnfinished: boolean;
   readonly sha256?: string;
   readonly owner?: string;
   readonly group?: string;
-  /** The numbers of both, as texts. */
+  /** The numeric ids of the owner (`uid`) and the group (`gid`), as strings. */
   readonly uid?: string;
   readonly gid?: string;
   readonly mode?: string;
-  /** In seconds since 1970. */
+  /** The modification time, in seconds since the Unix epoch. */
   readonly changedAt?: number;
-  /** Where it was asked for. */
+  /** The content of the file. Present only if the caller requested it. */
   readonly text?: string;
 }
 
+/** The observed files of one node, by path. */
 export type SeenFiles = Readonly<Record<string, SeenFile>>;
 
-/** What may be shown of a content: it tells two apart, and gives neither away. */
+/**
+ * Returns the SHA-256 of a file's content, in hex. Messages show this digest instead of the content, which may be
+ * secret.
+ */
 export function digestOf(content: string): string {
-  return createHash("sha256").update(bytesOf(content)).digest("hex");
+  return createHash("sha256").update(encodeContent(content)).digest("hex");
 }
 
-/** As a node writes it: a byte that is no UTF-8 has come from there as half a surrogate pair. */
-function bytesOf(content: string): Buffer {
+/**
+ * Encodes content as the node's Python script writes it: as UTF-8, except that a lone surrogate (U+DC80 to U+DCFF)
+ * stands for one byte that was not valid UTF-8 when the node read it.
+ */
+function encodeContent(content: string): Buffer {
   const parts = content.split(/([\uDC80-\uDCFF])/u);
   return Buffer.concat(
     parts.map((part, index) =>
@@ -72,63 +89,69 @@ function bytesOf(content: string): Buffer {
   );
 }
 
-/** An owner and a group may be declared by their names or by their numbers. */
-function isOwned(
+/** Whether a file has the declared owner and group. Each may be declared by name or by numeric id. */
+function hasOwnerAndGroup(
   { owner, group }: Pick<WantedFile, "owner" | "group">,
-  seen: SeenFile,
+  observed: SeenFile,
 ): boolean {
   return (
-    [seen.owner, seen.uid].includes(owner) &&
-    [seen.group, seen.gid].includes(group)
+    [observed.owner, observed.uid].includes(owner) &&
+    [observed.group, observed.gid].includes(group)
   );
 }
 
-/** "0644" for "644". */
+/** Pads a file mode to four digits: "644" becomes "0644". */
 export function fullMode(mode: string): string {
   return mode.padStart(4, "0");
 }
 
-/** What of a file is not as it shall be, in words without its content. Empty where it is. */
+/**
+ * Describes how a file on a node differs from its desired state, without revealing its content. Returns an empty list
+ * if the file matches.
+ */
 export function differences(
-  wanted: WantedFile,
-  seen: SeenFile | undefined,
+  desired: WantedFile,
+  observed: SeenFile | undefined,
 ): string[] {
-  if (seen?.sha256 === undefined) return ["is not there"];
-  const digest = digestOf(wanted.content);
+  if (observed?.sha256 === undefined) return ["is not there"];
+  const digest = digestOf(desired.content);
   return [
-    ...(seen.sha256 === digest
+    ...(observed.sha256 === digest
       ? []
       : [
-          `has other content (SHA-256 ${seen.sha256.slice(0, 12)}, declared ${digest.slice(0, 12)})`,
+          `has other content (SHA-256 ${observed.sha256.slice(0, 12)}, declared ${digest.slice(0, 12)})`,
         ]),
-    ...(isOwned(wanted, seen)
+    ...(hasOwnerAndGroup(desired, observed)
       ? []
       : [
-          `belongs to ${seen.owner}:${seen.group} instead of ${wanted.owner}:${wanted.group}`,
+          `belongs to ${observed.owner}:${observed.group} instead of ${desired.owner}:${desired.group}`,
         ]),
-    ...(seen.mode === fullMode(wanted.mode)
+    ...(observed.mode === fullMode(desired.mode)
       ? []
-      : [`has the mode ${seen.mode} instead of ${fullMode(wanted.mode)}`]),
+      : [`has the mode ${observed.mode} instead of ${fullMode(desired.mode)}`]),
   ];
 }
 
-/** The same of a file that is built: it must not be older than its source, nor known to be of another content. */
-export function buildDifferences(build: Build, seen: SeenFiles): string[] {
-  const made = seen[build.makes];
-  const source = seen[build.from];
-  if (made?.sha256 === undefined) return ["is not there"];
+/**
+ * Describes how a generated file on a node differs from its desired state: it is missing, is older than its source
+ * file, is known to have other content, or has the wrong owner or mode.
+ */
+export function buildDifferences(build: Build, observed: SeenFiles): string[] {
+  const generated = observed[build.makes];
+  const source = observed[build.from];
+  if (generated?.sha256 === undefined) return ["is not there"];
   return [
-    ...((made.changedAt ?? 0) < (source?.changedAt ?? 0)
+    ...((generated.changedAt ?? 0) < (source?.changedAt ?? 0)
       ? [`is older than ${build.from}`]
       : []),
     ...(build.isAltered ? [`holds other entries than ${build.from}`] : []),
-    ...(isOwned(build, made)
+    ...(hasOwnerAndGroup(build, generated)
       ? []
       : [
-          `belongs to ${made.owner}:${made.group} instead of ${build.owner}:${build.group}`,
+          `belongs to ${generated.owner}:${generated.group} instead of ${build.owner}:${build.group}`,
         ]),
-    ...(made.mode === fullMode(build.mode)
+    ...(generated.mode === fullMode(build.mode)
       ? []
-      : [`has the mode ${made.mode} instead of ${fullMode(build.mode)}`]),
+      : [`has the mode ${generated.mode} instead of ${fullMode(build.mode)}`]),
   ];
 }

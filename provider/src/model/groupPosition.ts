@@ -1,4 +1,4 @@
-/** The place in a group that a replaced member returns to. */
+/** Restores a replaced member to its previous position in its group. */
 import type { Cib } from "./cib";
 import { isDisabled, stagedMark, unstage } from "./staging";
 import {
@@ -8,7 +8,7 @@ import {
   type PcsCommand,
 } from "../pcs/commands";
 
-/** A group as it was when the first of its members was deleted. */
+/** A snapshot of a group, taken when the first of its members was deleted. */
 export interface LeftGroup {
   readonly id: string;
   readonly members: readonly string[];
@@ -17,35 +17,39 @@ export interface LeftGroup {
   readonly disabled: readonly string[];
 }
 
-/** What is to be remembered of the group that a member is about to leave. */
+/**
+ * Returns a snapshot of the group from which `member` is about to be deleted. Returns the `previous` snapshot instead
+ * if that already includes the member, or if the member is in no group.
+ */
 export function leftGroup(
   cib: Cib,
   member: string,
-  before: LeftGroup | undefined,
+  previous: LeftGroup | undefined,
 ): LeftGroup | undefined {
   const group = cib.groups.get(cib.primitives.get(member)?.group ?? "");
-  // While several are replaced at once, only the first one sees all of them.
-  if (!group || before?.members.includes(member)) return before;
+  // If several members are replaced at once, only the snapshot from the first delete lists all of them.
+  if (!group || previous?.members.includes(member)) return previous;
   const disabled = group.members.filter((id) =>
     isDisabled(cib.primitives.get(id) ?? { meta: {} }),
   );
   return { id: group.id, members: group.members, meta: group.meta, disabled };
 }
 
-/** What happens at the same time to other members of the group. */
+/** The changes to other members of the group that are in progress while a member is restored. */
 export interface Meanwhile {
-  /** What the same transaction makes, in its order. */
+  /** The ids of the primitives that the same transaction creates, in creation order. */
   readonly coming: readonly string[];
-  /** What is being deleted, and may still run. */
+  /** The ids of the primitives that are being deleted and may still be running. */
   readonly going: ReadonlySet<string>;
   /** The members in the order that the program declares now. Default: the order that the group had. */
   readonly order?: readonly string[];
 }
 
 /**
- * Puts a member that is being created back where it was, and starts it and those that had to stop with it: up to the
- * first member that is still to be made again, since none runs without the ones before it. A member that the program now
- * puts behind another one also stays stopped: the update of the group starts it.
+ * Returns the commands that put a re-created member back at its previous position in the group, and that start it and
+ * the members that were stopped with it. Members are started only up to the first one that is still missing or is being
+ * deleted, because a member cannot run without its predecessors. A member to which the program gives a new predecessor
+ * also stays stopped, until the group's update starts it.
  */
 export function returnTo(
   cib: Cib,
@@ -56,36 +60,38 @@ export function returnTo(
     going: new Set(),
   },
 ): PcsCommand[] {
-  const found = cib.groups.get(group);
-  const isTaken = !found && cib.ids.has(group);
-  if (cib.primitives.has(id) || isTaken) return [];
-  const earlier = coming
+  const existingGroup = cib.groups.get(group);
+  const isGroupIdTaken = !existingGroup && cib.ids.has(group);
+  if (cib.primitives.has(id) || isGroupIdTaken) return [];
+  const createdEarlier = coming
     .slice(0, Math.max(0, coming.indexOf(id)))
-    .filter((one) => members.includes(one) && !cib.primitives.has(one));
-  const isThere = (member: string): boolean =>
-    earlier.includes(member) || (found?.members.includes(member) ?? false);
-  const at = members.indexOf(id);
-  const before = members.slice(0, at).filter(isThere).at(-1);
-  const after = members.slice(at + 1).find(isThere);
+    .filter((other) => members.includes(other) && !cib.primitives.has(other));
+  const isInGroup = (member: string): boolean =>
+    createdEarlier.includes(member) ||
+    (existingGroup?.members.includes(member) ?? false);
+  const position = members.indexOf(id);
+  const before = members.slice(0, position).filter(isInGroup).at(-1);
+  const after = members.slice(position + 1).find(isInGroup);
   const hasNewPredecessor = (member: string, index: number): boolean =>
     order
       .slice(0, Math.max(0, order.indexOf(member)))
-      .some((one) => !members.slice(0, index).includes(one));
-  const missing = members.findIndex(
+      .some((other) => !members.slice(0, index).includes(other));
+  const firstBlockedIndex = members.findIndex(
     (member, index) =>
       hasNewPredecessor(member, index) ||
-      (member !== id && (!isThere(member) || going.has(member))),
+      (member !== id && (!isInGroup(member) || going.has(member))),
   );
-  const complete = missing < 0 ? members : members.slice(0, missing);
-  const starting = complete.filter(
+  const runnable =
+    firstBlockedIndex < 0 ? members : members.slice(0, firstBlockedIndex);
+  const toStart = runnable.filter(
     (member) =>
       (member === id ||
-        earlier.includes(member) ||
+        createdEarlier.includes(member) ||
         cib.primitives.get(member)?.meta[stagedMark] === group) &&
       !disabled.includes(member),
   );
   const wasDisabled = disabled.includes(id);
-  const isFirst = !found && earlier.length === 0;
+  const createsGroup = !existingGroup && createdEarlier.length === 0;
   return [
     addToGroup(
       group,
@@ -96,9 +102,11 @@ export function returnTo(
           ? { before: after }
           : undefined,
     ),
-    ...(isFirst && Object.keys(meta).length > 0 ? [setMeta(group, meta)] : []),
-    ...unstage(starting),
-    // The role that is left is the operator's.
+    ...(createsGroup && Object.keys(meta).length > 0
+      ? [setMeta(group, meta)]
+      : []),
+    ...unstage(toStart),
+    // An operator had disabled this member, so remove only the provider's mark and keep target-role=Stopped.
     ...(wasDisabled ? [clearMeta([id], [stagedMark])] : []),
   ];
 }

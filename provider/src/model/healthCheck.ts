@@ -1,7 +1,10 @@
 /** The objects in the CIB that make up the `healthCheck` of an SmtpStack. */
 import type { Cib, Primitive } from "./cib";
 
-/** The OCF provider of the agents that this package installs. Each check has an agent of its own, named like the check. */
+/**
+ * The OCF provider name of the agents that this package installs. Each health check has its own agent, named after the
+ * check's id.
+ */
 export const agentProvider = "pulumi-pacemaker";
 
 export const healthCheckDefaults = {
@@ -10,14 +13,18 @@ export const healthCheckDefaults = {
   failures: 3,
 } as const;
 
-/** The values of the transient node attribute that a check publishes under its own id. */
+/**
+ * The values of the transient node attribute in which a health check publishes its result. The attribute is named after
+ * the check's id.
+ */
 export type CheckResult = "passed" | "failing" | "failed" | "banned";
 
+/** Returns the resource agent of the health check with the id `check`. */
 export function checkAgent(check: string): string {
   return `ocf:${agentProvider}:${check}`;
 }
 
-/** The location constraint that keeps the address off a node that the check has banned. */
+/** Returns the location constraint that keeps the floating IP off a node that the health check has banned. */
 export function banConstraint(check: string): {
   readonly id: string;
   readonly rule: string;
@@ -37,7 +44,7 @@ export function isHealthCheck({
   return agent === checkAgent(id);
 }
 
-/** The primitive that checks a service, if there is one. */
+/** Returns the health check primitive of a service, if the service has one. */
 export function healthCheckOf(
   cib: Pick<Cib, "primitives" | "memo">,
   service: string,

@@ -3,17 +3,20 @@ import { parseDuration } from "./duration";
 
 export interface CheckTimes {
   readonly interval: string;
-  /** In seconds. */
+  /** The timeout of each wait in an SMTP dialogue, in seconds. */
   readonly timeout: number;
   readonly failures: number;
 }
 
-/** The explicit on-fail values keep operation defaults, and a failed stop, from fencing a node because of the check. */
-export function checkOperations(times: CheckTimes) {
+/**
+ * Returns the operations of a health check primitive. They set `on-fail` explicitly, so that neither the operation
+ * defaults nor a failed stop can fence a node because of the check.
+ */
+export function checkOperations(timing: CheckTimes) {
   return {
     monitor: {
-      interval: times.interval,
-      timeout: monitorTimeout(times),
+      interval: timing.interval,
+      timeout: monitorTimeout(timing),
       "on-fail": "restart",
     },
     start: { "on-fail": "restart" },
@@ -22,11 +25,11 @@ export function checkOperations(times: CheckTimes) {
 }
 
 /**
- * The timeout of the check's monitor operation. One operation holds up to `failures` dialogues, each of which waits at most
- * five times, and then waits for the results of the other nodes.
+ * Returns the timeout of the health check's monitor operation. One monitor runs up to `failures` SMTP dialogues, each
+ * with at most five waits, and then waits for the results of the other nodes.
  */
 function monitorTimeout({ interval, timeout, failures }: CheckTimes): string {
-  const forSlowNodes = 90;
-  const forOtherNodes = parseDuration(interval)! / 1000 + timeout;
-  return `${failures * 5 * timeout + forOtherNodes + forSlowNodes}s`;
+  const slowNodeMarginSeconds = 90;
+  const otherNodesWaitSeconds = parseDuration(interval)! / 1000 + timeout;
+  return `${failures * 5 * timeout + otherNodesWaitSeconds + slowNodeMarginSeconds}s`;
 }

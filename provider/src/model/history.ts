@@ -1,27 +1,31 @@
+/** Reads the operation history of resources from the status section of the CIB. */
 import { withoutInstance } from "./simulatedStatus";
 import { child, children, parseXml, type XmlElement } from "./xml";
 
-/** An operation that a node remembers: of each resource the last start or stop, its monitors, and the last failure. */
+/**
+ * An entry of a node's operation history. For each resource, a node keeps the last start or stop, the monitors, and the
+ * last failure.
+ */
 export interface PastOperation {
   readonly node: string;
   readonly resource: string;
-  /** "start", "stop", "monitor", ... */
+  /** The name of the operation, such as "start", "stop" or "monitor". */
   readonly task: string;
-  /** In milliseconds; 0 where it is done once. */
+  /** The interval in milliseconds, or 0 for a non-recurring operation. */
   readonly interval: number;
   readonly exitCode: number;
   readonly exitReason: string;
-  /** Milliseconds since the epoch; Pacemaker notes whole seconds. */
+  /** The start time, in milliseconds since the Unix epoch. Pacemaker records only whole seconds. */
   readonly began: number;
   readonly ended: number;
-  /** Whether it is kept as the resource's last failure there. */
+  /** Whether the entry is the resource's last recorded failure on this node. */
   readonly isFailure: boolean;
 }
 
 /**
- * Reads what the nodes remember out of a whole CIB, in the order in which it happened.
+ * Returns the operation history of all nodes, sorted by end time.
  *
- * @param root the <cib>
+ * @param root The `<cib>` element, including the status section.
  */
 export function historyIn(root: XmlElement): PastOperation[] {
   return children(child(root, "status"), "node_state")
@@ -29,41 +33,43 @@ export function historyIn(root: XmlElement): PastOperation[] {
       const resources = child(child(state, "lrm"), "lrm_resources");
       return children(resources, "lrm_resource").flatMap((resource) =>
         children(resource, "lrm_rsc_op").map((operation) =>
-          operationOf(state.attributes.uname ?? "", resource, operation),
+          parseHistoryEntry(state.attributes.uname ?? "", resource, operation),
         ),
       );
     })
     .filter(({ ended }) => ended > 0)
-    .sort((one, other) => one.ended - other.ended);
+    .sort((a, b) => a.ended - b.ended);
 }
 
 export function parseHistory(text: string): PastOperation[] {
   return historyIn(parseXml(text));
 }
 
-function operationOf(
+function parseHistoryEntry(
   node: string,
   resource: XmlElement,
   { attributes }: XmlElement,
 ): PastOperation {
   const task = attributes.operation ?? "";
   const exitCode = Number(attributes["rc-code"] ?? "0");
-  const noted = Number(attributes["last-rc-change"] ?? "0") * 1000;
-  const took = Number(attributes["exec-time"] ?? "0");
-  // Of a unit's start and stop, Pacemaker notes when it last asked systemd whether it is done; of all else, the beginning.
-  const isEnd =
+  const recordedAtMs = Number(attributes["last-rc-change"] ?? "0") * 1000;
+  const durationMs = Number(attributes["exec-time"] ?? "0");
+  // For a successful systemd start or stop, `last-rc-change` is the time when Pacemaker last polled systemd, that is,
+  // the end of the operation. For all other operations it is the start time.
+  const isRecordedAtEnd =
     resource.attributes.class === "systemd" &&
     exitCode === 0 &&
     /^(start|stop)$/.test(task);
   const interval = Number(attributes.interval ?? "0");
-  // A first look that finds it stopped has not failed, under whatever name it is kept.
-  const isProbe = task === "monitor" && interval === 0 && exitCode === 7;
+  // A probe that finds the resource stopped (exit code 7) is not a failure, even if it is stored as "last_failure".
+  const isStoppedProbe = task === "monitor" && interval === 0 && exitCode === 7;
   return {
     ...{ node, task, exitCode, interval },
     resource: withoutInstance(resource.attributes.id ?? ""),
     exitReason: attributes["exit-reason"] ?? "",
-    began: isEnd ? noted - took : noted,
-    ended: isEnd ? noted : noted + took,
-    isFailure: attributes.id?.endsWith("_last_failure_0") === true && !isProbe,
+    began: isRecordedAtEnd ? recordedAtMs - durationMs : recordedAtMs,
+    ended: isRecordedAtEnd ? recordedAtMs : recordedAtMs + durationMs,
+    isFailure:
+      attributes.id?.endsWith("_last_failure_0") === true && !isStoppedProbe,
   };
 }

@@ -1,7 +1,7 @@
 /**
- * Holds are location constraints that the provider adds for the duration of a run. A hold keeps a resource from starting
- * or moving while a constraint of the program is missing or is being deleted. Its id names that constraint, so a later
- * run can finish the work of one that was interrupted. See docs/decisions/0013-holds-during-deletes.md.
+ * Holds are location constraints that the provider adds for the duration of a run. A hold keeps a resource from
+ * starting or moving while a constraint of the program is missing or is being deleted. Its id names that constraint, so
+ * a later run can finish the work of an interrupted run. See docs/decisions/0013-holds-during-deletes.md.
  */
 import { createHash } from "node:crypto";
 import { addConstraint, deleteByXPath, type PcsCommand } from "../pcs/commands";
@@ -27,9 +27,12 @@ export interface Hold {
 }
 
 export interface NewHold extends Omit<Hold, "id"> {
-  /** Default: every role. */
+  /** The role that the hold applies to. Default: every role. */
   readonly role?: "Promoted" | undefined;
-  /** The dependency whose removal causes the hold. It keeps the ids unique when one transaction removes several. */
+  /**
+   * The dependency whose removal causes the hold. It keeps hold ids unique if one transaction removes several
+   * dependencies.
+   */
   readonly cause?: string;
 }
 
@@ -47,25 +50,33 @@ function findHolds(constraints: Cib["constraints"]): Hold[] {
   });
 }
 
-/** The constraints that Pulumi has deleted, and that stay in the CIB until their resources are deleted. */
+/**
+ * Returns the ids of the constraints that Pulumi has deleted, but that stay in the CIB until their resources are
+ * deleted.
+ */
 export function deferredConstraints(cib: Cib): ReadonlySet<string> {
-  return cib.memo(findDeferred, cib);
+  return cib.memo(findDeferredConstraints, cib);
 }
 
-function findDeferred(cib: Cib): Set<string> {
+function findDeferredConstraints(cib: Cib): Set<string> {
   const holds = holdsIn(cib).filter(({ purpose }) => purpose === "deleting");
   if (holds.length === 0) return new Set();
-  const named = new Map(cib.references.map((one) => [one.id, one.resources]));
+  const resourcesByConstraint = new Map(
+    cib.references.map((reference) => [reference.id, reference.resources]),
+  );
   return new Set(
     holds
       .filter(({ constraint, resource }) =>
-        named.get(constraint)?.includes(resource),
+        resourcesByConstraint.get(constraint)?.includes(resource),
       )
       .map(({ constraint }) => constraint),
   );
 }
 
-/** Makes a resource prefer a node. It still fails over if the node is lost. */
+/**
+ * Returns the command that adds a hold by which a resource prefers `node`. The resource still fails over if that node
+ * is lost.
+ */
 export function preferNode(
   cib: Cib,
   hold: NewHold,
@@ -85,14 +96,14 @@ export function preferNode(
   });
 }
 
-/** Bans a resource from all nodes except the given ones. */
+/** Returns the command that adds a hold which bans a resource from all nodes except `nodes`. */
 export function banExcept(
   cib: Cib,
   hold: NewHold,
   nodes: readonly string[] = [],
 ): PcsCommand[] {
   const id = holdId(hold, "ban");
-  const tests: Record<string, string>[] =
+  const comparisons: Record<string, string>[] =
     nodes.length === 0
       ? [{ operation: "defined" }]
       : nodes.map((value) => ({ operation: "ne", value }));
@@ -100,9 +111,13 @@ export function banExcept(
   const rule: XmlElement = {
     name: "rule",
     attributes: { id: ruleId, ...roleAttribute(cib, hold), score: "-INFINITY" },
-    children: tests.map((test, index) => ({
+    children: comparisons.map((comparison, index) => ({
       name: "expression",
-      attributes: { id: `${ruleId}.${index}`, attribute: "#uname", ...test },
+      attributes: {
+        id: `${ruleId}.${index}`,
+        attribute: "#uname",
+        ...comparison,
+      },
       children: [],
     })),
   };
@@ -117,14 +132,17 @@ export function removeHolds(holds: readonly Hold[]): PcsCommand[] {
   return holds.map(({ id }) => deleteByXPath(`//constraints/*[@id="${id}"]`));
 }
 
-/** The holds that end when the constraint is written or deleted. */
+/** Returns the "waiting" holds that must be removed when the given constraint is written or deleted. */
 export function holdsWaitingFor(cib: Cib, constraint: string): Hold[] {
   return holdsIn(cib).filter(
     (hold) => hold.purpose === "waiting" && hold.constraint === constraint,
   );
 }
 
-/** The holds on the dependents of a group. They end when the group has all its members again. */
+/**
+ * Returns the "waiting" holds on the resources that depend on a group. They are removed when the group has all its
+ * members again.
+ */
 export function holdsWaitingForGroup(cib: Cib, group: string): Hold[] {
   const waiting = holdsIn(cib).filter(({ purpose }) => purpose === "waiting");
   return waiting.filter(

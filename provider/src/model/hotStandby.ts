@@ -1,18 +1,18 @@
 /**
- * A service that stands by hot: it runs on every node, as a clone, and the addresses are on one of those where it is healthy.
- * Cold, service and addresses are a group, and run on one node alone.
+ * Models hot standby: the service runs on every node as a clone, and the floating IPs run on one node where the service
+ * is healthy. In cold standby, the service and the floating IPs form a group that runs on one node only.
  */
 import type { Cib, Constraint } from "./cib";
 import { indexBy, type Lookup } from "./lookup";
 import { infinity, parseScore } from "./score";
 import { parseBoolean } from "./values";
 
-/** The id of the clone that holds a service which stands by hot: the one that pcs gives it. */
+/** Returns the id of the clone of a hot standby service. It is the default id that pcs gives to a clone. */
 export function cloneOf(service: string): string {
   return `${service}-clone`;
 }
 
-/** What binds two resources, as it is wanted. */
+/** A desired colocation or order constraint between two resources of a hot standby service. */
 export interface Binding {
   readonly name: "rsc_colocation" | "rsc_order";
   readonly id: string;
@@ -20,8 +20,8 @@ export interface Binding {
 }
 
 /**
- * What binds addresses to the clone, in pcs's spelling of the ids: each is only where the service is up, and comes after it;
- * and all are where the first one is.
+ * Returns the constraints that tie the floating IPs to the service's clone, with the ids that pcs would generate. Each
+ * IP is colocated with the clone and starts after it, and the other IPs are colocated with the first.
  */
 export function bindingsOf(
   [first, ...others]: readonly string[],
@@ -30,14 +30,14 @@ export function bindingsOf(
   if (first === undefined) return [];
   return [
     ...[first, ...others].flatMap((address) => [
-      together(address, clone),
-      after(address, clone),
+      colocationConstraint(address, clone),
+      orderConstraint(address, clone),
     ]),
-    ...others.map((address) => together(address, first)),
+    ...others.map((address) => colocationConstraint(address, first)),
   ];
 }
 
-function together(resource: string, other: string): Binding {
+function colocationConstraint(resource: string, other: string): Binding {
   return {
     name: "rsc_colocation",
     id: `colocation-${resource}-${other}-INFINITY`,
@@ -45,7 +45,7 @@ function together(resource: string, other: string): Binding {
   };
 }
 
-function after(resource: string, first: string): Binding {
+function orderConstraint(resource: string, first: string): Binding {
   return {
     name: "rsc_order",
     id: `order-${first}-${resource}-mandatory`,
@@ -57,38 +57,41 @@ function after(resource: string, first: string): Binding {
   };
 }
 
-/** Whether a constraint does what the binding is to do, under whatever id. */
+/** Whether an existing constraint has the same effect as the desired constraint, regardless of its id. */
 export function isBinding(
   { kind, attributes, isPlain }: Constraint,
-  { name, attributes: wanted }: Binding,
+  { name, attributes: desired }: Binding,
 ): boolean {
-  const is = (attribute: string, ...usual: string[]): boolean =>
-    [undefined, ...usual].includes(attributes[attribute]?.toLowerCase());
+  const isUnsetOr = (attribute: string, ...defaults: string[]): boolean =>
+    [undefined, ...defaults].includes(attributes[attribute]?.toLowerCase());
   if (!isPlain || kind !== (name === "rsc_order" ? "order" : "colocation"))
     return false;
   if (kind === "colocation")
     return (
-      attributes.rsc === wanted.rsc &&
-      attributes["with-rsc"] === wanted["with-rsc"] &&
+      attributes.rsc === desired.rsc &&
+      attributes["with-rsc"] === desired["with-rsc"] &&
       parseScore(attributes.score ?? "") === infinity &&
-      is("rsc-role", "started") &&
-      is("with-rsc-role", "started") &&
-      is("node-attribute", "#uname")
+      isUnsetOr("rsc-role", "started") &&
+      isUnsetOr("with-rsc-role", "started") &&
+      isUnsetOr("node-attribute", "#uname")
     );
   return (
-    attributes.first === wanted.first &&
-    attributes.then === wanted.then &&
-    is("first-action", "start") &&
-    is("then-action", "start") &&
-    is("kind", "mandatory") &&
+    attributes.first === desired.first &&
+    attributes.then === desired.then &&
+    isUnsetOr("first-action", "start") &&
+    isUnsetOr("then-action", "start") &&
+    isUnsetOr("kind", "mandatory") &&
     (attributes.score === undefined ||
       parseScore(attributes.score) === infinity) &&
     parseBoolean(attributes.symmetrical ?? "true") === true
   );
 }
 
-/** The constraints that name one of the resources in an attribute. Resource sets are not searched. */
-function constraintsNaming(cib: Cib, ids: readonly string[]): Constraint[] {
+/** Returns the constraints that refer to any of the resources in an XML attribute. Resource sets are not searched. */
+function constraintsReferencing(
+  cib: Cib,
+  ids: readonly string[],
+): Constraint[] {
   return cib.memo(indexConstraints, cib.constraints)(ids);
 }
 
@@ -100,37 +103,40 @@ function indexConstraints(constraints: Cib["constraints"]): Lookup<Constraint> {
   );
 }
 
-/** The constraints between the clone and the addresses, and among these, whatever they say. */
+/**
+ * Returns the colocation and order constraints that make one of the floating IPs depend on the clone or on another of
+ * the IPs, regardless of their scores and options. Constraints with resource sets are skipped.
+ */
 export function bindingsBetween(
   cib: Cib,
   addresses: readonly string[],
   clone: string,
 ): Constraint[] {
-  const ends = [...addresses, clone];
-  return constraintsNaming(cib, addresses).filter(
+  const dependencyIds = [...addresses, clone];
+  return constraintsReferencing(cib, addresses).filter(
     ({ kind, attributes, isPlain }) => {
-      const [one, other] =
+      const [dependent, dependency] =
         kind === "order"
           ? [attributes.then, attributes.first]
           : [attributes.rsc, attributes["with-rsc"]];
       return (
         isPlain &&
         (kind === "order" || kind === "colocation") &&
-        one !== undefined &&
-        addresses.includes(one) &&
-        other !== undefined &&
-        ends.includes(other)
+        dependent !== undefined &&
+        addresses.includes(dependent) &&
+        dependency !== undefined &&
+        dependencyIds.includes(dependency)
       );
     },
   );
 }
 
-/** The clone that the address follows; undefined where it follows none. */
+/** Returns the id of the clone with which a floating IP has a mandatory colocation, or undefined if there is none. */
 export function followed(cib: Cib, address: string): string | undefined {
-  // Anything else may run beside the service, by a constraint of its own.
+  // A resource that is not a floating IP may be colocated with the clone too, but is not part of the hot standby.
   const agent = cib.primitives.get(address)?.agent ?? "";
   if (!["", "ocf:heartbeat:IPaddr2"].includes(agent)) return undefined;
-  return constraintsNaming(cib, [address]).find(
+  return constraintsReferencing(cib, [address]).find(
     ({ kind, attributes, isPlain }) =>
       kind === "colocation" &&
       isPlain &&
@@ -141,8 +147,9 @@ export function followed(cib: Cib, address: string): string | undefined {
 }
 
 /**
- * Where the resource is part of such an arrangement: its service, and the addresses that follow it, the one that leads the
- * others first.
+ * Returns the hot standby service and its floating IPs, given the id of the service or of one of the IPs. The IP with
+ * which the others are colocated comes first. Returns undefined if the resource is neither cloned nor an IP that is
+ * colocated with a clone.
  */
 export function standbyOf(
   cib: Cib,
@@ -151,16 +158,17 @@ export function standbyOf(
   const clone = cib.primitives.get(id)?.parent?.id ?? followed(cib, id);
   const service = cib.clones.get(clone ?? "")?.content;
   if (clone === undefined || service === undefined) return undefined;
-  const following = constraintsNaming(cib, [clone]).flatMap(({ attributes }) =>
-    attributes["with-rsc"] === clone &&
-    cib.primitives.has(attributes.rsc ?? "") &&
-    followed(cib, attributes.rsc ?? "") === clone
-      ? [attributes.rsc!]
-      : [],
+  const colocatedAddresses = constraintsReferencing(cib, [clone]).flatMap(
+    ({ attributes }) =>
+      attributes["with-rsc"] === clone &&
+      cib.primitives.has(attributes.rsc ?? "") &&
+      followed(cib, attributes.rsc ?? "") === clone
+        ? [attributes.rsc!]
+        : [],
   );
-  const addresses = [...new Set(following)];
-  const isLed = (address: string): boolean =>
-    constraintsNaming(cib, [address]).some(
+  const addresses = [...new Set(colocatedAddresses)];
+  const followsAnotherAddress = (address: string): boolean =>
+    constraintsReferencing(cib, [address]).some(
       ({ kind, attributes }) =>
         kind === "colocation" &&
         attributes.rsc === address &&
@@ -168,6 +176,9 @@ export function standbyOf(
     );
   return {
     service,
-    addresses: addresses.sort((a, b) => Number(isLed(a)) - Number(isLed(b))),
+    addresses: addresses.sort(
+      (a, b) =>
+        Number(followsAnotherAddress(a)) - Number(followsAnotherAddress(b)),
+    ),
   };
 }

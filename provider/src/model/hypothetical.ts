@@ -1,4 +1,7 @@
-/** What would be there if a service were declared and started now: for asking Pacemaker what would come of it. */
+/**
+ * Builds a hypothetical CIB in which a service is configured and may start, so that the scheduler can show where it
+ * would run.
+ */
 import { movingMark, stagedMark } from "./staging";
 import {
   child,
@@ -8,105 +11,133 @@ import {
   type XmlElement,
 } from "./xml";
 
-/** A service that is about to be the cluster's. */
+/** A systemd service that is about to be added to the cluster. */
 export interface SupposedService {
   readonly id: string;
-  /** Without ".service". */
+  /** The name of the systemd unit, without ".service". */
   readonly unit: string;
   readonly group?: string | undefined;
 }
 
 /**
- * The CIB with the service in it, as the last member of its group, and without what a change of ours ends by itself: marks
- * of what waits, and failures on record of what would be started with it.
+ * Returns the XML of a CIB that includes the service, appended to its group if the service is new. The result omits the
+ * obstacles that the provider itself would remove: its marks on waiting resources, and the recorded failures of the
+ * service and of the other members of its group.
  *
- * @param text what `cibadmin --query` prints, status included
+ * @param text The output of `cibadmin --query`, including the status section.
  */
 export function supposeService(text: string, service: SupposedService): string {
   const root = parseXml(text);
-  const all = [...descendants(root)];
-  const isKnown = all.some(
+  const elements = [...descendants(root)];
+  const serviceExists = elements.some(
     ({ name, attributes }) =>
       name === "primitive" && attributes.id === service.id,
   );
-  const group = all.find(
+  const group = elements.find(
     ({ name, attributes }) =>
       name === "group" && attributes.id === service.group,
   );
-  const mates = (
-    group ?? all.find((one) => one.name === "group" && holds(one, service.id))
+  const groupMemberIds = (
+    group ??
+    elements.find(
+      (element) => element.name === "group" && hasMember(element, service.id),
+    )
   )?.children.map(({ attributes }) => attributes.id ?? "");
-  const failed = [service.id, ...(mates ?? [])].filter((id) =>
-    all.some(({ attributes }) => isFailureOf(id, attributes.name)),
+  const failedIds = [service.id, ...(groupMemberIds ?? [])].filter((id) =>
+    elements.some(({ attributes }) => isFailureAttribute(id, attributes.name)),
   );
-  const change = (element: XmlElement): XmlElement | undefined => {
+  const transform = (element: XmlElement): XmlElement | undefined => {
     const { name, attributes } = element;
-    if (failed.some((id) => isFailureOf(id, attributes.name))) return undefined;
-    if (name === "lrm_resource" && failed.includes(attributes.id ?? ""))
+    if (failedIds.some((id) => isFailureAttribute(id, attributes.name)))
       return undefined;
-    const children = element.children.flatMap((one) => change(one) ?? []);
+    if (name === "lrm_resource" && failedIds.includes(attributes.id ?? ""))
+      return undefined;
+    const children = element.children.flatMap(
+      (inner) => transform(inner) ?? [],
+    );
     if (name === "meta_attributes") return withoutMarks(element, children);
     if (name === "primitive" && attributes.id === service.id)
       return {
         ...element,
         ...(attributes.template === undefined
-          ? { attributes: { id: service.id, ...systemd(service) } }
+          ? {
+              attributes: {
+                id: service.id,
+                ...systemdAgentAttributes(service),
+              },
+            }
           : {}),
         children,
       };
-    if (isKnown) return { ...element, children };
-    const made = {
+    if (serviceExists) return { ...element, children };
+    const newPrimitive = {
       name: "primitive",
-      attributes: { id: service.id, ...systemd(service) },
+      attributes: { id: service.id, ...systemdAgentAttributes(service) },
       children: [],
     };
     if (group && name === "group" && attributes.id === service.group)
-      return { ...element, children: [...children, made] };
-    if (group || name !== "resources" || !isResources(root, element))
+      return { ...element, children: [...children, newPrimitive] };
+    if (group || name !== "resources" || !isResourcesSection(root, element))
       return { ...element, children };
-    const isFree = all.every((one) => one.attributes.id !== service.group);
-    const holder =
-      service.group !== undefined && isFree
+    const isGroupIdFree = elements.every(
+      (other) => other.attributes.id !== service.group,
+    );
+    const newResource =
+      service.group !== undefined && isGroupIdFree
         ? {
             name: "group",
             attributes: { id: service.group },
-            children: [made],
+            children: [newPrimitive],
           }
-        : made;
-    return { ...element, children: [...children, holder] };
+        : newPrimitive;
+    return { ...element, children: [...children, newResource] };
   };
-  return renderXml(change(root)!);
+  return renderXml(transform(root)!);
 }
 
-const systemd = ({ unit }: SupposedService) => ({
+const systemdAgentAttributes = ({ unit }: SupposedService) => ({
   class: "systemd",
   type: unit,
 });
 
-const holds = (group: XmlElement, id: string): boolean =>
+const hasMember = (group: XmlElement, id: string): boolean =>
   group.children.some(({ attributes }) => attributes.id === id);
 
-const isResources = (root: XmlElement, element: XmlElement): boolean =>
+const isResourcesSection = (root: XmlElement, element: XmlElement): boolean =>
   child(child(root, "configuration"), "resources") === element;
 
-/** `fail-count-web_ip#start_0`, and the time of it. */
-function isFailureOf(id: string, attribute: string | undefined): boolean {
+/**
+ * Whether a node attribute is the fail count or the last failure time of a resource, such as
+ * `fail-count-web_ip#start_0`.
+ */
+function isFailureAttribute(
+  id: string,
+  attribute: string | undefined,
+): boolean {
   return ["fail-count", "last-failure"].some(
-    (what) =>
-      attribute === `${what}-${id}` ||
-      attribute?.startsWith(`${what}-${id}#`) === true,
+    (prefix) =>
+      attribute === `${prefix}-${id}` ||
+      attribute?.startsWith(`${prefix}-${id}#`) === true,
   );
 }
 
+/**
+ * Returns a `<meta_attributes>` element without the provider's staged and moving marks, and without the `target-role`
+ * that accompanies the staged mark.
+ */
 function withoutMarks(
   element: XmlElement,
   children: readonly XmlElement[],
 ): XmlElement {
   const nameOf = ({ attributes }: XmlElement) => attributes.name ?? "";
-  const isMarked = children.some((one) => nameOf(one) === stagedMark);
-  const ours = [stagedMark, movingMark, ...(isMarked ? ["target-role"] : [])];
+  const isStaged = children.some((pair) => nameOf(pair) === stagedMark);
+  const namesToRemove = [
+    stagedMark,
+    movingMark,
+    ...(isStaged ? ["target-role"] : []),
+  ];
   return {
     ...element,
-    children: children.filter((one) => !ours.includes(nameOf(one))),
+    children: children.filter((pair) => !namesToRemove.includes(nameOf(pair))),
   };
 }

@@ -1,41 +1,48 @@
+/** Resolves a resource's meta attribute through its template, its parents and the resource defaults. */
 import { bySetScore, type Placement, type PlacedObject } from "./placement";
 import { holds } from "./rule";
 import { child, children, type XmlElement } from "./xml";
 
-/** A meta attribute as it counts for a resource, and who says so. */
+/** The effective value of a resource's meta attribute, and the place in the CIB that defines it. */
 export interface MetaValue {
   readonly value: string;
-  /** "itself", or the template, the group or clone around it, or the defaults of all resources. */
+  /**
+   * Where the value is defined: in the resource itself, its template, an enclosing group or clone, or the resource
+   * defaults.
+   */
   readonly by: "itself" | "template" | "parent" | "defaults";
-  /** The id of the resource or template; the set's, for the defaults. */
+  /** The id of the resource or template that defines the value. For the resource defaults, the id of the set. */
   readonly holder: string;
-  /** The id of the set that says it. */
+  /** The id of the `<meta_attributes>` set that defines the value. */
   readonly set: string;
-  /** Whether it is only said under a rule, such as at certain hours. */
+  /** Whether the set has a rule, so that the value applies only conditionally, for example at certain hours. */
   readonly isRuled: boolean;
-  /** Whether a fencing device says it itself: "pcs resource" refuses these from 0.12 on. */
+  /** Whether the value is defined on a fencing device. From pcs 0.12 on, "pcs resource" rejects fencing devices. */
   readonly isFencing: boolean;
-  /** Whether a bundle says it: "pcs resource meta" of pcs 0.11 knows none. */
+  /** Whether the value is defined on a bundle. "pcs resource meta" does not support bundles in pcs 0.11. */
   readonly isBundle?: true;
-  /** Whether it stands in another set than its holder's first, which is the only one that pcs knows. */
+  /** Whether the value is in a set other than the resource's first. pcs edits only the first set. */
   readonly isBehind?: true;
 }
 
-/** Its own sets, then its template's, then those of what holds it, then the defaults: the first that names it counts. */
+/**
+ * Returns the effective value of a meta attribute at the time `now`. The first definition wins, in this order: the
+ * resource's own sets, its template, its enclosing group or clone, and the resource defaults.
+ */
 export function metaOf(
   placement: Placement,
   id: string,
   name: string,
   now: number,
 ): MetaValue | undefined {
-  const found = placement.objects.get(id);
-  if (!found) return undefined;
-  const { element, parent } = found;
+  const resource = placement.objects.get(id);
+  if (!resource) return undefined;
+  const { element, parent } = resource;
   const template = placement.byId.get(element.attributes.template ?? "");
   const agent = agentOf(template ?? element);
   const context = { now, ...(agent === "" ? {} : { agent }) };
-  const [first] = children(element, "meta_attributes");
-  const look = (
+  const [firstSet] = children(element, "meta_attributes");
+  const findInSets = (
     sets: readonly XmlElement[],
     by: MetaValue["by"],
     holder?: string,
@@ -57,28 +64,32 @@ export function metaOf(
           ...(by === "itself" && element.name === "bundle"
             ? { isBundle: true as const }
             : {}),
-          ...(by === "itself" && set.attributes.id !== first?.attributes.id
+          ...(by === "itself" && set.attributes.id !== firstSet?.attributes.id
             ? { isBehind: true as const }
             : {}),
         };
     }
     return undefined;
   };
-  const ofTemplate = template?.attributes.id;
-  const inherited = () => {
-    const above =
+  const templateId = template?.attributes.id;
+  const resolveInParent = () => {
+    const parentValue =
       parent === undefined ? undefined : metaOf(placement, parent, name, now);
-    return above?.by === "itself" ? { ...above, by: "parent" as const } : above;
+    return parentValue?.by === "itself"
+      ? { ...parentValue, by: "parent" as const }
+      : parentValue;
   };
   return (
-    look(setsOf(placement, element), "itself", id) ??
-    (template && look(setsOf(placement, template), "template", ofTemplate)) ??
-    inherited() ??
-    look(placement.defaults, "defaults")
+    findInSets(metaSetsOf(placement, element), "itself", id) ??
+    (template &&
+      findInSets(metaSetsOf(placement, template), "template", templateId)) ??
+    resolveInParent() ??
+    findInSets(placement.defaults, "defaults")
   );
 }
 
-function setsOf({ byId }: Placement, element: XmlElement): XmlElement[] {
+/** Returns the `<meta_attributes>` sets of an element, with `id-ref` references resolved. */
+function metaSetsOf({ byId }: Placement, element: XmlElement): XmlElement[] {
   return children(element, "meta_attributes").flatMap((set) => {
     const reference = set.attributes["id-ref"];
     return reference === undefined ? [set] : (byId.get(reference) ?? []);
@@ -90,9 +101,12 @@ function agentOf({ attributes }: XmlElement): string {
   return [standard, provider, type].filter(Boolean).join(":");
 }
 
-/** The command that ends a value, whoever says it. pcs knows no templates and no rules' sets: there it is the XML. */
-export function metaWayOut(found: MetaValue, name: string): string {
-  const { by, holder, set, isRuled, isFencing, isBundle, isBehind } = found;
+/**
+ * Returns the command with which an operator can remove a meta attribute from the place that defines it. The command
+ * uses cibadmin for templates, sets with a rule and sets after the first, because pcs cannot edit those.
+ */
+export function metaWayOut(resolved: MetaValue, name: string): string {
+  const { by, holder, set, isRuled, isFencing, isBundle, isBehind } = resolved;
   if (by === "defaults")
     return `pcs resource defaults set update ${holder} meta ${name}=`;
   if (by === "template" || isRuled || isBehind)
@@ -101,18 +115,21 @@ export function metaWayOut(found: MetaValue, name: string): string {
   return `pcs ${isFencing ? "stonith" : "resource"} meta ${holder} ${name}=`;
 }
 
-/** How a sentence names who says it. */
+/**
+ * Describes, for use in a message, the object that defines a meta attribute, such as "the template web" or "a rule of
+ * web_ip".
+ */
 export function metaHolder({ by, holder, isRuled }: MetaValue): string {
-  const what =
+  const source =
     by === "defaults"
       ? `the resource defaults (${holder})`
       : by === "template"
         ? `the template ${holder}`
         : holder;
-  return isRuled ? `a rule of ${what}` : what;
+  return isRuled ? `a rule of ${source}` : source;
 }
 
-/** Whether a resource runs as often as there are nodes, or so. */
+/** Whether a resource can have several instances, that is, whether it is a clone, a promotable clone or a bundle. */
 export function isClone({ kind }: PlacedObject): boolean {
   return kind === "clone" || kind === "master" || kind === "bundle";
 }

@@ -1,8 +1,9 @@
 /** Indexes that replace a scan of a whole list for each resource. */
 
-/** Returns the items that have any of the keys: each item once, in the order of the list. */
+/** Returns the items that have any of the keys, without duplicates and in the order of the indexed list. */
 export type Lookup<Item> = (keys: readonly string[]) => Item[];
 
+/** Builds an index of `items`. An item may have any number of keys. */
 export function indexBy<Item>(
   items: readonly Item[],
   keysOf: (item: Item) => readonly string[],
@@ -10,8 +11,8 @@ export function indexBy<Item>(
   const positions = new Map<string, number[]>();
   items.forEach((item, position) => {
     for (const key of keysOf(item)) {
-      const known = positions.get(key);
-      if (known) known.push(position);
+      const keyPositions = positions.get(key);
+      if (keyPositions) keyPositions.push(position);
       else positions.set(key, [position]);
     }
   });
@@ -30,7 +31,9 @@ export type Memo = <Source extends object, Value>(
   source: Source,
 ) => Value;
 
-/** Each parsed CIB has a memo of its own, so its indexes are built on first use and are freed with it. */
+/**
+ * Creates an empty memo. Each parsed CIB has its own, so that its indexes are built on first use and are freed with it.
+ */
 export function createMemo(): Memo {
   const bySource = new WeakMap<object, Map<unknown, unknown>>();
   return (compute, source) => {
@@ -41,7 +44,7 @@ export function createMemo(): Memo {
   };
 }
 
-/** For failures and past operations. */
+/** Indexes items, such as failures or history entries, by the id of their resource. */
 export function indexByResource<Item extends { readonly resource: string }>(
   items: readonly Item[],
 ): Lookup<Item> {

@@ -1,30 +1,36 @@
+/** Finds the cluster resources that control a systemd unit, or that run the same daemon as a unit. */
 import type { Cib, Parent, Primitive } from "./cib";
 import { indexBy, type Lookup } from "./lookup";
 import { fullName } from "./unit";
 
-/** A resource of the cluster that runs units of the nodes, or a program that is a unit there as well. */
+/** A cluster resource that controls a systemd unit, or that runs a daemon for which the nodes also have a unit. */
 export interface Manager {
   readonly id: string;
   readonly agent: string;
-  /** The clone that holds it. */
+  /** The clone that contains the resource. */
   readonly parent?: Parent;
   /**
-   * "unit": it starts and stops a unit. "daemon": it runs the service of these units by itself. "perhaps": it runs that
-   * program, with a configuration that may be another one.
+   * - "unit": the resource starts and stops the unit.
+   * - "daemon": the resource's agent runs the same service as the units, without systemd.
+   * - "perhaps": the agent runs the same program as the units, but possibly with a different configuration.
    */
   readonly kind: "unit" | "daemon" | "perhaps";
-  /** The units, with their suffix, in its own spelling: systemd says which of them are the same. "*" stands for any text. */
+  /**
+   * The unit names with their suffix. Aliases are not resolved, because only systemd knows them. "*" matches any text.
+   */
   readonly units: readonly string[];
 }
 
-/** The classes whose type is a unit's name. Where systemd runs a node, a script for SysV's init is a unit too. */
-const unitClass = /^(systemd|service|lsb):(.+)$/;
+/** Matches the agents whose type is a unit name. LSB init scripts count, because systemd exposes them as units. */
+const unitAgentPattern = /^(systemd|service|lsb):(.+)$/;
 
-const databases = ["mariadb", "mysql", "mysqld"];
-const postgres = ["postgresql", "postgresql@*", "postgresql-*"];
+const mysqlUnits = ["mariadb", "mysql", "mysqld"];
+const postgresUnits = ["postgresql", "postgresql@*", "postgresql-*"];
 
-/** By the type of an OCF agent that runs a daemon by itself: the daemon's units, as the distributions name them. */
-const daemons = new Map(
+/**
+ * Maps the type of an OCF agent that runs a daemon directly to the unit names that distributions use for that daemon.
+ */
+const unitsByAgentType = new Map(
   Object.entries({
     apache: ["apache2", "apache2@*", "httpd", "httpd@*"],
     asterisk: ["asterisk"],
@@ -34,17 +40,17 @@ const daemons = new Map(
     dhcpd: ["isc-dhcp-server", "dhcpd"],
     dovecot: ["dovecot"],
     drbd: ["drbd"],
-    galera: databases,
+    galera: mysqlUnits,
     iSCSITarget: ["target", "tgt", "tgtd"],
     ldirectord: ["ldirectord"],
     lvmlockd: ["lvmlockd"],
-    mariadb: databases,
-    mysql: databases,
+    mariadb: mysqlUnits,
+    mysql: mysqlUnits,
     named: ["named", "named-chroot", "bind9"],
     nfsserver: ["nfs-server", "nfs-kernel-server"],
     nginx: ["nginx"],
-    pgsql: postgres,
-    pgsqlms: postgres,
+    pgsql: postgresUnits,
+    pgsqlms: postgresUnits,
     postfix: ["postfix", "postfix@*"],
     proftpd: ["proftpd"],
     "Pure-FTPd": ["pure-ftpd"],
@@ -63,18 +69,19 @@ const daemons = new Map(
   }),
 );
 
-/** The resources that manage units, or daemons that are units too, but for one. */
+/** Returns all primitives that control a unit or run a unit's daemon, except the one with the id `exceptId`. */
 export function managersIn(
   { primitives }: Pick<Cib, "primitives">,
-  except: string,
+  exceptId: string,
 ): Manager[] {
   return [...primitives.values()].flatMap((primitive) => {
-    const manager = primitive.id === except ? undefined : asManager(primitive);
+    const manager =
+      primitive.id === exceptId ? undefined : asUnitManager(primitive);
     return manager ? [manager] : [];
   });
 }
 
-/** The managers that one of the names belongs to, in the order of the configuration. */
+/** Returns the primitives that control any of the named units or run their daemon, in CIB order. */
 export function managersOf(
   { primitives, memo }: Pick<Cib, "primitives" | "memo">,
   names: ReadonlySet<string>,
@@ -85,9 +92,13 @@ export function managersOf(
   )([...names, anyUnit]).filter((manager) => isNamedBy(manager, names));
 }
 
-/** The index key of all unit names that are a pattern. */
+/** The index key under which all unit names with a wildcard are stored. */
 export const anyUnit = "*";
 
+/**
+ * Returns the index keys of a manager: its unit names, with `wildcardUnitKey` in place of each name that has a
+ * wildcard.
+ */
 export function unitKeys({ units }: Manager): string[] {
   return units.map((unit) => (unit.includes("*") ? anyUnit : unit));
 }
@@ -96,20 +107,23 @@ function indexManagers(primitives: Cib["primitives"]): Lookup<Manager> {
   return indexBy(managersIn({ primitives }, ""), unitKeys);
 }
 
-function asManager(primitive: Primitive): Manager | undefined {
+/** Returns the units that a primitive controls or whose daemon it runs, or undefined if there are none. */
+function asUnitManager(primitive: Primitive): Manager | undefined {
   const { id, agent, options, parent } = primitive;
-  // In a container there are other units than on the node.
+  // A bundle's primitive runs in a container, which does not share the node's units.
   if (parent?.kind === "bundle") return undefined;
   const common = { id, agent, ...(parent ? { parent } : {}) };
-  const [, , name] = unitClass.exec(agent) ?? [];
+  const [, , name] = unitAgentPattern.exec(agent) ?? [];
   if (name !== undefined)
     return { ...common, kind: "unit", units: [fullName(name)] };
   const [, type = ""] = /^ocf:(?:[^:]+:)?([^:]+)$/.exec(agent) ?? [];
-  const units = daemons.get(type)?.map(fullName);
+  const units = unitsByAgentType.get(type)?.map(fullName);
   if (!units) return undefined;
-  // Postfix has one queue for each configuration: the packaged unit's is this one.
-  const isDefault = (options.config_dir ?? "/etc/postfix") === "/etc/postfix";
-  return type === "postfix" && isDefault
+  // Each Postfix configuration directory is a separate instance with its own queue. The packaged unit uses
+  // /etc/postfix.
+  const usesDefaultConfig =
+    (options.config_dir ?? "/etc/postfix") === "/etc/postfix";
+  return type === "postfix" && usesDefaultConfig
     ? {
         ...common,
         kind: "daemon",
@@ -118,16 +132,16 @@ function asManager(primitive: Primitive): Manager | undefined {
     : { ...common, kind: "perhaps", units };
 }
 
-/** Whether one of the names is the manager's, as it spells them. */
+/** Whether any of `names` matches one of the manager's unit names or wildcard patterns. Aliases are not resolved. */
 export function isNamedBy(
   { units }: Manager,
   names: ReadonlySet<string>,
 ): boolean {
   return units.some((unit) => {
-    const [start = "", end] = unit.split("*");
-    if (end === undefined) return names.has(unit);
+    const [prefix = "", suffix] = unit.split("*");
+    if (suffix === undefined) return names.has(unit);
     return [...names].some(
-      (name) => name.startsWith(start) && name.endsWith(end),
+      (name) => name.startsWith(prefix) && name.endsWith(suffix),
     );
   });
 }

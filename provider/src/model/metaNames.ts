@@ -1,10 +1,14 @@
-/** The names that Pacemaker knows among meta attributes, and what each may be. Others are kept, and mean nothing to it. */
+/**
+ * Validates the values of the meta attributes and operation attributes that Pacemaker defines. Other names are
+ * accepted, because Pacemaker stores and ignores them.
+ */
 import { optionExpectation, type Parameter } from "./metadata";
 
-type Known = Readonly<Record<string, string | readonly string[]>>;
+/** Maps an attribute name to its type, or to the list of its allowed values. */
+type AttributeTypes = Readonly<Record<string, string | readonly string[]>>;
 
 /** https://clusterlabs.org/projects/pacemaker/doc/2.1/Pacemaker_Explained/html/resources.html#resource-meta-attributes */
-const ofResources: Known = {
+const resourceMetaTypes: AttributeTypes = {
   priority: "score",
   critical: "boolean",
   "target-role": [
@@ -23,7 +27,7 @@ const ofResources: Known = {
 };
 
 /** https://clusterlabs.org/projects/pacemaker/doc/2.1/Pacemaker_Explained/html/operations.html#operation-properties */
-const ofOperations: Known = {
+const operationAttributeTypes: AttributeTypes = {
   timeout: "duration",
   "start-delay": "duration",
   "on-fail": [
@@ -35,21 +39,21 @@ const ofOperations: Known = {
 };
 
 type Values = Readonly<Record<string, string>>;
-type Mistakes = (values: Values) => [name: string, message: string][];
+type Validator = (values: Values) => [name: string, message: string][];
 
-const mistakesBy =
-  (known: Known): Mistakes =>
+const createValidator =
+  (types: AttributeTypes): Validator =>
   (values) =>
     Object.entries(values).flatMap(([name, value]) => {
-      const type = known[name];
+      const type = types[name];
       if (type === undefined) return [];
-      const expected = optionExpectation(name, parameter(type), value);
+      const expected = optionExpectation(name, toParameter(type), value);
       return expected === undefined
         ? []
         : [[name, `is ${value}, but must be ${expected}`]];
     });
 
-function parameter(type: string | readonly string[]): Parameter {
+function toParameter(type: string | readonly string[]): Parameter {
   const isChoice = typeof type !== "string";
   return {
     ...{ isRequired: false, isReloadable: false, isDeprecated: false },
@@ -59,8 +63,8 @@ function parameter(type: string | readonly string[]): Parameter {
   };
 }
 
-/** What is wrong with values of resources' meta attributes, by name. */
-export const resourceMistakes = mistakesBy(ofResources);
+/** Validates a resource's meta attributes. Returns the name and an error message for each invalid value. */
+export const resourceMistakes = createValidator(resourceMetaTypes);
 
-/** The same of operations' attributes. */
-export const operationMistakes = mistakesBy(ofOperations);
+/** Validates an operation's attributes. Returns the name and an error message for each invalid value. */
+export const operationMistakes = createValidator(operationAttributeTypes);

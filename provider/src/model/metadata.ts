@@ -1,18 +1,19 @@
+/** Parses OCF metadata, and validates agent options and cluster options against it. */
 import { parseDuration } from "./duration";
 import { parseBoolean } from "./values";
 import { child, children, parseXml, type XmlElement } from "./xml";
 
-/** What an agent says of one of its parameters. */
+/** A parameter as described in a resource agent's metadata. */
 export interface Parameter {
   readonly isRequired: boolean;
-  /** The agent takes a new value over without a stop and a start. */
+  /** Whether the agent can apply a new value by a reload, without a restart of the resource. */
   readonly isReloadable: boolean;
   readonly isDeprecated: boolean;
-  /** What takes the place of a deprecated one; empty where nothing does. */
+  /** The parameters that replace this deprecated one. Empty if there are none. */
   readonly replacedWith: readonly string[];
-  /** As the agent calls it: "string", "integer", "boolean", "select"... */
+  /** The type in the agent's metadata, such as "string", "integer", "boolean" or "select". */
   readonly type: string;
-  /** Of a "select": what may be chosen. */
+  /** The allowed values, if the type is "select". */
   readonly choices: readonly string[];
 }
 
@@ -20,9 +21,9 @@ export interface Parameter {
 export type Metadata = ReadonlyMap<string, Parameter>;
 
 /**
- * Reads what `crm_resource --show-metadata` prints.
+ * Parses the parameters in the output of `crm_resource --show-metadata`.
  *
- * @returns undefined where it is no agent's description.
+ * @returns undefined if the text is not resource agent metadata.
  */
 export function parseMetadata(text: string): Metadata | undefined {
   let root: XmlElement;
@@ -32,16 +33,22 @@ export function parseMetadata(text: string): Metadata | undefined {
     return undefined;
   }
   if (root.name !== "resource-agent") return undefined;
-  return parametersOf(root);
+  return parseParameters(root);
 }
 
-/** An operation as the agent advises it: its `interval`, `timeout`, `role` and the like. */
+/**
+ * An action in an agent's metadata, with the attributes that the agent recommends, such as `interval`, `timeout` and
+ * `role`.
+ */
 export interface Action {
   readonly name: string;
   readonly attributes: Readonly<Record<string, string>>;
 }
 
-/** The operations in what `crm_resource --show-metadata` prints; none where it is no agent's description. */
+/**
+ * Parses the actions in the output of `crm_resource --show-metadata`. Returns an empty list if the text is not agent
+ * metadata.
+ */
 export function parseActions(text: string): Action[] {
   let root: XmlElement;
   try {
@@ -55,22 +62,26 @@ export function parseActions(text: string): Action[] {
 }
 
 /**
- * Reads what Pacemaker says of its own options: `crm_attribute --list-options`, or, before 2.1.8, `metadata` of its daemons, one
- * after the other.
+ * Parses the metadata of Pacemaker's cluster options. The text is the output of `crm_attribute --list-options` or,
+ * before Pacemaker 2.1.8, the concatenated output of the daemons' `metadata` commands.
  */
 export function parseOptions(text: string): Metadata {
-  const parts = text.match(/<resource-agent[\s>][\s\S]*?<\/resource-agent>/g);
+  const documents = text.match(
+    /<resource-agent[\s>][\s\S]*?<\/resource-agent>/g,
+  );
   return new Map(
-    (parts ?? []).flatMap((part) => [...(parseMetadata(part) ?? [])]),
+    (documents ?? []).flatMap((document) => [
+      ...(parseMetadata(document) ?? []),
+    ]),
   );
 }
 
-function parametersOf(root: XmlElement): Metadata {
+function parseParameters(root: XmlElement): Metadata {
   const parameters = children(child(root, "parameters"), "parameter");
-  /** Fence agents say it of the new one. */
-  const successorsOf = (old: string): string[] =>
+  /** Fence agents declare a replacement on the new parameter, in its `obsoletes` attribute. */
+  const successorsOf = (oldName: string): string[] =>
     parameters.flatMap(({ attributes: { name, obsoletes } }) =>
-      name !== undefined && obsoletes === old ? [name] : [],
+      name !== undefined && obsoletes === oldName ? [name] : [],
     );
   return new Map(
     parameters.map((parameter) => {
@@ -91,7 +102,7 @@ function parametersOf(root: XmlElement): Metadata {
             ),
             ...successorsOf(name),
           ],
-          type: typeOf(content),
+          type: parameterType(content),
           choices: children(content, "option").flatMap(
             ({ attributes }) => attributes.value ?? [],
           ),
@@ -101,80 +112,94 @@ function parametersOf(root: XmlElement): Metadata {
   );
 }
 
-/** ocf:pacemaker:ping calls its "5s" an integer: a type that the agent's own default is not of says nothing. */
-function typeOf(content: XmlElement | undefined): string {
-  const { type = "string", default: usual = "" } = content?.attributes ?? {};
-  return !/^$|INFINITY$/.test(usual) &&
-    expectation({ type, choices: [] }, usual) !== undefined
+/**
+ * Returns a parameter's declared type, or "string" if the agent's own default is not of that type. For example,
+ * ocf:pacemaker:ping declares an integer whose default is "5s".
+ */
+function parameterType(content: XmlElement | undefined): string {
+  const { type = "string", default: defaultValue = "" } =
+    content?.attributes ?? {};
+  return !/^$|INFINITY$/.test(defaultValue) &&
+    expectedAgentValue({ type, choices: [] }, defaultValue) !== undefined
     ? "string"
     : type;
 }
 
-/** What every agent of resource-agents takes, and none describes. */
-const common = /^trace_(ra|file)$/;
+/** The options that every agent of the resource-agents package accepts, but that none lists in its metadata. */
+const implicitAgentOptions = /^trace_(ra|file)$/;
 
-/** What Pacemaker itself takes of a fencing device, or gives its agent: the node's name by "port", what to do by "action". */
-const ofFencing =
+/**
+ * The options of a fencing device that Pacemaker interprets itself, or that it passes to the agent, such as the node
+ * name in "port" and the operation in "action".
+ */
+const implicitFencingOptions =
   /^(pcmk_\w+|priority|provides|stonith-timeout|action|port|plug|nodename)$/;
 
 /**
- * What is wrong with the options of an agent, a sentence each. No value is shown: it may be a secret.
+ * Validates options against an agent's metadata, and returns one message for each problem. The messages never include a
+ * value, because it may be a secret.
  *
- * @param present the options that the resource has already; undefined for a new one. What it has, or lacks, goes on to work, whatever a
- *   later version of the agent says: pcs judges what a change names, too.
+ * @param currentOptions The options that the resource has in the CIB, or undefined for a new resource. As in pcs, only
+ *   changes are validated, so an existing resource stays valid if a later version of the agent is stricter.
  */
 export function mistakesIn(
   metadata: Metadata,
   options: Readonly<Record<string, string>>,
   isFencing = false,
-  present?: Readonly<Record<string, string>>,
+  currentOptions?: Readonly<Record<string, string>>,
 ): string[] {
-  const others = isFencing ? ofFencing : common;
-  const had = present ?? {};
-  /** Or by its old name, where the resource has that. */
-  const isIn = (values: Readonly<Record<string, string>>, name: string) =>
+  const implicitOptions = isFencing
+    ? implicitFencingOptions
+    : implicitAgentOptions;
+  const current = currentOptions ?? {};
+  /** Whether `values` has the option, either by its name or by a deprecated name that the resource already uses. */
+  const hasOption = (values: Readonly<Record<string, string>>, name: string) =>
     name in values ||
     Object.keys(values).some(
-      (one) => one in had && metadata.get(one)?.replacedWith.includes(name),
+      (key) => key in current && metadata.get(key)?.replacedWith.includes(name),
     );
   const missing = [...metadata]
-    // Fence agents call an old name required where the new one is.
+    // Fence agents also mark the deprecated name of a required parameter as required.
     .filter(([, { isRequired, isDeprecated }]) => isRequired && !isDeprecated)
-    .filter(([name]) => !isIn(options, name) && (!present || isIn(had, name)))
-    .filter(([name]) => !(isFencing && others.test(name)))
+    .filter(
+      ([name]) =>
+        !hasOption(options, name) &&
+        (!currentOptions || hasOption(current, name)),
+    )
+    .filter(([name]) => !(isFencing && implicitOptions.test(name)))
     .map(([name]) => `${name} is missing: the agent requires it`);
-  const wrong = Object.entries(options).flatMap(([name, value]) => {
-    if (had[name] === value) return [];
-    const known = metadata.get(name);
-    if (!known)
-      return name in had || others.test(name)
+  const invalid = Object.entries(options).flatMap(([name, value]) => {
+    if (current[name] === value) return [];
+    const parameter = metadata.get(name);
+    if (!parameter)
+      return name in current || implicitOptions.test(name)
         ? []
         : [`${name} is no parameter of the agent: check the spelling`];
-    const { isDeprecated, replacedWith } = known;
-    if (isDeprecated && !(name in had))
+    const { isDeprecated, replacedWith } = parameter;
+    if (isDeprecated && !(name in current))
       return [
         `${name} is deprecated: ${replacedWith.length > 0 ? `use ${replacedWith.join(" or ")}` : "leave it out"}`,
       ];
-    const expected = expectation(known, value);
-    return expected === undefined || beyondType[name]?.test(value)
+    const expected = expectedAgentValue(parameter, value);
+    return expected === undefined || extraValidValues[name]?.test(value)
       ? []
       : [`${name} must be ${expected}`];
   });
-  return [...missing, ...wrong];
+  return [...missing, ...invalid];
 }
 
 /**
- * What some take beyond the type that they are said to be of: Filesystem's force_unmount is a boolean in resource-agents 4.12, and
- * a negative watchdog timeout has Pacemaker compute it.
+ * Values that are valid although they do not fit the declared type. Filesystem's force_unmount accepts "safe", but is
+ * declared as a boolean in resource-agents 4.12. A negative watchdog timeout makes Pacemaker calculate the timeout.
  */
-const beyondType: Readonly<Record<string, RegExp>> = {
+const extraValidValues: Readonly<Record<string, RegExp>> = {
   force_unmount: /^safe$/,
   "stonith-watchdog-timeout": /^-\d/,
   "fencing-watchdog-timeout": /^-\d/,
 };
 
-/** What a value should be; undefined where it is. */
-function expectation(
+/** Returns undefined if `value` is valid for an agent parameter, and otherwise a description of the valid values. */
+function expectedAgentValue(
   { type, choices }: Pick<Parameter, "type" | "choices">,
   value: string,
 ): string | undefined {
@@ -187,13 +212,16 @@ function expectation(
   return undefined;
 }
 
-/** What a value of Pacemaker's own options should be; undefined where it is, or where any text is. */
+/**
+ * Returns undefined if `value` is valid for one of Pacemaker's own options, and otherwise a description of the valid
+ * values. Any value is valid for an unknown type.
+ */
 export function optionExpectation(
   name: string,
   parameter: Parameter,
   value: string,
 ): string | undefined {
-  if (beyondType[name]?.test(value)) return undefined;
+  if (extraValidValues[name]?.test(value)) return undefined;
   switch (parameter.type) {
     case "integer":
     case "score":
@@ -213,6 +241,6 @@ export function optionExpectation(
         ? `a time with its unit, such as "30s"`
         : undefined;
     default:
-      return expectation(parameter, value);
+      return expectedAgentValue(parameter, value);
   }
 }

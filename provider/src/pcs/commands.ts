@@ -1,14 +1,19 @@
+/** Builds the pcs and cibadmin commands that change a CIB. The functions return commands and do not run them. */
+
 /**
- * The commands that change a configuration, none of them run against a live cluster: pcs's as argument lists without
- * `pcs` and without `-f FILE`, in words that pcs 0.10, 0.11 and 0.12 share; and for what pcs cannot say, cibadmin's, with
- * the tool as the first word.
+ * A command that changes a copy of the CIB. These commands never run against a live cluster. A pcs command is its
+ * argument list without `pcs` and `-f FILE`, in syntax that pcs 0.10, 0.11 and 0.12 all accept. A change that pcs
+ * cannot express is a cibadmin command, with "cibadmin" as its first word.
  */
 export type PcsCommand = readonly string[] & {
-  /** Values in it that no message may show. Where it is given, what it changes may hold secrets already. */
+  /**
+   * Values in the command that must not appear in any message. If this is set, even to an empty list, the object that
+   * the command changes may already contain secrets.
+   */
   readonly secrets?: readonly string[];
 };
 
-/** The same command, with values in it that no message may show. */
+/** Returns a copy of the command that lists the values which must not appear in any message. */
 export function withSecrets(
   command: PcsCommand,
   secrets: readonly string[],
@@ -16,14 +21,14 @@ export function withSecrets(
   return Object.assign([...command], { secrets });
 }
 
-/** The command as a person would type it, "..." in the place of what may be a secret. */
+/** Formats a command for a message, as an operator would type it. Possible secrets are replaced with "...". */
 export function shown(command: PcsCommand): string {
   const { secrets = [] } = command;
   const words = command.map((word) => {
-    // What stands in the configuration already may hold one, too.
-    const mayHoldOne =
+    // XML that was copied from the CIB may contain secrets that the command does not list.
+    const mayContainSecret =
       secrets.length > 0 || /<(instance_attributes|recipient)\b/.test(word);
-    if (mayHoldOne && word.startsWith("<")) return "...";
+    if (mayContainSecret && word.startsWith("<")) return "...";
     const secret = secrets.find((value) => word.endsWith(`=${value}`));
     return secret === undefined
       ? word
@@ -32,9 +37,12 @@ export function shown(command: PcsCommand): string {
   return [...(command[0] === cibadminWord ? [] : ["pcs"]), ...words].join(" ");
 }
 
-const fencing = "stonith:";
+const fencingAgentPrefix = "stonith:";
 
-/** pcs 0.12 takes fencing devices by words of their own alone; every version knows these. */
+/**
+ * Rewrites a "pcs resource" command on a fencing device as a "pcs stonith" command, and returns other commands
+ * unchanged. pcs 0.12 requires this form, and all earlier versions accept it.
+ */
 export function forFencing(
   command: PcsCommand,
   isDevice: (id: string) => boolean,
@@ -42,35 +50,41 @@ export function forFencing(
   const [tool, verb = "", id = "", ...rest] = command;
   if (tool !== "resource") return command;
   const { secrets } = command;
-  const spelled = (words: readonly string[]): PcsCommand =>
+  const keepSecrets = (words: readonly string[]): PcsCommand =>
     secrets ? withSecrets(words, secrets) : words;
-  if (verb === "create" && rest[0]?.startsWith(fencing))
-    return spelled([
-      ...["stonith", "create", id, rest[0].slice(fencing.length)],
+  if (verb === "create" && rest[0]?.startsWith(fencingAgentPrefix))
+    return keepSecrets([
+      ...["stonith", "create", id, rest[0].slice(fencingAgentPrefix.length)],
       ...rest.slice(1),
     ]);
   if (!isDevice(id)) return command;
-  if (verb === "meta") return spelled(["stonith", "update", id, verb, ...rest]);
+  if (verb === "meta")
+    return keepSecrets(["stonith", "update", id, verb, ...rest]);
   if (verb === "delete")
-    // From 0.11.10 and 0.12.1 on, pcs asks for it where no other device is left.
-    return spelled(["stonith", verb, id, "--force"]);
-  return verb === "update" ? spelled(["stonith", verb, id, ...rest]) : command;
+    // From 0.11.10 and 0.12.1 on, pcs requires --force to delete the last fencing device.
+    return keepSecrets(["stonith", verb, id, "--force"]);
+  return verb === "update"
+    ? keepSecrets(["stonith", verb, id, ...rest])
+    : command;
 }
 
-/** What a level of the fencing topology is for. */
+/**
+ * The nodes that a fencing level applies to: one node, the nodes that match a name pattern, or those with a given node
+ * attribute.
+ */
 export type FencingTarget =
   | { readonly node: string }
   | { readonly pattern: string }
   | { readonly attribute: string; readonly value: string };
 
-/** A level of the fencing topology, with an id of its own, which pcs before 0.12 cannot give. */
+/** Creates or updates a fencing level with the given id. Uses cibadmin, because pcs before 0.12 cannot set the id. */
 export function writeFencingLevel(
   id: string,
   target: FencingTarget,
   level: number,
   devices: readonly string[],
 ): PcsCommand {
-  const [[name, value], ...more] =
+  const [[name, value], ...otherTargetPairs] =
     "node" in target
       ? [["target", target.node] as const]
       : "pattern" in target
@@ -80,33 +94,33 @@ export function writeFencingLevel(
             ["target-value", target.value] as const,
           ];
   const pairs = [
-    ...[["id", id] as const, [name!, value!] as const, ...more],
+    ...[["id", id] as const, [name!, value!] as const, ...otherTargetPairs],
     ...[
       ["index", `${level}`] as const,
       ["devices", devices.join(",")] as const,
     ],
-  ].map(([key, text]) => `${key}="${escape(text)}"`);
+  ].map(([key, text]) => `${key}="${escapeXml(text)}"`);
   return [
     ...[cibadminWord, "--modify", "--allow-create", "--xml-text"],
     `<configuration><fencing-topology><fencing-level ${pairs.join(" ")}/></fencing-topology></configuration>`,
   ];
 }
 
-/** Gives a level of the fencing topology other devices. */
+/** Replaces the device list of a fencing level. */
 export function changeFencingLevel(
   id: string,
   devices: readonly string[],
 ): PcsCommand {
   return [
     ...[cibadminWord, "--modify", "--xml-text"],
-    `<configuration><fencing-topology><fencing-level id="${escape(id)}" devices="${escape(devices.join(","))}"/></fencing-topology></configuration>`,
+    `<configuration><fencing-topology><fencing-level id="${escapeXml(id)}" devices="${escapeXml(devices.join(","))}"/></fencing-topology></configuration>`,
   ];
 }
 
-/** What a command that is not pcs's begins with. */
+/** The first word of a cibadmin command. Any other command is run with pcs. */
 export const cibadminWord = "cibadmin";
 
-/** Name and value pairs as pcs takes them. An empty value removes the name. */
+/** Formats values as the `name=value` arguments of pcs. An empty value makes pcs remove the attribute. */
 function assignments(values: Readonly<Record<string, string>>): string[] {
   return Object.entries(values).map(([name, value]) => `${name}=${value}`);
 }
@@ -115,7 +129,10 @@ export interface NewPrimitive {
   readonly id: string;
   readonly agent: string;
   readonly options: Readonly<Record<string, string>>;
-  /** By operation, such as `monitor`: its attributes, such as `interval` and `timeout`, or a list of several. */
+  /**
+   * Maps an operation name, such as `monitor`, to its attributes, such as `interval` and `timeout`. A list defines
+   * several operations with that name.
+   */
   readonly operations: Readonly<
     Record<
       string,
@@ -126,12 +143,14 @@ export interface NewPrimitive {
   readonly meta: Readonly<Record<string, string>>;
 }
 
-/** pcs adds the agent's own defaults for the operations that are not named. */
+/** Creates a primitive. pcs adds the agent's default operations for those that are not given. */
 export function createPrimitive(primitive: NewPrimitive): PcsCommand {
   const meta = assignments(primitive.meta);
   const operations = Object.entries(primitive.operations)
-    .flatMap(([name, all]) =>
-      [all].flat().map((one) => [name, ...assignments(one)]),
+    .flatMap(([name, definitions]) =>
+      [definitions]
+        .flat()
+        .map((attributes) => [name, ...assignments(attributes)]),
     )
     .filter((words) => words.length > 1);
   return [
@@ -153,8 +172,8 @@ export function setOptions(
 }
 
 /**
- * Makes the operation, or replaces the first of that name: give all its attributes, those that shall stay as they are
- * included.
+ * Creates an operation, or replaces the first operation with that name. Pass all attributes, including the unchanged
+ * ones.
  */
 export function setOperation(
   id: string,
@@ -171,18 +190,24 @@ export function setOperation(
   ];
 }
 
-/** Sets attributes of the one operation with that id. pcs would change the first of its name, and drop what is nested. */
+/**
+ * Sets attributes of the operation with the given id. Uses cibadmin, because pcs would change the first operation with
+ * the same name, and would drop its nested elements.
+ */
 export function changeOperation(
   id: string,
   attributes: Readonly<Record<string, string>>,
 ): PcsCommand {
   const pairs = Object.entries({ id, ...attributes }).map(
-    ([name, value]) => `${name}="${escape(value)}"`,
+    ([name, value]) => `${name}="${escapeXml(value)}"`,
   );
   return [cibadminWord, "--modify", "--xml-text", `<op ${pairs.join(" ")}/>`];
 }
 
-/** Gives an operation another shape, in one step: to change one is to take nothing away. */
+/**
+ * Replaces an operation's XML in one step. Unlike `changeOperation`, this can also remove attributes and nested
+ * elements.
+ */
 export function replaceOperation(id: string, xml: string): PcsCommand {
   return [
     ...[cibadminWord, "--replace", "--force", "--xpath"],
@@ -190,7 +215,7 @@ export function replaceOperation(id: string, xml: string): PcsCommand {
   ];
 }
 
-/** Sets what a primitive takes of a node's capacity, nothing where there is nothing to set. */
+/** Sets a primitive's utilization attributes. Returns no command if `values` is empty. */
 export function setUtilization(
   id: string,
   values: Readonly<Record<string, string>>,
@@ -209,59 +234,69 @@ export function setMeta(
 }
 
 /**
- * Takes meta attributes away from all the primitives at once, and the sets that are empty then; pcs would need a command for
- * each. What stands under a rule, and what others refer to, is left.
+ * Removes meta attributes from several primitives in one command, and deletes the sets that become empty. pcs would
+ * need one command per primitive. Sets with a rule are not changed, and a set that an `id-ref` points to is never
+ * deleted.
  *
- * @param role goes as well where the name `besides` stands in the same set
+ * @param companion Also removes the attribute `name` from each set that contains the attribute `besides`.
  */
 export function clearMeta(
   ids: readonly string[],
   names: readonly string[],
-  role?: { readonly name: string; readonly besides: string },
+  companion?: { readonly name: string; readonly besides: string },
 ): PcsCommand {
-  const going = [
+  const pairFilter = [
     ...names.map((name) => `@name="${name}"`),
-    ...(role
-      ? [`(@name="${role.name}" and ../nvpair/@name="${role.besides}")`]
+    ...(companion
+      ? [
+          `(@name="${companion.name}" and ../nvpair/@name="${companion.besides}")`,
+        ]
       : []),
   ].join(" or ");
   const sets = `//primitive[${anyOf("id", ids)}]/meta_attributes[not(rule)]`;
-  return deleteByXPath(emptied(sets, going));
+  return deleteByXPath(removalXPath(sets, pairFilter));
 }
 
-/** The same of one resource's attributes, whatever kind of them. */
+/**
+ * Removes instance or meta attributes from one resource, and deletes the sets that become empty. Sets with a rule and
+ * sets that an `id-ref` points to are not changed.
+ */
 export function clearAttributes(
-  kind: string,
+  elementName: string,
   id: string,
   setName: string,
   names: readonly string[],
 ): PcsCommand {
-  const sets = `//${kind}[@id="${id}"]/${setName}[not(rule) and not(@id=//@id-ref)]`;
-  return deleteByXPath(emptied(sets, anyOf("name", names)));
+  const sets = `//${elementName}[@id="${id}"]/${setName}[not(rule) and not(@id=//@id-ref)]`;
+  return deleteByXPath(removalXPath(sets, anyOf("name", names)));
 }
 
-/** The sets that hold nothing else, and the values in the others. */
-function emptied(sets: string, going: string): string {
-  const stays = `*[not(${going})] or @id=//@id-ref`;
+/**
+ * Returns an XPath that selects the `<nvpair>` elements that match `pairFilter` in the given sets. If a set contains
+ * nothing else and no `id-ref` points to it, the whole set is selected instead.
+ */
+function removalXPath(sets: string, pairFilter: string): string {
+  const setIsKept = `*[not(${pairFilter})] or @id=//@id-ref`;
   return (
-    `${sets}[nvpair[${going}] and not(${stays})]` +
-    ` | ${sets}[${stays}]/nvpair[${going}]`
+    `${sets}[nvpair[${pairFilter}] and not(${setIsKept})]` +
+    ` | ${sets}[${setIsKept}]/nvpair[${pairFilter}]`
   );
 }
 
+/** Returns an XPath condition that is true if the attribute has any of the values. */
 function anyOf(attribute: string, values: readonly string[]): string {
   return values.map((value) => `@${attribute}="${value}"`).join(" or ");
 }
 
-/** Deletes all that the XPath finds, which may be nothing. */
+/** Deletes all elements that match the XPath. The command also succeeds if nothing matches. */
 export function deleteByXPath(xpath: string): PcsCommand {
-  // cibadmin asks for --force with each of these.
+  // cibadmin requires --force with --delete-all.
   return [cibadminWord, "--delete-all", "--force", "--xpath", xpath];
 }
 
-/** Sets values in one set of a resource, which is made where there is none. */
+/** Sets values in one attribute set of a resource, and creates the set if it does not exist. */
 export function modifyResource(
-  kind: string,
+  elementName: string,
   id: string,
   setName: string,
   set: { readonly id: string; readonly score?: string },
@@ -270,24 +305,24 @@ export function modifyResource(
   const score = set.score === undefined ? "" : ` score="${set.score}"`;
   const pairs = values.map(
     (pair) =>
-      `<nvpair id="${escape(pair.id)}" name="${escape(pair.name)}" value="${escape(pair.value)}"/>`,
+      `<nvpair id="${escapeXml(pair.id)}" name="${escapeXml(pair.name)}" value="${escapeXml(pair.value)}"/>`,
   );
   return [
     cibadminWord,
     "--modify",
     "--xml-text",
-    `<${kind} id="${escape(id)}"><${setName} id="${escape(set.id)}"${score}>${pairs.join("")}</${setName}></${kind}>`,
+    `<${elementName} id="${escapeXml(id)}"><${setName} id="${escapeXml(set.id)}"${score}>${pairs.join("")}</${setName}></${elementName}>`,
   ];
 }
 
-/** Sets properties of the cluster, and takes away those that are empty. */
+/** Sets cluster properties. An empty value removes the property. */
 export function setProperties(
   values: Readonly<Record<string, string>>,
 ): PcsCommand {
   return ["property", "set", ...assignments(values)];
 }
 
-/** Sets values in one set that stands in a section of the configuration itself. */
+/** Sets values in an attribute set that is a direct child of a configuration section, such as `crm_config`. */
 export function modifySet(
   section: string,
   setName: string,
@@ -296,24 +331,24 @@ export function modifySet(
 ): PcsCommand {
   const pairs = values.map(
     (pair) =>
-      `<nvpair id="${escape(pair.id)}" name="${escape(pair.name)}" value="${escape(pair.value)}"/>`,
+      `<nvpair id="${escapeXml(pair.id)}" name="${escapeXml(pair.name)}" value="${escapeXml(pair.value)}"/>`,
   );
   return [
     ...[cibadminWord, "--modify", "--scope", section, "--xml-text"],
-    `<${setName} id="${escape(setId)}">${pairs.join("")}</${setName}>`,
+    `<${setName} id="${escapeXml(setId)}">${pairs.join("")}</${setName}>`,
   ];
 }
 
-/** Gives a remote or guest node the entry in `<nodes>` that holds its attributes and its utilization. */
+/** Adds a remote or guest node to `<nodes>`. The entry is needed to store the node's attributes and utilization. */
 export function addRemoteNode(node: string): PcsCommand {
-  const name = escape(node);
+  const name = escapeXml(node);
   return [
     ...[cibadminWord, "--modify", "--allow-create", "--xml-text"],
     `<configuration><nodes><node id="${name}" uname="${name}" type="remote"/></nodes></configuration>`,
   ];
 }
 
-/** Sets an attribute of a node, or takes it away where the value is empty: it must be there then. */
+/** Sets a node attribute. An empty value removes the attribute, which must exist in that case. */
 export function setNodeAttribute(
   node: string,
   name: string,
@@ -322,15 +357,18 @@ export function setNodeAttribute(
   return ["node", "attribute", node, `${name}=${value}`];
 }
 
-/** Gives one pair of a name and a value, wherever it stands, another value. */
+/** Changes the value of the `<nvpair>` with the given id, anywhere in the CIB. */
 export function changePair(id: string, value: string): PcsCommand {
   return [
     ...[cibadminWord, "--modify", "--xml-text"],
-    `<nvpair id="${escape(id)}" value="${escape(value)}"/>`,
+    `<nvpair id="${escapeXml(id)}" value="${escapeXml(value)}"/>`,
   ];
 }
 
-/** Sets what a node has for resources, nothing where there is nothing to set. An empty value takes it away. */
+/**
+ * Sets a node's utilization attributes (its capacity). An empty value removes the attribute. Returns no command if
+ * `values` is empty.
+ */
 export function setNodeUtilization(
   node: string,
   values: Readonly<Record<string, string>>,
@@ -340,11 +378,11 @@ export function setNodeUtilization(
     : [["node", "utilization", node, ...assignments(values)]];
 }
 
-/** What defaults are of. */
+/** Selects resource defaults (`rsc_defaults`) or operation defaults (`op_defaults`). */
 export type DefaultsOf = "resources" | "operations";
 
-const defaultsSet = (of: DefaultsOf): string[] => [
-  ...(of === "resources" ? ["resource"] : ["resource", "op"]),
+const defaultsSetArgs = (scope: DefaultsOf): string[] => [
+  ...(scope === "resources" ? ["resource"] : ["resource", "op"]),
   ...["defaults", "set"],
 ];
 
@@ -352,36 +390,42 @@ export interface NewDefaults {
   readonly of: DefaultsOf;
   readonly id: string;
   readonly values: Readonly<Record<string, string>>;
-  /** In pcs's own language, such as "resource ocf:heartbeat:IPaddr2". */
+  /** A rule in pcs syntax, such as "resource ocf:heartbeat:IPaddr2". */
   readonly rule?: string | undefined;
   readonly score?: string | undefined;
 }
 
-/** Makes a set of defaults. */
+/** Creates a set of resource defaults or operation defaults. */
 export function createDefaults(set: NewDefaults): PcsCommand {
   const { of, id, values, rule, score } = set;
   return [
-    ...[...defaultsSet(of), "create", `id=${id}`],
+    ...[...defaultsSetArgs(of), "create", `id=${id}`],
     ...(score === undefined ? [] : [`score=${score}`]),
     ...["meta", ...assignments(values)],
     ...(rule === undefined ? [] : ["rule", rule]),
   ];
 }
 
-/** Sets values in a set of defaults, and takes away those that are empty. */
+/** Sets values in a set of defaults. An empty value removes the attribute. */
 export function setDefaults(
-  of: DefaultsOf,
+  scope: DefaultsOf,
   id: string,
   values: Readonly<Record<string, string>>,
 ): PcsCommand {
-  return [...defaultsSet(of), "update", id, "meta", ...assignments(values)];
+  return [
+    ...defaultsSetArgs(scope),
+    "update",
+    id,
+    "meta",
+    ...assignments(values),
+  ];
 }
 
-export function deleteDefaults(of: DefaultsOf, id: string): PcsCommand {
-  return [...defaultsSet(of), "delete", id];
+export function deleteDefaults(scope: DefaultsOf, id: string): PcsCommand {
+  return [...defaultsSetArgs(scope), "delete", id];
 }
 
-/** Gives a set another score, which pcs cannot. */
+/** Changes the score of an attribute set. Uses cibadmin, because pcs cannot change the score. */
 export function setScore(
   section: string,
   setName: string,
@@ -390,33 +434,35 @@ export function setScore(
 ): PcsCommand {
   return [
     ...[cibadminWord, "--modify", "--scope", section, "--xml-text"],
-    `<${setName} id="${escape(id)}" score="${escape(score)}"/>`,
+    `<${setName} id="${escapeXml(id)}" score="${escapeXml(score)}"/>`,
   ];
 }
 
-/** Gives a primitive an operation of its own, given as XML, beside what it has from elsewhere. */
+/**
+ * Adds an operation, given as XML, to the primitive itself. Operations from a template or an `id-ref` are not changed.
+ */
 export function addOperation(resource: string, xml: string): PcsCommand {
   return [
     cibadminWord,
     "--modify",
     "--xml-text",
-    `<primitive id="${escape(resource)}"><operations>${xml}</operations></primitive>`,
+    `<primitive id="${escapeXml(resource)}"><operations>${xml}</operations></primitive>`,
   ];
 }
 
-/** Makes the group where there is none; else puts the members at its end, or after the given one. */
+/** Adds members to a group, at the end or at the given position. Creates the group if it does not exist. */
 export function addToGroup(
   group: string,
   members: readonly string[],
   position?: { after: string } | { before: string },
 ): PcsCommand {
-  const where =
+  const positionArgs =
     position === undefined
       ? []
       : "after" in position
         ? ["--after", position.after]
         : ["--before", position.before];
-  return ["resource", "group", "add", group, ...where, ...members];
+  return ["resource", "group", "add", group, ...positionArgs, ...members];
 }
 
 export function removeFromGroup(
@@ -426,23 +472,26 @@ export function removeFromGroup(
   return ["resource", "group", "remove", group, ...members];
 }
 
-/** Puts a primitive or a group into a new clone. */
+/** Creates a clone with the id `clone` of a primitive or group. */
 export function cloneResource(id: string, clone: string): PcsCommand {
   return ["resource", "clone", id, clone];
 }
 
-/** Takes the clone away and leaves what is in it. */
+/** Removes a clone and keeps the primitive or group inside it. */
 export function uncloneResource(id: string): PcsCommand {
   return ["resource", "unclone", id];
 }
 
-/** Makes a constraint. Each version of pcs spells scores and kinds in another way; the XML is the same for all. */
+/**
+ * Creates a colocation or order constraint. Uses cibadmin, because the syntax for scores and kinds differs between pcs
+ * versions.
+ */
 export function createConstraint(
   name: "rsc_colocation" | "rsc_order",
   attributes: Readonly<Record<string, string>>,
 ): PcsCommand {
   const pairs = Object.entries(attributes).map(
-    ([key, value]) => `${key}="${escape(value)}"`,
+    ([key, value]) => `${key}="${escapeXml(value)}"`,
   );
   return [
     ...[cibadminWord, "--create", "--scope", "constraints", "--xml-text"],
@@ -450,7 +499,7 @@ export function createConstraint(
   ];
 }
 
-/** Makes a constraint of any shape, given as XML. */
+/** Creates any type of constraint from its XML. */
 export function addConstraint(xml: string): PcsCommand {
   return [
     ...[cibadminWord, "--create", "--scope", "constraints", "--xml-text"],
@@ -458,7 +507,7 @@ export function addConstraint(xml: string): PcsCommand {
   ];
 }
 
-/** Gives a constraint another shape, in one step. */
+/** Replaces a constraint's XML in one step. */
 export function replaceConstraint(id: string, xml: string): PcsCommand {
   return [
     ...[cibadminWord, "--replace", "--force", "--xpath"],
@@ -466,7 +515,7 @@ export function replaceConstraint(id: string, xml: string): PcsCommand {
   ];
 }
 
-/** Takes the group away and leaves its members. */
+/** Removes a group and keeps its members. */
 export function dissolveGroup(group: string): PcsCommand {
   return ["resource", "ungroup", group];
 }
@@ -475,7 +524,10 @@ export function deleteResource(id: string): PcsCommand {
   return ["resource", "delete", id];
 }
 
-/** On a copy of the CIB, what cleaning up a resource's failures does to the live one. */
+/**
+ * Removes a resource's operation history and fail counts from a copy of the CIB, as `crm_resource --cleanup` does on a
+ * live cluster.
+ */
 export function forgetFailures(id: string): PcsCommand[] {
   return [
     deleteByXPath(`//lrm_resource[@id="${id}"]`),
@@ -485,17 +537,17 @@ export function forgetFailures(id: string): PcsCommand[] {
   ];
 }
 
-/** On a copy of the CIB, takes the place of a primitive that is still to be made. */
+/** Creates a Dummy primitive in a copy of the CIB, as a placeholder for a primitive that does not exist yet. */
 export function createStandIn(id: string): PcsCommand {
   return [
     ...[cibadminWord, "--create", "--scope", "resources", "--xml-text"],
-    `<primitive id="${escape(id)}" class="ocf" provider="pacemaker" type="Dummy"/>`,
+    `<primitive id="${escapeXml(id)}" class="ocf" provider="pacemaker" type="Dummy"/>`,
   ];
 }
 
 /**
- * Deletes a primitive that stands alone and that nothing names. pcs 0.11 has cibadmin look a dozen times for what might name
- * it.
+ * Deletes a top-level primitive that nothing refers to. This is faster than pcs 0.11, which runs cibadmin a dozen times
+ * to search for references.
  */
 export function deleteUnnamed(id: string): PcsCommand {
   return [
@@ -506,7 +558,10 @@ export function deleteUnnamed(id: string): PcsCommand {
   ];
 }
 
-/** Puts a resource at the end of the resources in another one's place, in one step: whatever names it never misses it. */
+/**
+ * Replaces the resource that the XPath selects with the given XML. The replacement is one step, so references to a
+ * resource in the new XML stay valid throughout.
+ */
 export function replaceResource(xpath: string, xml: string): PcsCommand {
   return [
     ...[cibadminWord, "--replace", "--force", "--xpath", xpath],
@@ -515,25 +570,27 @@ export function replaceResource(xpath: string, xml: string): PcsCommand {
 }
 
 /**
- * Has a tag name these resources too, and makes it where it is not there: a tag that loses its last reference goes, whoever
- * has made it, and one word serves both.
+ * Adds resources to a tag, and creates the tag if it does not exist. One command covers both cases, because any tag is
+ * deleted when it loses its last resource.
  */
 export function writeTag(id: string, resources: readonly string[]): PcsCommand {
-  const named = resources.map((one) => `<obj_ref id="${escape(one)}"/>`);
+  const references = resources.map(
+    (resource) => `<obj_ref id="${escapeXml(resource)}"/>`,
+  );
   return [
     ...[cibadminWord, "--modify", "--allow-create", "--xml-text"],
-    `<configuration><tags><tag id="${escape(id)}">${named.join("")}</tag></tags></configuration>`,
+    `<configuration><tags><tag id="${escapeXml(id)}">${references.join("")}</tag></tags></configuration>`,
   ];
 }
 
-/** Names and values below an alert, or a recipient of it. */
+/** An attribute set to write to an alert or to an alert recipient. */
 export interface WrittenSet {
   readonly kind: "instance_attributes" | "meta_attributes";
   readonly id: string;
   readonly pairs: readonly { id: string; name: string; value: string }[];
 }
 
-/** An alert, or a recipient of it, as far as it is to be written. */
+/** The parts of an alert, or of an alert recipient, that `writeAlert` writes. */
 export interface WrittenPart {
   readonly id: string;
   readonly attributes: Readonly<Record<string, string>>;
@@ -541,37 +598,44 @@ export interface WrittenPart {
   readonly sets: readonly WrittenSet[];
 }
 
-/** Makes an alert, or changes what is given: to pcs, the alert and each recipient are commands of their own, by ids to be asked for. */
+/**
+ * Creates an alert with its recipients, or updates the given parts. Uses cibadmin, because pcs needs separate commands
+ * for the alert and for each recipient, and their ids would have to be queried first.
+ */
 export function writeAlert(
   alert: WrittenPart,
   recipients: readonly WrittenPart[],
 ): PcsCommand {
-  const words = (pairs: Readonly<Record<string, string | undefined>>) =>
+  const formatAttributes = (
+    pairs: Readonly<Record<string, string | undefined>>,
+  ) =>
     Object.entries(pairs)
       .flatMap(([name, value]) =>
-        value === undefined ? [] : [` ${name}="${escape(value)}"`],
+        value === undefined ? [] : [` ${name}="${escapeXml(value)}"`],
       )
       .join("");
-  const element = (
+  const renderElement = (
     tag: string,
     { id, attributes, description, sets }: WrittenPart,
     inner = "",
   ): string =>
-    `<${tag}${words({ id, ...attributes, description })}>` +
+    `<${tag}${formatAttributes({ id, ...attributes, description })}>` +
     sets
       .map(
         ({ kind, id: set, pairs }) =>
-          `<${kind}${words({ id: set })}>${pairs.map((pair) => `<nvpair${words(pair)}/>`).join("")}</${kind}>`,
+          `<${kind}${formatAttributes({ id: set })}>${pairs.map((pair) => `<nvpair${formatAttributes(pair)}/>`).join("")}</${kind}>`,
       )
       .join("") +
     `${inner}</${tag}>`;
-  const inner = recipients.map((one) => element("recipient", one)).join("");
+  const inner = recipients
+    .map((recipient) => renderElement("recipient", recipient))
+    .join("");
   return withSecrets(
     [
       ...[cibadminWord, "--modify", "--allow-create", "--xml-text"],
-      `<configuration><alerts>${element("alert", alert, inner)}</alerts></configuration>`,
+      `<configuration><alerts>${renderElement("alert", alert, inner)}</alerts></configuration>`,
     ],
-    // Which of them is one is not known here.
+    // Treat all instance attribute values as secrets, because this function cannot tell which of them are.
     [alert, ...recipients].flatMap(({ sets }) =>
       sets.flatMap(({ kind, pairs }) =>
         kind === "instance_attributes" ? pairs.map(({ value }) => value) : [],
@@ -580,51 +644,62 @@ export function writeAlert(
   );
 }
 
-/** What a role of the access control says of what an XPath finds, or of one object. */
+/**
+ * A permission of an ACL role. It applies either to the elements that match `xpath` or to the object with the id
+ * `reference`.
+ */
 export interface AclPermission {
   readonly access: "read" | "write" | "deny";
   readonly xpath?: string | undefined;
   readonly reference?: string | undefined;
 }
 
-/** Who has roles: a user, or a group, of the nodes. */
+/** The CIB element that assigns ACL roles to a user (`acl_target`) or to a group (`acl_group`) of the nodes. */
 export type AclSubject = "acl_target" | "acl_group";
 
-/** Has a role permit this too, and makes it where it is not there. pcs cannot change a description. */
+/**
+ * Adds permissions to an ACL role, and creates the role if it does not exist. Uses cibadmin, because pcs cannot change
+ * a role's description.
+ */
 export function writeAclRole(
   id: string,
   description: string | undefined,
   permissions: readonly (AclPermission & { readonly id: string })[],
 ): PcsCommand {
-  const words = (pairs: Readonly<Record<string, string | undefined>>) =>
+  const formatAttributes = (
+    pairs: Readonly<Record<string, string | undefined>>,
+  ) =>
     Object.entries(pairs)
       .flatMap(([name, value]) =>
-        value === undefined ? [] : [` ${name}="${escape(value)}"`],
+        value === undefined ? [] : [` ${name}="${escapeXml(value)}"`],
       )
       .join("");
   const inner = permissions.map(
-    ({ id: own, access, xpath, reference }) =>
-      `<acl_permission${words({ id: own, kind: access, xpath, reference })}/>`,
+    ({ id: permissionId, access, xpath, reference }) =>
+      `<acl_permission${formatAttributes({ id: permissionId, kind: access, xpath, reference })}/>`,
   );
   return [
     ...[cibadminWord, "--modify", "--allow-create", "--xml-text"],
-    `<configuration><acls><acl_role${words({ id, description })}>${inner.join("")}</acl_role></acls></configuration>`,
+    `<configuration><acls><acl_role${formatAttributes({ id, description })}>${inner.join("")}</acl_role></acls></configuration>`,
   ];
 }
 
-/** Gives a user or a group a role, and makes it known where it is not. */
+/** Assigns an ACL role to a user or group, and adds the user or group to the CIB if it is missing. */
 export function giveAclRole(
   kind: AclSubject,
   id: string,
-  role: string,
+  companion: string,
 ): PcsCommand {
   return [
     ...[cibadminWord, "--modify", "--allow-create", "--xml-text"],
-    `<configuration><acls><${kind} id="${escape(id)}"><role id="${escape(role)}"/></${kind}></acls></configuration>`,
+    `<configuration><acls><${kind} id="${escapeXml(id)}"><role id="${escapeXml(companion)}"/></${kind}></acls></configuration>`,
   ];
 }
 
-/** Takes a resource out of a tag, and the tag away when it would be empty: pcs 0.11 refuses to delete what a tag names. */
+/**
+ * Removes a resource from a tag, or deletes the tag if this is its last resource. pcs 0.11 refuses to delete a tagged
+ * resource.
+ */
 export function removeFromTag(
   tag: string,
   resource: string,
@@ -635,7 +710,10 @@ export function removeFromTag(
     : ["tag", "update", tag, "remove", resource];
 }
 
-/** Gives a primitive another agent of the same class. pcs can only delete and create, which loses all that names it. */
+/**
+ * Changes the class and type of a primitive's agent in place. pcs could only delete and re-create the primitive, which
+ * would drop all references to it.
+ */
 export function changeType(
   id: string,
   standard: string,
@@ -645,11 +723,11 @@ export function changeType(
     cibadminWord,
     "--modify",
     "--xml-text",
-    `<primitive id="${escape(id)}" class="${escape(standard)}" type="${escape(type)}"/>`,
+    `<primitive id="${escapeXml(id)}" class="${escapeXml(standard)}" type="${escapeXml(type)}"/>`,
   ];
 }
 
-function escape(value: string): string {
+function escapeXml(value: string): string {
   return value
     .replace(/&/g, "&amp;")
     .replace(/</g, "&lt;")
