@@ -1,4 +1,4 @@
-/** What the rules of `pulumi-pacemaker lint` are given, and what they say. */
+/** Defines the input and the result of the rules of `pulumi-pacemaker lint`, and helpers that the rules share. */
 import {
   isFencing,
   parseCib,
@@ -16,75 +16,88 @@ import { child, children } from "../model/xml";
 import type { PostfixSettings } from "../postfix/hotStandby";
 import type { PerNodeValues, Setup } from "../postfix/sync";
 
-/** The cluster at one moment, and its nodes, as far as they were asked. */
+/** The input of the lint rules: a snapshot of the cluster, and the data collected from its nodes. */
 export interface Evidence {
   readonly cib: Cib;
   readonly placement: Placement;
   readonly status: ClusterStatus;
-  /** In milliseconds. */
+  /** The current time, in milliseconds since the epoch. */
   readonly now: number;
-  /** By name; only those that were asked. */
+  /** The data from each node, by node name. Nodes that were not queried are missing. */
   readonly nodes: ReadonlyMap<string, NodeLook>;
-  /** How corosync counts votes, as `corosync-quorumtool -s` spells it: "2Node", "WaitForAll", ... */
+  /** The votequorum flags that `corosync-quorumtool -s` prints, such as "2Node" and "WaitForAll". */
   readonly quorumFlags?: readonly string[];
-  /** The longest outage that is promised to the users of the services, in milliseconds. */
+  /** The longest outage that has been promised to the users of the services, in milliseconds. */
   readonly longestOutage?: number | undefined;
-  /** By the folder of a Postfix instance: what the stack declares with `perNode`. */
+  /** The values that the stack declares with `perNode`, by the configuration directory of the Postfix instance. */
   readonly perNode?: ReadonlyMap<string, PerNodeValues>;
 }
 
-/** The milliseconds of an outage that somebody promises; undefined where the text is no time, or none at all. */
+/**
+ * Parses the duration of a promised outage to milliseconds. Returns undefined if the text is not a duration, or is
+ * zero.
+ */
 export function outageIn(text: string): number | undefined {
   return isPlainDuration(text) ? parseDuration(text) || undefined : undefined;
 }
 
+/** A systemd unit on a node, with its stop timeout. */
 export interface UnitLook extends Unit {
-  /** How long systemd waits for it to stop before it kills it. */
+  /** How long systemd waits for the unit to stop before killing it (`TimeoutStopSec=`). */
   readonly stopMilliseconds: number;
 }
 
-/** What one node says of itself. What it could not say is missing, and no rule speaks of it. */
+/** The data that lint collects from one node. Data that could not be read is omitted, and no rule reports on it. */
 export interface NodeLook {
-  /** The units that the cluster manages, and those that start them. */
+  /** The systemd units that the cluster manages, and the units that start them. */
   readonly units: readonly UnitLook[];
   readonly addresses: readonly NodeAddress[];
-  /** By address of the cluster: whether a network of the node leads there, though no address of its own is in it. */
+  /** The cluster's addresses to which the node has a direct route that does not come from one of its own addresses. */
   readonly routed: ReadonlySet<string>;
-  /** The addresses of the cluster that answered it, of those that ran nowhere. */
+  /** The cluster's addresses that answered a ping from this node although their resource is not running anywhere. */
   readonly answering: ReadonlySet<string>;
-  /** What must be the same on every node, by what it is: a version, or the hash of a file; undefined where it is not there. */
+  /**
+   * The items that must be identical on all nodes: Pacemaker's version, and the hash of each resource agent and unit
+   * file. The value is undefined if the file does not exist on this node.
+   */
   readonly versions: ReadonlyMap<string, string | undefined>;
-  /** By instance. */
+  /** The Postfix configuration on the node, by instance name. */
   readonly postfix: ReadonlyMap<string, PostfixLook>;
 }
 
+/** The configuration of one Postfix instance on one node. */
 export interface PostfixLook {
   readonly folder: string;
   readonly settings: PostfixSettings;
   readonly setup: Setup;
 }
 
-/** What a rule has found. */
+/** A problem that a lint rule reports. The property names are part of the JSON output of `lint`. */
 export interface Remark {
-  /** What it is about: an id of the configuration, the name of a node or a unit, or "cluster". */
+  /** The subject of the problem: a CIB id, the name of a node or systemd unit, or "cluster". */
   readonly object: string;
-  /** Why it matters. */
+  /** Explains the problem and its consequences. */
   readonly why: string;
-  /** The command that ends it, as it can be run. */
+  /** A command that fixes the problem, ready to run. */
   readonly command?: string;
-  /** Where to run it; on any node of the cluster, unless told. */
+  /** The nodes on which to run the command. If omitted, it can be run on any cluster node. */
   readonly on?: readonly string[];
-  /** What else ends it, such as an input. */
+  /** Another way to fix the problem, such as an input to declare. */
   readonly otherwise?: string;
 }
 
 export type Rule = (evidence: Evidence) => readonly Remark[];
 
-/** @param text what `cibadmin --query` prints; without its status, what stands there is not known */
+/**
+ * Creates the input of the lint rules from a CIB and the cluster status.
+ *
+ * @param text the output of `cibadmin --query`. If it has no status section, the rules see no fail counts or other
+ *   transient node attributes.
+ */
 export function evidenceOf(
   text: string,
   status: ClusterStatus,
-  others: Partial<Evidence> = {},
+  overrides: Partial<Evidence> = {},
 ): Evidence {
   return {
     cib: parseCib(text),
@@ -92,25 +105,28 @@ export function evidenceOf(
     status,
     now: Date.now(),
     nodes: new Map(),
-    ...others,
+    ...overrides,
   };
 }
 
-/** The names of the nodes that vote: no remote ones, and no containers. */
+/** Returns the names of the nodes that have a quorum vote, which excludes remote, guest and bundle nodes. */
 export function votersIn({ placement }: Evidence): string[] {
   return placement.nodes
     .filter(({ kind }) => kind === "cluster")
     .map(({ name }) => name);
 }
 
-/** The primitives that run on the nodes themselves; fencing devices are none of them. */
+/** Returns the primitives that run directly on the nodes, which excludes fencing devices and primitives in bundles. */
 export function servicesIn({ cib }: Evidence): Primitive[] {
   return [...cib.primitives.values()].filter(
-    (one) => !isFencing(one) && one.parent?.kind !== "bundle",
+    (primitive) => !isFencing(primitive) && primitive.parent?.kind !== "bundle",
   );
 }
 
-/** The timeout of an operation that has none of its own; undefined where that is not sure. */
+/**
+ * Returns the timeout of operations that do not set one: that of `op_defaults`, or Pacemaker's default of 20s. Returns
+ * undefined if a rule or several sets make the value uncertain.
+ */
 export function defaultTimeout({
   cib,
 }: Pick<Evidence, "cib">): string | undefined {
@@ -123,32 +139,40 @@ export function defaultTimeout({
 }
 
 /**
- * The command that changes an operation. pcs takes away what is not said again; what is nested in one cannot be said, so that there is none.
- * Nor is there one for a primitive from a template: pcs finds no agent in it, and would leave the template's operation as it is.
+ * Returns the pcs command that changes an operation. pcs drops the attributes that a command omits, so all existing
+ * attributes except the timeout are repeated.
  *
- * @param words what changes, in pcs's words
+ * No command is returned if the operation has nested elements, which pcs cannot express, or if the primitive uses a
+ * template: pcs finds no agent in such a primitive, and would leave the template's operation unchanged.
+ *
+ * @param pcsArguments the change in pcs syntax, such as "op stop timeout=100s"
  */
 export function commandFor(
   { id, template }: Pick<Primitive, "id" | "template">,
   operation: Operation | undefined,
-  words: string,
+  pcsArguments: string,
 ): { command?: string } {
-  const kept = Object.entries(operation?.attributes ?? {})
+  const keptAttributes = Object.entries(operation?.attributes ?? {})
     .filter(([name]) => name !== "timeout")
     .map(([name, value]) => ` ${name}=${value}`);
   return operation?.nested || template !== undefined
     ? {}
-    : { command: `pcs resource update ${id} ${words}${kept.join("")}` };
+    : {
+        command: `pcs resource update ${id} ${pcsArguments}${keptAttributes.join("")}`,
+      };
 }
 
-/** The same, worked out once for each cluster: rules ask for it of each constraint. */
+/**
+ * Wraps a function so that its result is computed only once for each `LintEvidence` object. Rules call such functions
+ * for every constraint.
+ */
 export function perEvidence<Value>(
-  work: (evidence: Evidence) => Value,
+  compute: (evidence: Evidence) => Value,
 ): (evidence: Evidence) => Value {
-  const known = new WeakMap<Evidence, { readonly value: Value }>();
+  const cache = new WeakMap<Evidence, { readonly value: Value }>();
   return (evidence) => {
-    const found = known.get(evidence) ?? { value: work(evidence) };
-    known.set(evidence, found);
-    return found.value;
+    const entry = cache.get(evidence) ?? { value: compute(evidence) };
+    cache.set(evidence, entry);
+    return entry.value;
   };
 }

@@ -1,4 +1,7 @@
-/** All rules by their names, which are for ever: people silence them by these. docs/lint.md has a part for each. */
+/**
+ * Lists and runs all lint rules. Rule names must never change, because users ignore rules by name. docs/lint.md has a
+ * section for each rule.
+ */
 import { clusterRules } from "./rules/cluster";
 import { constraintRules } from "./rules/constraints";
 import type { Evidence, Remark, Rule } from "./evidence";
@@ -17,17 +20,24 @@ const findingRules: Rules = {
   ...unitStarterRules,
 };
 
-/** These propose an optional feature. They do not count for the exit code, so a cluster that passed lint still passes it. */
+/**
+ * Rules that recommend an optional feature. They do not affect the exit code, so adding one does not make a cluster
+ * fail lint.
+ */
 const recommendationRules: Rules = healthCheckRules;
 
 export const rules: Rules = { ...findingRules, ...recommendationRules };
 
-/** What a rule has found, under the name of the rule. */
+/** A problem that a lint rule found, together with the name of the rule. */
 export interface Finding extends Remark {
   readonly name: string;
 }
 
-/** @param ignored the names of rules that are not asked */
+/**
+ * Runs the lint rules that affect the exit code.
+ *
+ * @param ignored the names of the rules to skip
+ */
 export function findingsIn(
   evidence: Evidence,
   ignored: readonly string[] = [],
@@ -35,7 +45,11 @@ export function findingsIn(
   return applyRules(findingRules, evidence, ignored);
 }
 
-/** @param ignored the names of rules that are not asked */
+/**
+ * Runs the lint rules that only recommend optional features.
+ *
+ * @param ignored the names of the rules to skip
+ */
 export function recommendationsIn(
   evidence: Evidence,
   ignored: readonly string[] = [],
@@ -44,13 +58,13 @@ export function recommendationsIn(
 }
 
 function applyRules(
-  chosen: Rules,
+  selectedRules: Rules,
   evidence: Evidence,
   ignored: readonly string[],
 ): Finding[] {
-  return Object.entries(chosen).flatMap(([name, rule]) =>
+  return Object.entries(selectedRules).flatMap(([name, rule]) =>
     ignored.includes(name)
       ? []
-      : rule(evidence).map((remark) => ({ name, ...remark })),
+      : rule(evidence).map((problem) => ({ name, ...problem })),
   );
 }

@@ -1,4 +1,9 @@
-/** What constraints bind together, whatever way they say it. */
+/**
+ * Determines which resources are related by constraints, whether directly or through resource sets, tags and templates.
+ *
+ * Relations are between top-level resources: a primitive is represented by the outermost group, clone or bundle that
+ * contains it.
+ */
 import { orders, type Order } from "../diagnosis/causes/dependencies";
 import { isFencing } from "../model/cib";
 import { temporary, type Constraint } from "../model/constraints";
@@ -10,8 +15,8 @@ import { children, descendants } from "../model/xml";
 import { perEvidence, type Evidence } from "./evidence";
 import { Partition } from "./partition";
 
-/** By constraint: the ids that it names, in sets too. */
-const references = perEvidence(
+/** Maps the id of each constraint to the ids that it refers to, including those in resource sets. */
+const referencedIdsByConstraint = perEvidence(
   ({ cib }) =>
     new Map(
       cib.references
@@ -20,23 +25,31 @@ const references = perEvidence(
     ),
 );
 
-function referencedBy(
+function referencedIds(
   evidence: Evidence,
   { id }: Constraint,
 ): readonly string[] {
-  return references(evidence).get(id) ?? [];
+  return referencedIdsByConstraint(evidence).get(id) ?? [];
 }
 
-/** The outermost object around a resource; of a tag or a template, that of its first resource. */
+/**
+ * Returns the id of the outermost group, clone or bundle that contains a resource, or the resource's own id if it is
+ * standalone. For a tag or a template, its first resource is used.
+ */
 export function unitOf(
   { placement }: Evidence,
   id: string,
 ): string | undefined {
-  const [found] = resolve(placement, id);
-  return found === undefined ? undefined : chainOf(placement, found).at(-1)?.id;
+  const [firstId] = resolve(placement, id);
+  return firstId === undefined
+    ? undefined
+    : chainOf(placement, firstId).at(-1)?.id;
 }
 
-/** For each outermost object: the constraints of one kind that name it or what it holds, each as the set of its objects. */
+/**
+ * Maps each top-level resource to the constraints of one kind that refer to it or to its contents. Each constraint is
+ * represented by the set of top-level resources that it refers to.
+ */
 type Links = Map<string, Set<ReadonlySet<string>>>;
 
 function indexLinks(evidence: Evidence): Record<Constraint["kind"], Links> {
@@ -47,14 +60,18 @@ function indexLinks(evidence: Evidence): Record<Constraint["kind"], Links> {
     ticket: new Map(),
   };
   for (const constraint of evidence.cib.constraints) {
-    const byUnit = links[constraint.kind];
-    const units = new Set(
-      referencedBy(evidence, constraint).flatMap((id) => unitsOf(evidence, id)),
+    const linksByResource = links[constraint.kind];
+    const topLevelIds = new Set(
+      referencedIds(evidence, constraint).flatMap((id) =>
+        topLevelIdsOf(evidence, id),
+      ),
     );
-    for (const unit of units)
-      byUnit.set(
-        unit,
-        (byUnit.get(unit) ?? new Set<ReadonlySet<string>>()).add(units),
+    for (const topLevelId of topLevelIds)
+      linksByResource.set(
+        topLevelId,
+        (linksByResource.get(topLevelId) ?? new Set<ReadonlySet<string>>()).add(
+          topLevelIds,
+        ),
       );
   }
   return links;
@@ -63,98 +80,114 @@ function indexLinks(evidence: Evidence): Record<Constraint["kind"], Links> {
 function linksOf(
   evidence: Evidence,
   kind: Constraint["kind"],
-  unit: string,
+  topLevelId: string,
 ): ReadonlySet<ReadonlySet<string>> {
-  return evidence.cib.memo(indexLinks, evidence)[kind].get(unit) ?? new Set();
+  return (
+    evidence.cib.memo(indexLinks, evidence)[kind].get(topLevelId) ?? new Set()
+  );
 }
 
-/** Whether any constraint of that kind names both, or what they hold. */
+/** Whether a constraint of the given kind refers to both top-level resources, or to resources inside them. */
 export function areLinked(
   evidence: Evidence,
-  wanted: Constraint["kind"],
-  one: string,
-  other: string,
+  kind: Constraint["kind"],
+  firstId: string,
+  secondId: string,
 ): boolean {
-  const ofOne = linksOf(evidence, wanted, one);
-  const ofOther = linksOf(evidence, wanted, other);
-  const fewer = ofOne.size < ofOther.size ? ofOne : ofOther;
-  return [...fewer].some((units) => units.has(one) && units.has(other));
+  const firstLinks = linksOf(evidence, kind, firstId);
+  const secondLinks = linksOf(evidence, kind, secondId);
+  const fewer = firstLinks.size < secondLinks.size ? firstLinks : secondLinks;
+  return [...fewer].some(
+    (linkedIds) => linkedIds.has(firstId) && linkedIds.has(secondId),
+  );
 }
 
-/** Whether a colocation names it together with anything else. */
-export function isColocated(evidence: Evidence, unit: string): boolean {
-  for (const units of linksOf(evidence, "colocation", unit))
-    if (units.size > 1) return true;
+/** Whether a colocation constraint refers to this top-level resource and to at least one other. */
+export function isColocated(evidence: Evidence, topLevelId: string): boolean {
+  for (const linkedIds of linksOf(evidence, "colocation", topLevelId))
+    if (linkedIds.size > 1) return true;
   return false;
 }
 
-/** Whether orders lead from one to the other, over whatever lies between. */
+/** Whether order constraints place one top-level resource before another, directly or through other resources. */
 export function isBefore(
   evidence: Evidence,
-  one: string,
-  other: string,
+  earlierId: string,
+  laterId: string,
 ): boolean {
   const ordersAfter = evidence.cib.memo(indexOrders, evidence);
-  const seen = new Set([one]);
-  for (const unit of seen) {
-    if (unit === other) return true;
-    for (const { then } of ordersAfter([unit]))
-      for (const next of unitsOf(evidence, then)) seen.add(next);
+  const seen = new Set([earlierId]);
+  for (const topLevelId of seen) {
+    if (topLevelId === laterId) return true;
+    for (const { then } of ordersAfter([topLevelId]))
+      for (const next of topLevelIdsOf(evidence, then)) seen.add(next);
   }
   return false;
 }
 
 function indexOrders(evidence: Evidence): Lookup<Order> {
   return indexBy(orders(evidence.placement), ({ first }) =>
-    unitsOf(evidence, first),
+    topLevelIdsOf(evidence, first),
   );
 }
 
-const unitsOf = (evidence: Evidence, id: string): string[] =>
-  resolve(evidence.placement, id).map((one) => unitOf(evidence, one)!);
+const topLevelIdsOf = (evidence: Evidence, id: string): string[] =>
+  resolve(evidence.placement, id).map((resourceId) =>
+    unitOf(evidence, resourceId)!,
+  );
 
 /**
- * What moves as one: the resources that stand by themselves, and those that colocations bring to one node, with the one that the
- * others follow first. Clones run on every node, and are none of them.
+ * Returns the sets of top-level resources that move together because colocations with a positive score join them. A
+ * resource without such a colocation forms a set of its own. In each set, the resource that the others follow comes
+ * first. Clones, which run on every node, and fencing devices are excluded.
  */
 export const attractedTogether = perEvidence((evidence): string[][] => {
   const { cib, placement } = evidence;
-  const single = [...placement.objects.values()]
-    .filter((one) => one.parent === undefined && !isClone(one))
+  const candidateIds = [...placement.objects.values()]
+    .filter((object) => object.parent === undefined && !isClone(object))
     .map(({ id }) => id)
     .filter((id) => !isFencing(cib.primitives.get(id)));
   const followers = new Set<string>();
-  const movable = new Set(single);
-  const together = new Partition();
+  const movable = new Set(candidateIds);
+  const partition = new Partition();
   for (const constraint of cib.constraints) {
     const { kind, attributes, element } = constraint;
-    const scores = [element, ...children(element, "resource_set")].map((one) =>
-      parseScore(one.attributes.score ?? "INFINITY"),
+    const scores = [element, ...children(element, "resource_set")].map(
+      (scored) => parseScore(scored.attributes.score ?? "INFINITY"),
     );
     if (kind !== "colocation" || scores.some((score) => score <= 0)) continue;
-    const units = referencedBy(evidence, constraint)
+    const colocatedIds = referencedIds(evidence, constraint)
       .map((id) => unitOf(evidence, id) ?? "")
       .filter((id) => movable.has(id));
-    if (units.length < 2) continue;
+    if (colocatedIds.length < 2) continue;
     const follower = unitOf(evidence, attributes.rsc ?? "");
     if (follower !== undefined) followers.add(follower);
-    for (const id of units) together.join(units[0]!, id);
+    for (const id of colocatedIds) partition.join(colocatedIds[0]!, id);
   }
-  return together
-    .listsOf(single)
-    .map((units) =>
-      units.sort((a, b) => Number(followers.has(a)) - Number(followers.has(b))),
+  return partition
+    .listsOf(candidateIds)
+    .map((ids) =>
+      ids.sort((a, b) => Number(followers.has(a)) - Number(followers.has(b))),
     );
 });
 
-/** Whether somebody wishes it on some nodes rather than on others: then it is to go back. */
-export function isPreferred(evidence: Evidence, unit: string): boolean {
-  const { byPattern, units } = evidence.cib.memo(preferredUnits, evidence);
-  return byPattern || units.has(unit);
+/**
+ * Whether a location constraint prefers some node for this top-level resource. If so, the resource is meant to move
+ * back to that node.
+ */
+export function isPreferred(evidence: Evidence, topLevelId: string): boolean {
+  const { byPattern, units } = evidence.cib.memo(
+    findPreferredResources,
+    evidence,
+  );
+  return byPattern || units.has(topLevelId);
 }
 
-/** The objects that a lasting location constraint draws to a node. A constraint with a pattern may mean any object. */
-function preferredUnits(evidence: Evidence): {
+/**
+ * Returns the top-level resources that a permanent location constraint gives a positive score on some node. `byPattern`
+ * is true if such a constraint has an `rsc-pattern`, which may match any resource.
+ */
+function findPreferredResources(evidence: Evidence): {
   byPattern: boolean;
   units: ReadonlySet<string | undefined>;
 } {
@@ -162,7 +195,7 @@ function preferredUnits(evidence: Evidence): {
     const { kind, element } = constraint;
     if (kind !== "location" || temporary(constraint)) return false;
     return [element, ...descendants(element)].some(
-      (one) => parseScore(one.attributes.score) > 0,
+      (scored) => parseScore(scored.attributes.score) > 0,
     );
   });
   return {
@@ -171,7 +204,7 @@ function preferredUnits(evidence: Evidence): {
     ),
     units: new Set(
       preferences
-        .flatMap((constraint) => referencedBy(evidence, constraint))
+        .flatMap((constraint) => referencedIds(evidence, constraint))
         .map((id) => unitOf(evidence, id)),
     ),
   };

@@ -1,21 +1,22 @@
-/** Disjoint lists of ids that can be joined, in almost constant time for each join (union-find). */
+/** A union-find structure: disjoint, ordered lists of ids, any two of which can be joined in almost constant time. */
 export class Partition {
-  /** Leads to the first id of the list. That id has no entry. */
+  /** Maps an id to an earlier id of its list. Following these links leads to the first id, which has no entry. */
   private readonly parent = new Map<string, string>();
+  /** Maps an id to the id that follows it in its list. */
   private readonly next = new Map<string, string>();
-  /** By the first id of a list: its last id. */
+  /** Maps the first id of a list to its last id. */
   private readonly last = new Map<string, string>();
 
-  /** Appends the list that has `other` to the list that has `one`, unless they are the same list. */
-  join(one: string, other: string): void {
-    const [head, appended] = [this.firstOf(one), this.firstOf(other)];
+  /** Appends the list that contains `otherId` to the list that contains `id`, unless they are the same list. */
+  join(id: string, otherId: string): void {
+    const [head, appended] = [this.firstOf(id), this.firstOf(otherId)];
     if (head === appended) return;
     this.next.set(this.last.get(head) ?? head, appended);
     this.last.set(head, this.last.get(appended) ?? appended);
     this.parent.set(appended, head);
   }
 
-  /** The lists that have these ids, each once. An id that was never joined is a list of its own. */
+  /** Returns the lists that contain these ids, each list once. An id that was never joined forms a list of its own. */
   listsOf(ids: readonly string[]): string[][] {
     return [...new Set(ids.map((id) => this.firstOf(id)))].map((first) => {
       const list = [first];
@@ -29,6 +30,7 @@ export class Partition {
     });
   }
 
+  /** Returns the first id of the list that contains `id`, and shortens the path to it for later calls. */
   private firstOf(id: string): string {
     const path: string[] = [];
     let first = id;

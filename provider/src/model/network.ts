@@ -1,21 +1,23 @@
+/** Parses and compares IP addresses, and finds listening sockets in the kernel's TCP tables. */
 import { isIPv6 } from "node:net";
 
-/** An address on an interface of a node. */
+/** An IP address that is assigned to a network interface of a node. */
 export interface NodeAddress {
   readonly ip: string;
   readonly prefix: number;
   readonly nic: string;
 }
 
+/** One network interface in the output of `ip -json address show`. */
 interface IpLink {
   ifname?: string;
   addr_info?: { local?: string; prefixlen?: number }[];
 }
 
-/** What tells a node's addresses. */
+/** The command that lists the IP addresses of a node as JSON. */
 export const showAddresses = ["ip", "-json", "address", "show"] as const;
 
-/** Reads what that prints. */
+/** Parses the output of `ip -json address show`. */
 export function parseAddresses(json: string): NodeAddress[] {
   return (JSON.parse(json) as IpLink[]).flatMap((link) =>
     (link.addr_info ?? []).map(({ local, prefixlen }) => ({
@@ -26,37 +28,38 @@ export function parseAddresses(json: string): NodeAddress[] {
   );
 }
 
-/** Whether two spellings are one address. */
+/** Whether two strings are the same IP address, although an IPv6 address can be written in several ways. */
 export function sameAddress(a: string, b: string): boolean {
   return canonicalAddress(a) === canonicalAddress(b);
 }
 
-/** The one spelling of an IPv6 address that URLs have; others stay as they are. */
+/** Returns an IPv6 address in the canonical short form that URLs use. Any other string is returned unchanged. */
 export function canonicalAddress(ip: string): string {
   if (!isIPv6(ip)) return ip;
-  // A URL has no zone.
+  // A URL cannot contain a zone id such as "%eth0", so remove it and append it again afterwards.
   const [address, ...zone] = ip.split("%");
   const short = new URL(`http://[${address}]`).hostname.slice(1, -1);
   return [short, ...zone].join("%");
 }
 
-/** Whether each interface has a network of its own for the address. */
+/** Whether the address is IPv6 link-local (fe80::/10). Such an address is unique only on its own interface. */
 export const isLinkLocal = (ip: string): boolean => /^fe[89ab]/i.test(ip);
 
-/** What the addresses of one network have in common: equal texts are one network. */
+/** Returns a key for the network of an address. Addresses in the same network have equal keys. */
 export function networkOf(ip: string, prefix: number): string {
-  const bits = bytesOf(ip)
+  const bits = addressBytes(ip)
     .map((byte) => byte.toString(2).padStart(8, "0"))
     .join("");
   return `${bits.slice(0, prefix)}/${bits.length}`;
 }
 
-/** TCP_LISTEN in the kernel's tables. */
-const listen = "0A";
+/** The value of the state TCP_LISTEN in /proc/net/tcp and /proc/net/tcp6. */
+const tcpListenState = "0A";
 
 /**
- * Whether something listens on the port, by the kernel's tables /proc/net/tcp and tcp6: at every address, or at each of
- * the given ones.
+ * Whether the TCP port is open on each of the given addresses. If no address is given, any listener on the port counts.
+ *
+ * @param tables the contents of /proc/net/tcp and /proc/net/tcp6
  */
 export function listensOn(
   tables: string,
@@ -66,7 +69,7 @@ export function listensOn(
   const listeners = tables
     .split("\n")
     .map((line) => line.trim().split(/\s+/))
-    .filter((fields) => fields[3] === listen)
+    .filter((fields) => fields[3] === tcpListenState)
     .map((fields) => (fields[1] ?? "").split(":"))
     .filter(([, hex]) => parseInt(hex ?? "", 16) === port)
     .map(([address]) => address ?? "");
@@ -74,43 +77,51 @@ export function listensOn(
   return addresses.every((address) =>
     listeners.some(
       (listener) =>
-        isEverywhere(listener, address) ||
-        kernelSpellings(address).includes(listener),
+        isWildcardFor(listener, address) ||
+        procNetForms(address).includes(listener),
     ),
   );
 }
 
-/** Listening at every address: of both families for an IPv6 socket, of its own only for an IPv4 one. */
-function isEverywhere(listener: string, address: string): boolean {
+/**
+ * Whether the listener is bound to a wildcard address that covers `address`. The IPv6 wildcard covers both address
+ * families, and the IPv4 wildcard covers only IPv4.
+ */
+function isWildcardFor(listener: string, address: string): boolean {
   return (isIPv6(address) ? /^0{32}$/ : /^(0{8}|0{32})$/).test(listener);
 }
 
-/** As the tables spell it: 32-bit words in the machine's own byte order, which is either. */
-function kernelSpellings(ip: string): string[] {
-  const hex = bytesOf(ip).map((byte) =>
+/**
+ * Returns the forms that an address can have in /proc/net/tcp and tcp6. The kernel prints 32-bit words in the node's
+ * byte order, which is unknown here, so both byte orders are returned.
+ */
+function procNetForms(ip: string): string[] {
+  const hex = addressBytes(ip).map((byte) =>
     byte.toString(16).padStart(2, "0").toUpperCase(),
   );
   const words = hex.flatMap((_, index) =>
     index % 4 === 0 ? [hex.slice(index, index + 4)] : [],
   );
-  const little = words.map((word) => [...word].reverse().join("")).join("");
-  const big = hex.join("");
+  const littleEndian = words
+    .map((word) => [...word].reverse().join(""))
+    .join("");
+  const bigEndian = hex.join("");
   return isIPv6(ip)
-    ? [little, big]
-    : // An IPv4 address may stand in an IPv6 socket as ::ffff:a.b.c.d.
+    ? [littleEndian, bigEndian]
+    : // An IPv6 socket shows an IPv4 address as ::ffff:a.b.c.d.
       [
-        little,
-        big,
-        `${"0".repeat(16)}FFFF0000${little}`,
-        `${"0".repeat(16)}0000FFFF${big}`,
+        littleEndian,
+        bigEndian,
+        `${"0".repeat(16)}FFFF0000${littleEndian}`,
+        `${"0".repeat(16)}0000FFFF${bigEndian}`,
       ];
 }
 
-function bytesOf(ip: string): number[] {
-  return isIPv6(ip) ? bytesOfIpv6(ip) : ip.split(".").map(Number);
+function addressBytes(ip: string): number[] {
+  return isIPv6(ip) ? ipv6Bytes(ip) : ip.split(".").map(Number);
 }
 
-function bytesOfIpv6(ip: string): number[] {
+function ipv6Bytes(ip: string): number[] {
   const [head = "", tail] = canonicalAddress(ip).split("::");
   const left = head.split(":").filter((part) => part !== "");
   const right = (tail ?? "").split(":").filter((part) => part !== "");

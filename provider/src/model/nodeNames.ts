@@ -1,8 +1,8 @@
-/** The names of a cluster's nodes, and the places where text names nodes. */
+/** Lists the names of a cluster's nodes, and finds node names in rules and in the options of fencing devices. */
 import type { Cib, Primitive } from "./cib";
 import { wordsOf } from "./ruleLanguage";
 
-/** Returns the remote node or the guest node that a primitive makes, if any. */
+/** Returns the name of the remote node or guest node that a primitive defines, or an empty list. */
 export function nodesMadeBy({
   id,
   agent,
@@ -12,31 +12,39 @@ export function nodesMadeBy({
   return meta["remote-node"] === undefined ? [] : [meta["remote-node"]];
 }
 
-/** Returns the cluster nodes, remote nodes and guest nodes. The last two are in `<nodes>` only once they have an attribute. */
+/**
+ * Returns the names of all cluster nodes, remote nodes and guest nodes. Remote and guest nodes are derived from their
+ * primitives, because they appear in `<nodes>` only once they have a node attribute.
+ */
 export function nodeNames(cib: Cib): string[] {
-  const made = [...cib.primitives.values()].flatMap(nodesMadeBy);
-  return [...new Set([...cib.nodes, ...made])];
+  const remoteAndGuestNodes = [...cib.primitives.values()].flatMap(nodesMadeBy);
+  return [...new Set([...cib.nodes, ...remoteAndGuestNodes])];
 }
 
-/** Whether the name is that of a replica of a bundle, which is a node to Pacemaker. */
+/** Whether the name is that of a bundle's replica ("BUNDLE-0"), which Pacemaker treats as a node. */
 export function isBundleNode(cib: Cib, name: string): boolean {
   const bundle = /^(.+)-\d+$/.exec(name)?.[1];
   return bundle !== undefined && cib.ids.get(bundle) === "bundle";
 }
 
-/** Pacemaker ignores case when it compares the names of nodes. */
+/** Whether the list contains the node name. Case is ignored, as Pacemaker does. */
 export function includesNode(names: readonly string[], name: string): boolean {
-  return names.some((one) => one.toLowerCase() === name.toLowerCase());
+  return names.some(
+    (candidate) => candidate.toLowerCase() === name.toLowerCase(),
+  );
 }
 
-/** Returns the names that a rule compares `#uname` with by `eq` or `ne`. It also reads the rules of defaults. */
+/**
+ * Returns the node names that a rule compares `#uname` with, using `eq` or `ne`. The text can be the rule of a location
+ * constraint or of a set of defaults.
+ */
 export function nodesInRule(text: string): string[] {
   const words = wordsOf(text);
-  return words.flatMap((word, at) => {
+  return words.flatMap((word, index) => {
     if (word !== "#uname") return [];
     const [operation = "", first = "", second = ")"] = words.slice(
-      at + 1,
-      at + 4,
+      index + 1,
+      index + 4,
     );
     if (!/^(eq|ne)$/i.test(operation)) return [];
     const isTyped = !/^(and|or|\))$/i.test(second);
@@ -52,7 +60,7 @@ export function nodesInDelays(text = ""): string[] {
     .flatMap((entry) => /^([^:]+):/.exec(entry)?.[1] ?? []);
 }
 
-/** Returns the nodes that the options of a fencing device name. */
+/** Returns the node names in a fencing device's `pcmk_host_list`, `pcmk_host_map` and `pcmk_delay_base`. */
 export function nodesInFenceOptions({
   pcmk_host_list: list = "",
   pcmk_host_map: map = "",

@@ -1,10 +1,13 @@
-/** Compares the options of resources. Pacemaker passes them to the agent as they are, and only the agent knows their meaning. */
+/**
+ * Compares the options (instance attributes) of resources. Pacemaker passes most options to the resource agent
+ * unchanged, so only the agent knows which values are equivalent.
+ */
 import { isIP } from "node:net";
 import { parseDuration, sameDuration } from "./duration";
 import { sameAddress } from "./network";
 import { parseBoolean, sameValue } from "./values";
 
-/** Whether the option is one that Pacemaker reads itself, or the address of an IPaddr2 resource. */
+/** Whether Pacemaker interprets the option itself, or the option is the address or netmask of an IPaddr2 resource. */
 function hasKnownMeaning(agent: string, name: string): boolean {
   if (agent.startsWith("stonith:")) return name.startsWith("pcmk_");
   if (agent === "ocf:pacemaker:remote") return name === "reconnect_interval";
@@ -13,49 +16,54 @@ function hasKnownMeaning(agent: string, name: string): boolean {
   );
 }
 
+/** Whether an option has the declared value. Values are compared as text unless the option's meaning is known. */
 export function sameOption(
   agent: string,
   name: string,
-  found: string | undefined,
+  actual: string | undefined,
   declared: string,
 ): boolean {
   return hasKnownMeaning(agent, name)
-    ? sameValue(name, found, declared)
-    : found === declared;
+    ? sameValue(name, actual, declared)
+    : actual === declared;
 }
 
 /**
- * Whether the providers that wrote state formats 1 and 2 took two values of an option for equal. They read every value as a
- * possible boolean, duration, score or address, so such a state can say "no" while the CIB says "false".
+ * Whether the provider versions that wrote state formats 1 and 2 treated two values of an option as equal. They parsed
+ * every value as a possible boolean, duration, score or address, so such a state can have "no" while the CIB has
+ * "false".
  */
 export function wasTakenForEqual(
   name: string,
-  found: string,
+  actual: string,
   declared: string,
 ): boolean {
-  if (sameValue(name, found, declared)) return true;
-  const both = [found, declared];
+  if (sameValue(name, actual, declared)) return true;
+  const both = [actual, declared];
   if (both.every((text) => /^\+?INFINITY$/.test(text))) return true;
   if (both.every((text) => isIP(text) !== 0))
-    return sameAddress(found, declared);
+    return sameAddress(actual, declared);
   if (!both.some((text) => /[a-z]/i.test(text))) return false;
   const [left, right] = both.map(parseBoolean);
   if (left !== undefined && right !== undefined) return left === right;
-  return parseDuration(found) !== undefined && sameDuration(found, declared);
+  return parseDuration(actual) !== undefined && sameDuration(actual, declared);
 }
 
-/** Returns the names of the options that differ from the declared ones in a way that `wasTakenForEqual` did not see. */
+/**
+ * Returns the names of the options whose value in the CIB differs from the declared value, but which the provider
+ * versions that wrote state formats 1 and 2 treated as equal.
+ */
 export function respelledOptions(
   { agent, options }: { agent: string; options: Values },
   declared: Values,
 ): string[] {
   return Object.entries(declared)
     .filter(([name, value]) => {
-      const found = options[name];
+      const actual = options[name];
       return (
-        found !== undefined &&
-        !sameOption(agent, name, found, value) &&
-        wasTakenForEqual(name, found, value)
+        actual !== undefined &&
+        !sameOption(agent, name, actual, value) &&
+        wasTakenForEqual(name, actual, value)
       );
     })
     .map(([name]) => name);

@@ -1,10 +1,12 @@
+/** Builds a CIB patch that applies to one version of the CIB only. */
 import type { CibVersion } from "./cib";
 
 /**
- * Turns what `crm_diff --no-version` printed into a patch that applies to exactly the given version and to no other:
- * `cibadmin --patch` refuses it with exit code 103 when the CIB has moved on. Undefined when there is no difference.
+ * Turns the output of `crm_diff --no-version` into a patch that applies only to the given CIB version. If the CIB has
+ * changed since that version, `cibadmin --patch` rejects the patch with exit code 103.
  *
- * @throws Error when the difference is not whole
+ * @returns undefined if the diff is empty
+ * @throws Error if the diff is truncated.
  */
 export function versionedPatch(
   diff: string,
@@ -12,8 +14,8 @@ export function versionedPatch(
 ): string | undefined {
   const start = diff.indexOf("<diff");
   if (start < 0) return undefined;
-  const opened = diff.indexOf(">", start);
-  if (opened < 0 || diff[opened - 1] === "/") return undefined;
+  const startTagEnd = diff.indexOf(">", start);
+  if (startTagEnd < 0 || diff[startTagEnd - 1] === "/") return undefined;
   const { adminEpoch, epoch, numUpdates } = version;
   const header =
     `<version>` +
@@ -23,5 +25,5 @@ export function versionedPatch(
   const end = diff.lastIndexOf("</diff>");
   if (end < 0)
     throw new Error("the difference that crm_diff printed was cut off");
-  return `${diff.slice(start, opened + 1)}${header}${diff.slice(opened + 1, end)}</diff>`;
+  return `${diff.slice(start, startTagEnd + 1)}${header}${diff.slice(startTagEnd + 1, end)}</diff>`;
 }

@@ -1,3 +1,4 @@
+/** Parses the parts of a CIB that determine where Pacemaker may run each resource. */
 import { withoutOverridden } from "./propertyNames";
 import { child, children, descendants, parseXml, type XmlElement } from "./xml";
 import { naming } from "./attributes";
@@ -6,33 +7,37 @@ import { createMemo, indexBy, type Lookup, type Memo } from "./lookup";
 import { inPrecedence, parseScore } from "./score";
 import { parseBoolean } from "./values";
 
-/** The one exit code for which Pacemaker gives up on all nodes; for others, such as "not installed", it does on that node. */
-const notConfigured = 6;
+/**
+ * OCF_ERR_CONFIGURED, the only exit code after which Pacemaker starts the resource on no node. Other exit codes, such
+ * as "not installed", exclude only the node that reported them.
+ */
+const notConfiguredExitCode = 6;
 
-/** Anything in the CIB that Pacemaker runs or that holds what it runs. */
+/** A primitive in the CIB, or a group, clone or bundle that contains primitives. */
 export interface PlacedObject {
   readonly id: string;
   /** "primitive", "group", "clone", "master" or "bundle". */
   readonly kind: string;
   readonly element: XmlElement;
-  /** The group, clone or bundle that holds it. */
+  /** The id of the group, clone or bundle that contains this object. */
   readonly parent?: string;
   readonly children: readonly string[];
 }
 
+/** The properties of a node that rules and utilization limits depend on. */
 export interface NodeFacts {
   readonly name: string;
   readonly id: string;
-  /** "cluster", "remote" or "container", as rules know it (`#kind`). */
+  /** "cluster", "remote" or "container": the value of the built-in node attribute `#kind` in rules. */
   readonly kind: string;
-  /** Permanent and transient ones; a transient one wins. */
+  /** The permanent and transient node attributes. A transient attribute overrides a permanent one of the same name. */
   readonly attributes: ReadonlyMap<string, NodeAttribute>;
   readonly utilization: Readonly<Record<string, string>>;
 }
 
 export interface NodeAttribute {
   readonly value: string;
-  /** Gone at the next start of the node ("crm_attribute --lifetime reboot"). */
+  /** Whether the attribute is cleared when the node restarts (`crm_attribute --lifetime reboot`). */
   readonly isTransient: boolean;
 }
 
@@ -41,31 +46,34 @@ export interface Ticket {
   readonly standby: boolean;
 }
 
-/** All that decides where Pacemaker may run what, read from a whole CIB, its status included. */
+/** The data from a CIB's configuration and status sections that determines where Pacemaker may run each resource. */
 export interface Placement {
-  /** Use `findProperty` for a property that has two names. */
+  /** The cluster properties. Use `findProperty` to look up a property that has both an old and a new name. */
   readonly properties: Readonly<Record<string, string>>;
   readonly nodes: readonly NodeFacts[];
   readonly objects: ReadonlyMap<string, PlacedObject>;
-  /** The elements of the section "constraints". */
+  /** The child elements of `<constraints>`. */
   readonly constraints: readonly XmlElement[];
   readonly tickets: ReadonlyMap<string, Ticket>;
-  /** Resources that an agent called wrongly configured on any node: until that is forgotten, they are started on none. */
+  /**
+   * The ids of the resources whose agent returned "not configured" on any node. Pacemaker starts these resources
+   * nowhere until the failure is cleaned up.
+   */
   readonly misconfigured: ReadonlySet<string>;
-  /** By element id: for `id-ref`, and for templates. */
+  /** The elements of the configuration by id, used to resolve `id-ref` attributes and templates. */
   readonly byId: ReadonlyMap<string, XmlElement>;
-  /** The ids that a tag names. */
+  /** Maps the id of each tag to the ids that the tag lists. */
   readonly tags: ReadonlyMap<string, readonly string[]>;
-  /** The sets of "rsc_defaults". */
+  /** The `<meta_attributes>` sets of `<rsc_defaults>`, highest precedence first. */
   readonly defaults: readonly XmlElement[];
-  /** Keeps the indexes of this CIB, and of the status that was read with it. */
+  /** Caches the indexes that are derived from this CIB and from the status that was read with it. */
   readonly memo: Memo;
 }
 
 /**
- * Reads the text that `cibadmin --query` prints, status included.
+ * Parses the output of `cibadmin --query`, including the status section.
  *
- * @throws Error when the text is not a CIB.
+ * @throws Error if the text is not a CIB.
  */
 export function parsePlacement(text: string): Placement {
   const root = parseXml(text);
@@ -80,13 +88,13 @@ export function parsePlacement(text: string): Placement {
       byId.set(element.attributes.id, element);
   const status = child(root, "status");
   const objects = new Map<string, PlacedObject>();
-  collect(child(configuration, "resources"), undefined, objects);
+  collectObjects(child(configuration, "resources"), undefined, objects);
   return {
     properties: withoutOverridden(
-      propertiesIn(child(configuration, "crm_config")),
+      parseClusterProperties(child(configuration, "crm_config")),
       text,
     ),
-    nodes: nodesOf(configuration, status),
+    nodes: parseNodes(configuration, status),
     objects,
     constraints: child(configuration, "constraints")?.children ?? [],
     tickets: new Map(
@@ -103,7 +111,7 @@ export function parsePlacement(text: string): Placement {
     byId,
     misconfigured: new Set(
       historyIn(root)
-        .filter(({ exitCode }) => exitCode === notConfigured)
+        .filter(({ exitCode }) => exitCode === notConfiguredExitCode)
         .map(({ resource }) => resource),
     ),
     tags: new Map(
@@ -119,24 +127,29 @@ export function parsePlacement(text: string): Placement {
   };
 }
 
-/** Whether Pacemaker reads the value as true. */
+/** Whether Pacemaker interprets the value as boolean true. */
 export function isTrue(value: string | undefined): boolean {
   return parseBoolean(value ?? "") === true;
 }
 
+/** Whether Pacemaker interprets the value as boolean false. A missing or invalid value is neither true nor false. */
 export function isFalse(value: string | undefined): boolean {
   return parseBoolean(value ?? "") === false;
 }
 
-const containers = ["group", "clone", "master", "bundle"];
+const containerElementNames = ["group", "clone", "master", "bundle"];
 
-function collect(
+/** Adds all primitives, groups, clones and bundles below `parent` to `objects`, recursively. */
+function collectObjects(
   parent: XmlElement | undefined,
   parentId: string | undefined,
   objects: Map<string, PlacedObject>,
 ): void {
   for (const element of parent?.children ?? []) {
-    if (element.name !== "primitive" && !containers.includes(element.name))
+    if (
+      element.name !== "primitive" &&
+      !containerElementNames.includes(element.name)
+    )
       continue;
     const id = element.attributes.id ?? "";
     objects.set(id, {
@@ -148,17 +161,18 @@ function collect(
         .filter(({ name }) => name === "primitive" || name === "group")
         .map(({ attributes }) => attributes.id ?? ""),
     });
-    collect(element, id, objects);
+    collectObjects(element, id, objects);
   }
 }
 
-function nodesOf(
+/** Returns every node that the configuration or the status section lists, with its attributes and utilization. */
+function parseNodes(
   configuration: XmlElement,
   status: XmlElement | undefined,
 ): NodeFacts[] {
   const states = children(status, "node_state");
   const listed = children(child(configuration, "nodes"), "node");
-  // A guest node, and a remote one without attributes of its own, stands in the status alone.
+  // Guest nodes, and remote nodes without permanent attributes, appear only in the status section.
   const unlisted = states.filter(
     ({ attributes }) =>
       attributes.uname !== undefined &&
@@ -177,34 +191,45 @@ function nodesOf(
       isTrue(state?.attributes.remote_node) ||
       unlisted.includes(node);
     const attributes = new Map<string, NodeAttribute>();
-    const add = (parent: XmlElement | undefined, isTransient: boolean) => {
-      const values = firstValues(children(parent, "instance_attributes"));
+    const addAttributes = (
+      parent: XmlElement | undefined,
+      isTransient: boolean,
+    ) => {
+      const values = mergeSets(children(parent, "instance_attributes"));
       for (const [key, value] of Object.entries(values))
         attributes.set(key, { value, isTransient });
     };
-    add(node, false);
-    add(child(state, "transient_attributes"), true);
+    addAttributes(node, false);
+    addAttributes(child(state, "transient_attributes"), true);
     return {
       name,
       id,
       kind: isRemote ? "remote" : "cluster",
       attributes,
-      utilization: firstValues(children(node, "utilization")),
+      utilization: mergeSets(children(node, "utilization")),
     };
   });
 }
 
-/** Of the cluster's properties, Pacemaker takes its own set before all others, whatever their scores. */
-function propertiesIn(element: XmlElement | undefined): Record<string, string> {
+/**
+ * Returns the cluster properties. Pacemaker gives the set `cib-bootstrap-options` precedence over all other sets,
+ * regardless of their scores.
+ */
+function parseClusterProperties(
+  element: XmlElement | undefined,
+): Record<string, string> {
   const sets = children(element, "cluster_property_set");
-  const own = sets.filter(
+  const bootstrapSets = sets.filter(
     ({ attributes }) => attributes.id === "cib-bootstrap-options",
   );
-  return { ...firstValues(sets), ...firstValues(own) };
+  return { ...mergeSets(sets), ...mergeSets(bootstrapSets) };
 }
 
-/** Of sets without a rule: where several name an attribute, the one that counts first wins. */
-function firstValues(sets: readonly XmlElement[]): Record<string, string> {
+/**
+ * Merges attribute sets, skipping sets that have a rule. If several sets define a name, the set with the highest
+ * precedence wins.
+ */
+function mergeSets(sets: readonly XmlElement[]): Record<string, string> {
   const values: Record<string, string> = {};
   for (const set of bySetScore(sets)) {
     if (child(set, "rule")) continue;
@@ -216,37 +241,43 @@ function firstValues(sets: readonly XmlElement[]): Record<string, string> {
   return values;
 }
 
+/** Returns attribute sets in Pacemaker's order of precedence, highest score first. */
 export function bySetScore(sets: readonly XmlElement[]): XmlElement[] {
   return inPrecedence(sets, ({ attributes }) => parseScore(attributes.score));
 }
 
-/** The resource and what holds it, from the inside to the outside. */
+/** Returns the resource followed by the group, clone or bundle that contains it, from innermost to outermost. */
 export function chainOf({ objects }: Placement, id: string): PlacedObject[] {
-  const found = objects.get(id);
-  if (!found) return [];
-  const above = found.parent === undefined ? undefined : found.parent;
+  const object = objects.get(id);
+  if (!object) return [];
+  const parentId = object.parent === undefined ? undefined : object.parent;
   return [
-    found,
-    ...(above === undefined ? [] : chainOf({ objects } as Placement, above)),
+    object,
+    ...(parentId === undefined
+      ? []
+      : chainOf({ objects } as Placement, parentId)),
   ];
 }
 
-/** The primitives in it, or itself. */
+/** Returns the ids of the primitives in a group, clone or bundle. For a primitive, returns its own id. */
 export function primitivesIn(placement: Placement, id: string): string[] {
-  const found = placement.objects.get(id);
-  if (!found) return [];
-  return found.kind === "primitive"
+  const object = placement.objects.get(id);
+  if (!object) return [];
+  return object.kind === "primitive"
     ? [id]
-    : found.children.flatMap((inner) => primitivesIn(placement, inner));
+    : object.children.flatMap((childId) => primitivesIn(placement, childId));
 }
 
-/** What a constraint means by an id: a resource, the resources of a template, or those of a tag. */
+/**
+ * Returns the ids of the resources that a constraint refers to with this id: the resource itself, the resources that a
+ * tag lists, or the resources that use a template.
+ */
 export function resolve(placement: Placement, id: string): string[] {
   if (placement.objects.has(id)) return [id];
   const tagged = placement.tags.get(id);
-  if (tagged) return tagged.flatMap((one) => resolve(placement, one));
-  const madeFrom = placement.memo(indexByTemplate, placement.objects);
-  return madeFrom([id]).map((one) => one.id);
+  if (tagged) return tagged.flatMap((taggedId) => resolve(placement, taggedId));
+  const usersOfTemplate = placement.memo(indexByTemplate, placement.objects);
+  return usersOfTemplate([id]).map((object) => object.id);
 }
 
 function indexByTemplate(objects: Placement["objects"]): Lookup<PlacedObject> {

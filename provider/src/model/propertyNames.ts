@@ -1,36 +1,43 @@
-/** Cluster properties that Pacemaker 3.0.2 renamed. It accepts both names, and the new one takes precedence. */
+/**
+ * Handles the cluster properties that Pacemaker 3.0.2 renamed. That version accepts both names, and the new name takes
+ * precedence.
+ */
 
 type Values = Readonly<Record<string, string>>;
 
-const renamed: readonly (readonly [old: string, current: string])[] = [
-  ["stonith-enabled", "fencing-enabled"],
-  ["stonith-action", "fencing-action"],
-  ["stonith-max-attempts", "fencing-max-attempts"],
-  ["stonith-timeout", "fencing-timeout"],
-  ["stonith-watchdog-timeout", "fencing-watchdog-timeout"],
-  ["fence-reaction", "fencing-reaction"],
-  ["stop-orphan-actions", "cancel-removed-actions"],
-  ["stop-orphan-resources", "stop-removed-resources"],
-];
+const renamedProperties: readonly (readonly [old: string, current: string])[] =
+  [
+    ["stonith-enabled", "fencing-enabled"],
+    ["stonith-action", "fencing-action"],
+    ["stonith-max-attempts", "fencing-max-attempts"],
+    ["stonith-timeout", "fencing-timeout"],
+    ["stonith-watchdog-timeout", "fencing-watchdog-timeout"],
+    ["fence-reaction", "fencing-reaction"],
+    ["stop-orphan-actions", "cancel-removed-actions"],
+    ["stop-orphan-resources", "stop-removed-resources"],
+  ];
 
-/** The feature set of Pacemaker 3.0.2. */
-const renamedIn = "3.20.5";
+/** The CRM feature set of Pacemaker 3.0.2, the first version that accepts the new names. */
+const renamingFeatureSet = "3.20.5";
 
-/** All names of the property with this name, the oldest first. */
+/**
+ * Returns the old and the new name of a renamed property, in that order. For any other property, returns its only name.
+ */
 export function propertyNames(name: string): readonly string[] {
-  return renamed.find((names) => names.includes(name)) ?? [name];
+  return renamedProperties.find((names) => names.includes(name)) ?? [name];
 }
 
 /**
- * Where a property is set under both of its names, leaves out the one that the cluster's Pacemaker ignores.
+ * Returns the properties without the overridden ones: if a property is set under both its old and its new name, the
+ * name that the cluster's Pacemaker version ignores is dropped.
  *
- * @param cib the CIB's text, which has the feature set of the cluster
+ * @param cib the CIB as XML text, from which the cluster's feature set is read
  */
 export function withoutOverridden(
   values: Values,
   cib: string,
 ): Record<string, string> {
-  const ignored = renamed
+  const ignored = renamedProperties
     .filter((names) => names.every((name) => name in values))
     .map(([old, current]) => (knowsNewNames(cib) ? old : current));
   return Object.fromEntries(
@@ -38,22 +45,26 @@ export function withoutOverridden(
   );
 }
 
-/** Whether the Pacemaker that wrote this CIB accepts the new names. */
+/** Whether the Pacemaker version that wrote this CIB accepts the new property names, such as `fencing-enabled`. */
 export function knowsNewNames(cib: string): boolean {
   const [, featureSet = ""] =
     /<cib\b[^>]*\scrm_feature_set="([^"]*)"/.exec(cib) ?? [];
-  return featureSet.localeCompare(renamedIn, "en", { numeric: true }) >= 0;
+  return (
+    featureSet.localeCompare(renamingFeatureSet, "en", { numeric: true }) >= 0
+  );
 }
 
 /**
- * Looks a property up under each of its names. The result has the name under which it is set, or else the given name.
+ * Looks up a cluster property under its old and its new name. Returns the value and the name under which it is set, or
+ * the given name if the property is not set.
  *
- * @param values the properties, without overridden ones
+ * @param values the cluster properties, as returned by `withoutOverriddenProperties`
  */
 export function findProperty(
   values: Values,
   name: string,
 ): { readonly name: string; readonly value: string | undefined } {
-  const found = propertyNames(name).find((one) => one in values) ?? name;
-  return { name: found, value: values[found] };
+  const nameInUse =
+    propertyNames(name).find((candidate) => candidate in values) ?? name;
+  return { name: nameInUse, value: values[nameInUse] };
 }

@@ -1,18 +1,29 @@
+/** Finds the constraints, tags, ACL roles and fencing levels in a CIB that refer to resources by id. */
 import { child, children, descendants, type XmlElement } from "./xml";
 
-/** What names resources from outside of them, by their ids: what only matches one by a pattern stays when that goes. */
+/**
+ * A CIB object that refers to resources by id. A match by pattern does not count as a reference, because the pattern
+ * stays valid when the resource is deleted.
+ */
 export interface Reference {
   readonly kind: "constraint" | "tag" | "ACL role" | "fencing level";
   readonly id: string;
-  /** The resources, groups, clones and tags that it names. */
+  /** The ids of the primitives, groups, clones and tags that the object refers to. */
   readonly resources: readonly string[];
-  /** The node on which a location constraint never lets them run. */
+  /** For a location constraint with the score -INFINITY, the node from which it bans the resources. */
   readonly bannedFrom?: string;
-  /** Of a fencing level: "level 1 of node-01". Its id is of Pacemaker's making, and seldom known. */
+  /**
+   * For a fencing level, a name for messages, such as "level 1 of node-01". The level's id is generated, so users
+   * seldom know it.
+   */
   readonly called?: string;
 }
 
-/** @param configuration the CIB's `<configuration>` */
+/**
+ * Returns all constraints, tags, ACL roles and fencing levels, each with the resources that it refers to.
+ *
+ * @param configuration the CIB's `<configuration>` element
+ */
 export function referencesIn(configuration: XmlElement): Reference[] {
   const sets = new Map(
     [...descendants(configuration)]
@@ -20,30 +31,33 @@ export function referencesIn(configuration: XmlElement): Reference[] {
       .map((set) => [set.attributes.id ?? "", set]),
   );
   return [
-    ...(child(configuration, "constraints")?.children ?? []).map((one) =>
-      constraintOf(one, sets),
+    ...(child(configuration, "constraints")?.children ?? []).map((element) =>
+      constraintReference(element, sets),
     ),
-    ...children(child(configuration, "tags"), "tag").map(tagOf),
-    ...children(child(configuration, "acls"), "acl_role").map(roleOf),
+    ...children(child(configuration, "tags"), "tag").map(tagReference),
+    ...children(child(configuration, "acls"), "acl_role").map(aclRoleReference),
     ...children(child(configuration, "fencing-topology"), "fencing-level").map(
-      levelOf,
+      fencingLevelReference,
     ),
   ];
 }
 
-/** What a constraint names by itself, not in a set. */
+/** Returns the resource ids in the attributes of a constraint. Ids in its resource sets are not included. */
 export function resourcesOf({ attributes }: XmlElement): string[] {
   return ["rsc", "with-rsc", "first", "then"].flatMap(
     (name) => attributes[name] ?? [],
   );
 }
 
-/** The constraint with other names for what it names. */
+/**
+ * Returns a copy of a constraint in which every resource id, including those in resource sets, is replaced by
+ * `mapId(id)`.
+ */
 export function renamed(
   element: XmlElement,
-  nameOf: (id: string) => string,
+  mapId: (id: string) => string,
 ): XmlElement {
-  const naming =
+  const idAttributes =
     element.name === "resource_ref"
       ? ["id"]
       : ["rsc", "with-rsc", "first", "then"];
@@ -52,48 +66,52 @@ export function renamed(
     attributes: Object.fromEntries(
       Object.entries(element.attributes).map(([name, value]) => [
         name,
-        naming.includes(name) ? nameOf(value) : value,
+        idAttributes.includes(name) ? mapId(value) : value,
       ]),
     ),
-    children: element.children.map((one) => renamed(one, nameOf)),
+    children: element.children.map((element) => renamed(element, mapId)),
   };
 }
 
-function constraintOf(
+/** Converts a constraint to a `Reference`. `sets` has all resource sets by id, to resolve `id-ref` attributes. */
+function constraintReference(
   element: XmlElement,
   sets: ReadonlyMap<string, XmlElement>,
 ): Reference {
   const { id = "", node, score } = element.attributes;
-  const listed = children(element, "resource_set").flatMap((set) => {
+  const setMembers = children(element, "resource_set").flatMap((set) => {
     const reference = set.attributes["id-ref"];
-    return namedIn((reference && sets.get(reference)) || set, "resource_ref");
+    return childIds((reference && sets.get(reference)) || set, "resource_ref");
   });
   return {
     kind: "constraint",
     id,
-    resources: [...new Set([...resourcesOf(element), ...listed])],
+    resources: [...new Set([...resourcesOf(element), ...setMembers])],
     ...(node !== undefined && /^-INFINITY$/i.test(score ?? "")
       ? { bannedFrom: node }
       : {}),
   };
 }
 
-function namedIn(element: XmlElement, name: string): string[] {
+function childIds(element: XmlElement, name: string): string[] {
   return children(element, name).flatMap(
     ({ attributes }) => attributes.id ?? [],
   );
 }
 
-function tagOf(element: XmlElement): Reference {
+function tagReference(element: XmlElement): Reference {
   return {
     kind: "tag",
     id: element.attributes.id ?? "",
-    resources: namedIn(element, "obj_ref"),
+    resources: childIds(element, "obj_ref"),
   };
 }
 
-/** A permission that is for one object goes with it; one for all that an XPath finds stays. */
-function roleOf(element: XmlElement): Reference {
+/**
+ * Converts an ACL role to a `Reference`. Only permissions for a specific id count: they are deleted with that object,
+ * whereas permissions with an XPath remain.
+ */
+function aclRoleReference(element: XmlElement): Reference {
   return {
     kind: "ACL role",
     id: element.attributes.id ?? "",
@@ -103,11 +121,15 @@ function roleOf(element: XmlElement): Reference {
   };
 }
 
-/** @param nodes the name of the node, a pattern for names, or "attribute=value" */
+/**
+ * Returns the name of a fencing level for messages, such as "level 1 of node-01".
+ *
+ * @param nodes the level's target: a node name, a pattern for node names, or "attribute=value"
+ */
 export const levelCalled = (index: string | number, nodes: string): string =>
   `level ${index} of ${nodes}`;
 
-function levelOf(element: XmlElement): Reference {
+function fencingLevelReference(element: XmlElement): Reference {
   const { attributes } = element;
   const { id = "", devices = "", index = "", target } = attributes;
   const nodes =

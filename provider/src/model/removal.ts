@@ -1,6 +1,8 @@
 /**
- * Taking resources out of groups and out of the configuration. pcs says it in its words, but 0.12.0 stumbles over every
- * primitive that is made from a template ("KeyError: 'class'", whatever it is asked to delete): there, it is said by XML.
+ * Builds the commands that remove resources from groups, clones, tags and the CIB.
+ *
+ * pcs commands are used if possible. If the CIB has a primitive that uses a template, pcs 0.12.0 fails on every delete
+ * with "KeyError: 'class'", so the XML is edited directly in that case.
  */
 import {
   changeFencingLevel,
@@ -24,39 +26,40 @@ import {
 } from "./cib";
 import { renderXml } from "./xml";
 
-/** Takes the group away and leaves its members. */
+/** Returns the commands that delete a group and keep its members as standalone resources. */
 export function dissolve(cib: Cib, group: Group): PcsCommand[] {
   return cib.hasTemplates
     ? takeOut(cib, group, group.members)
     : [dissolveGroup(group.id)];
 }
 
-/** Takes members out of their group, and the group away with the last of them. */
+/** Returns the commands that remove members from their group. If no member remains, the group is deleted too. */
 export function takeOut(
   cib: Cib,
   { id, members }: Group,
-  leaving: readonly string[],
+  removedIds: readonly string[],
 ): PcsCommand[] {
-  const isEmptied = members.every((member) => leaving.includes(member));
-  const last = cib.primitives.get(members.at(-1) ?? "")?.source?.element;
-  if (!isEmptied || !cib.hasTemplates || !last)
-    return [removeFromGroup(id, leaving)];
+  const isEmptied = members.every((member) => removedIds.includes(member));
+  const lastMemberElement = cib.primitives.get(members.at(-1) ?? "")?.source
+    ?.element;
+  if (!isEmptied || !cib.hasTemplates || !lastMemberElement)
+    return [removeFromGroup(id, removedIds)];
   const others = members.slice(0, -1);
   return [
     ...(others.length > 0 ? [removeFromGroup(id, others)] : []),
     ...forget(id),
     replaceResource(
       `/cib/configuration/resources//group[@id="${id}"]`,
-      renderXml(last),
+      renderXml(lastMemberElement),
     ),
   ];
 }
 
-/** Takes a clone away and leaves the primitive, or the group, that it is of. */
+/** Returns the commands that delete a clone and keep the primitive or group that it contains. */
 export function takeOutOfClone(cib: Cib, clone: Clone): PcsCommand[] {
   const { id, content } = clone;
-  const found = cib.primitives.get(content) ?? cib.groups.get(content);
-  const element = found?.source?.element;
+  const cloned = cib.primitives.get(content) ?? cib.groups.get(content);
+  const element = cloned?.source?.element;
   return cib.hasTemplates && element
     ? [
         replaceResource(
@@ -67,50 +70,65 @@ export function takeOutOfClone(cib: Cib, clone: Clone): PcsCommand[] {
     : [uncloneResource(content)];
 }
 
-/** Takes a primitive out of the configuration, and what names it. */
+/**
+ * Returns the command that deletes a primitive and the references to it. A standalone primitive without references is
+ * deleted with cibadmin, which is faster than pcs.
+ */
 export function takeAway(cib: Cib, id: string): PcsCommand {
-  const found = cib.primitives.get(id);
-  // A level of the fencing topology names a device among others.
-  return found?.isAlone && !isFencing(found) && !mayBeNamed(cib, id)
+  const primitive = cib.primitives.get(id);
+  // A fencing level lists its devices in one comma-separated attribute, where `mayBeNamed` cannot find the id.
+  return primitive?.isAlone && !isFencing(primitive) && !mayBeNamed(cib, id)
     ? deleteUnnamed(id)
     : deleteResource(id);
 }
 
-/** The same by XML, where pcs cannot. */
+/**
+ * Returns the commands that delete a primitive and the references to it by XPath, for a CIB on which pcs fails. If the
+ * primitive is the last member of a group, the group is deleted too.
+ */
 export function takeAwayByXml(cib: Cib, id: string): PcsCommand[] {
   const group = cib.groups.get(cib.primitives.get(id)?.group ?? "");
-  const isLast = group?.members.length === 1;
+  const isLastMember = group?.members.length === 1;
   return [
-    ...leaveLevels(cib, id),
+    ...removeFromFencingLevelsCommands(cib, id),
     ...forget(id),
-    ...(isLast ? forget(group.id) : []),
+    ...(isLastMember ? forget(group.id) : []),
     deleteByXPath(
-      isLast
+      isLastMember
         ? `/cib/configuration/resources//group[@id="${group.id}"]`
         : `/cib/configuration/resources//primitive[@id="${id}"]`,
     ),
   ];
 }
 
-/** Takes a fencing device out of the levels that name it: one with a device that is gone fails for good. */
-function leaveLevels(cib: Cib, id: string): PcsCommand[] {
+/**
+ * Returns the commands that remove a fencing device from all fencing levels, and delete the levels that become empty. A
+ * level that lists a deleted device would always fail.
+ */
+function removeFromFencingLevelsCommands(cib: Cib, id: string): PcsCommand[] {
   return cib.references
-    .filter((one) => one.kind === "fencing level" && one.resources.includes(id))
+    .filter(
+      (reference) =>
+        reference.kind === "fencing level" && reference.resources.includes(id),
+    )
     .map((level) => {
-      const others = level.resources.filter((one) => one !== id);
+      const others = level.resources.filter((device) => device !== id);
       return others.length > 0
         ? changeFencingLevel(level.id, others)
         : deleteByXPath(`//fencing-topology/fencing-level[@id="${level.id}"]`);
     });
 }
 
-/** Takes away what would name an object that is gone, as pcs does. */
+/**
+ * Returns the commands that delete the constraints, resource set entries and ACL permissions that refer to an object,
+ * as pcs does when it deletes the object.
+ */
 export function forget(id: string): PcsCommand[] {
-  const named = ["rsc", "with-rsc", "first", "then"]
+  const refersToId = ["rsc", "with-rsc", "first", "then"]
     .map((attribute) => `@${attribute}="${id}"`)
     .join(" or ");
   return [
-    `//constraints/*[${named}]`,
+    `//constraints/*[${refersToId}]`,
     `//constraints//resource_ref[@id="${id}"]`,
     `//constraints//resource_set[not(*) and not(@id-ref)]`,
     `//constraints/*[not(@rsc) and not(@rsc-pattern) and not(@first) and not(resource_set)]`,
@@ -118,30 +136,33 @@ export function forget(id: string): PcsCommand[] {
   ].map(deleteByXPath);
 }
 
-/** The tags that name nothing else. */
+/** Returns the ids of the tags that would be empty without the given resources. */
 export function tagsOnlyOf(cib: Cib, ...ids: readonly string[]): string[] {
   return cib.references
     .filter(
       ({ kind, resources }) =>
-        kind === "tag" && resources.every((one) => ids.includes(one)),
+        kind === "tag" && resources.every((id) => ids.includes(id)),
     )
     .map((tag) => tag.id);
 }
 
-/** Takes what goes together out of the tags that name it. pcs takes away no tag that a constraint names: such a one goes first. */
+/**
+ * Returns the commands that remove the given resources from all tags, and delete the tags that become empty. pcs
+ * refuses to delete a tag that a constraint refers to, so such constraints are deleted first.
+ */
 export function leaveTags(cib: Cib, ...ids: readonly string[]): PcsCommand[] {
   const emptied = tagsOnlyOf(cib, ...ids);
   return cib.references
     .filter(({ kind }) => kind === "tag")
     .flatMap((tag) => {
-      const named = tag.resources.filter((one) => ids.includes(one));
-      const [first] = named;
+      const taggedIds = tag.resources.filter((id) => ids.includes(id));
+      const [first] = taggedIds;
       if (first === undefined) return [];
       return emptied.includes(tag.id)
         ? [
             ...(mayBeNamed(cib, tag.id) ? forget(tag.id) : []),
             removeFromTag(tag.id, first, true),
           ]
-        : named.map((one) => removeFromTag(tag.id, one, false));
+        : taggedIds.map((id) => removeFromTag(tag.id, id, false));
     });
 }

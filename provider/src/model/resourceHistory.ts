@@ -1,33 +1,38 @@
-/** What the nodes remember of resources: in the status of a CIB, as text. */
+/** Edits the resource history (the `<lrm_resource>` entries of the status section) in the XML text of a CIB. */
 
-/** Where the status begins: in no value can its tag stand, since "<" is written "&lt;" there. */
+/**
+ * Splits the text of a CIB at the start of its status section. Searching for the tag is safe, because "<" is escaped as
+ * "&lt;" in attribute values.
+ */
 export function halves(text: string): [configuration: string, status: string] {
   const start = text.lastIndexOf("<status>");
   return start < 0 ? [text, ""] : [text.slice(0, start), text.slice(start)];
 }
 
+/** Matches each `<lrm_resource>` element, which is the history of one resource on one node, and captures its id. */
 export const memories =
   /<lrm_resource id="([^"]*)"(?:[^>]*\/>|[\s\S]*?<\/lrm_resource>)/g;
 
 /**
- * Each node forgets what it did with a resource that has gone. What has no element of its own is there as long as what it is made
- * for: the containers and addresses of a bundle, and the connection to a guest node.
+ * Returns the CIB without the history of resources that are no longer in the configuration. Implicit resources (the
+ * containers and addresses of a bundle, and the connection to a guest node) have no element of their own, so their
+ * history is kept as long as the bundle or guest node is configured.
  */
 export function withoutGone(text: string): string {
   const [configuration, status] = halves(text);
-  const found = (pattern: RegExp): string[] =>
+  const findInConfiguration = (pattern: RegExp): string[] =>
     [...configuration.matchAll(pattern)].map(([, name]) => name ?? "");
   const ids = new Set([
-    ...found(/ id="([^"]*)"/g),
-    ...found(/ name="remote-node" value="([^"]*)"/g),
+    ...findInConfiguration(/ id="([^"]*)"/g),
+    ...findInConfiguration(/ name="remote-node" value="([^"]*)"/g),
   ]);
-  const bundles = found(/<bundle id="([^"]*)"/g);
-  const isThere = (id: string): boolean =>
+  const bundles = findInConfiguration(/<bundle id="([^"]*)"/g);
+  const isConfigured = (id: string): boolean =>
     ids.has(id) || bundles.some((bundle) => id.startsWith(`${bundle}-`));
   return (
     configuration +
-    status.replace(memories, (memory, id: string) =>
-      isThere(id.split(":")[0]!) ? memory : "",
+    status.replace(memories, (entry, id: string) =>
+      isConfigured(id.split(":")[0]!) ? entry : "",
     )
   );
 }

@@ -1,58 +1,75 @@
+/** Evaluates Pacemaker rules (`<rule>` elements) without contacting the cluster. */
 import type { NodeFacts } from "./placement";
 import type { XmlElement } from "./xml";
 
-/** What a rule is asked about. */
+/** The node, resource agent and time for which a rule is evaluated. */
 export interface RuleContext {
   readonly node?: NodeFacts;
-  /** `class:provider:type` of the resource, for rules in defaults. */
+  /** The resource's agent as `class:provider:type`. Rules in resource and operation defaults can match on it. */
   readonly agent?: string;
-  /** In milliseconds. */
+  /** The current time, in milliseconds since the epoch. */
   readonly now: number;
 }
 
-/** Whether a rule holds; undefined where that cannot be told from here. */
+/** Whether a rule is satisfied, or undefined if the available information is not enough to decide. */
 export type Verdict = boolean | undefined;
 
-/** https://clusterlabs.org/projects/pacemaker/doc/2.1/Pacemaker_Explained/html/rules.html */
+/**
+ * Evaluates a rule as Pacemaker would. Returns undefined if the result depends on information that the context lacks.
+ *
+ * @see https://clusterlabs.org/projects/pacemaker/doc/2.1/Pacemaker_Explained/html/rules.html
+ */
 export function holds(rule: XmlElement, context: RuleContext): Verdict {
   const operator = rule.attributes["boolean-op"];
-  const parts = rule.children.map((part) => partHolds(part, context));
-  const [decides, otherwise] =
+  const results = rule.children.map((condition) =>
+    evaluateCondition(condition, context),
+  );
+  const [decisiveResult, defaultResult] =
     operator === "or" ? [true, false] : [false, true];
-  if (parts.includes(decides)) return decides;
-  return parts.includes(undefined) ? undefined : otherwise;
+  if (results.includes(decisiveResult)) return decisiveResult;
+  return results.includes(undefined) ? undefined : defaultResult;
 }
 
-function partHolds(part: XmlElement, context: RuleContext): Verdict {
-  switch (part.name) {
+function evaluateCondition(
+  condition: XmlElement,
+  context: RuleContext,
+): Verdict {
+  switch (condition.name) {
     case "rule":
-      return holds(part, context);
+      return holds(condition, context);
     case "expression":
-      return attributeHolds(part, context);
+      return evaluateAttributeExpression(condition, context);
     case "date_expression":
-      return dateHolds(part, context);
+      return evaluateDateExpression(condition, context);
     case "rsc_expression":
-      return agentHolds(part, context);
+      return evaluateResourceExpression(condition, context);
     default:
       return undefined;
   }
 }
 
-function attributeHolds(
+/** Evaluates an `<expression>`, which tests a node attribute. */
+function evaluateAttributeExpression(
   { attributes }: XmlElement,
   { node }: RuleContext,
 ): Verdict {
   const { attribute = "", operation, value, type } = attributes;
   const source = attributes["value-source"] ?? "literal";
   if (!node || source !== "literal") return undefined;
-  const actual = valueOn(node, attribute);
-  if (actual === unknown) return undefined;
+  const actual = nodeAttributeValue(node, attribute);
+  if (actual === unknownValue) return undefined;
   if (operation === "defined") return actual !== undefined;
   if (operation === "not_defined") return actual === undefined;
-  const isOrder = /^[lg]te?$/.test(operation ?? "");
+  const isOrderingOperator = /^[lg]te?$/.test(operation ?? "");
   if (actual === undefined || value === undefined)
-    return isOrder ? false : (actual === value) === (operation === "eq");
-  const sign = compare(actual, value, type ?? (isOrder ? "number" : "string"));
+    return isOrderingOperator
+      ? false
+      : (actual === value) === (operation === "eq");
+  const sign = compareValues(
+    actual,
+    value,
+    type ?? (isOrderingOperator ? "number" : "string"),
+  );
   if (sign === undefined) return undefined;
   switch (operation) {
     case "eq":
@@ -72,24 +89,31 @@ function attributeHolds(
   }
 }
 
-const unknown = Symbol("not told by the configuration");
+const unknownValue = Symbol("not told by the configuration");
 
-function valueOn(
+/**
+ * Returns the value of a node attribute, undefined if it is not set, or `unknownValue` for a built-in attribute that
+ * only the scheduler can supply.
+ */
+function nodeAttributeValue(
   node: NodeFacts,
   attribute: string,
-): string | undefined | typeof unknown {
+): string | undefined | typeof unknownValue {
   if (attribute === "#uname") return node.name;
   if (attribute === "#id") return node.id;
   if (attribute === "#kind") return node.kind;
-  const found = node.attributes.get(attribute)?.value;
-  return found === undefined &&
+  const value = node.attributes.get(attribute)?.value;
+  return value === undefined &&
     /^#(is_dc|cluster-name|site-name|role)$/.test(attribute)
-    ? unknown
-    : found;
+    ? unknownValue
+    : value;
 }
 
-/** Negative where the first is the lower one. */
-function compare(a: string, b: string, type: string): number | undefined {
+/**
+ * Compares two values as the given rule type. Returns a negative number if `a` is less than `b`, zero if they are
+ * equal, a positive number if `a` is greater, and undefined if a numeric value cannot be parsed.
+ */
+function compareValues(a: string, b: string, type: string): number | undefined {
   if (type === "string") {
     const [left, right] = [a.toLowerCase(), b.toLowerCase()];
     return left < right ? -1 : left > right ? 1 : 0;
@@ -101,43 +125,49 @@ function compare(a: string, b: string, type: string): number | undefined {
 
 function compareVersions(a: string, b: string): number {
   const [left, right] = [a, b].map((text) => text.split(".").map(Number));
-  for (let at = 0; at < Math.max(left!.length, right!.length); at++) {
-    const difference = (left![at] ?? 0) - (right![at] ?? 0);
+  for (let index = 0; index < Math.max(left!.length, right!.length); index++) {
+    const difference = (left![index] ?? 0) - (right![index] ?? 0);
     if (difference !== 0) return difference;
   }
   return 0;
 }
 
-function dateHolds(
+/** Evaluates a `<date_expression>`. */
+function evaluateDateExpression(
   { attributes, children }: XmlElement,
   { now }: RuleContext,
 ): Verdict {
   const { operation = "in_range", start, end } = attributes;
-  // The parts of a date, and a duration, would need the node's own clock and calendar.
+  // A date_spec or a duration would have to be evaluated with the node's own clock and calendar.
   if (operation === "date_spec" || children.length > 0) return undefined;
   const [from, to] = [start, end].map((text) =>
-    text === undefined ? undefined : Date.parse(spelled(text)),
+    text === undefined ? undefined : Date.parse(toIso8601(text)),
   );
   if (Number.isNaN(from) || Number.isNaN(to)) return undefined;
-  if (isNear(start, from, now) || isNear(end, to, now)) return undefined;
+  if (dependsOnTimeZone(start, from, now) || dependsOnTimeZone(end, to, now))
+    return undefined;
   if (operation === "gt") return from === undefined ? undefined : now > from;
   if (operation === "lt") return to === undefined ? undefined : now < to;
   return (from === undefined || now >= from) && (to === undefined || now <= to);
 }
 
 /**
- * Whether the node's own zone decides: Pacemaker takes a time so that has neither "Z" nor a blank and an offset behind it. No two
- * zones are more than 26 hours apart.
+ * Whether comparing the date with `now` could depend on the node's time zone. Pacemaker interprets a time as local
+ * unless it is followed by "Z" or by a space and an offset. Time zones differ by at most 26 hours, so the zone does not
+ * matter for dates further from `now` than that.
  */
-function isNear(text = "", date = Infinity, now: number): boolean {
+function dependsOnTimeZone(text = "", date = Infinity, now: number): boolean {
   const time = text.trim().replace(/^[\dW-]+[T ]?/, "");
   return (
     time !== "" && !/[Z ]/.test(time) && Math.abs(date - now) < 26 * 3_600_000
   );
 }
 
-/** Pacemaker writes "2026-01-01 12:00:00 +01:00" where ISO 8601 has no blanks. Without a zone, it means UTC. */
-function spelled(text: string): string {
+/**
+ * Converts a date in Pacemaker's format, such as "2026-01-01 12:00:00 +01:00", to ISO 8601, which has no spaces. A time
+ * without a zone is treated as UTC.
+ */
+function toIso8601(text: string): string {
   const joined = text
     .trim()
     .replace(/ (?=[+-]\d|Z)/, "")
@@ -147,7 +177,8 @@ function spelled(text: string): string {
     : joined;
 }
 
-function agentHolds(
+/** Evaluates an `<rsc_expression>`, which matches the class, provider and type of the resource agent. */
+function evaluateResourceExpression(
   { attributes }: XmlElement,
   { agent }: RuleContext,
 ): Verdict {

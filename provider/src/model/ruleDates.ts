@@ -1,14 +1,20 @@
-/** Dates in rules, in the forms of ISO 8601 that both pcs and Pacemaker read, and read alike. */
+/**
+ * Parses the dates in rules. Only the ISO 8601 forms that pcs and Pacemaker both accept, with the same meaning, are
+ * valid.
+ */
 
-const day = 86_400_000;
+const dayMs = 86_400_000;
 
 export interface RuleDate {
-  /** Milliseconds since 1970. A date without a zone is counted as UTC. */
+  /** Milliseconds since the epoch. A date without a time zone is treated as UTC. */
   readonly time: number;
   readonly hasZone: boolean;
 }
 
-/** Returns undefined if the text is no such date, or names a day or a time that does not exist. */
+/**
+ * Parses an ISO 8601 date with an optional time and zone. Returns undefined if the format is not supported, or if the
+ * day or time does not exist.
+ */
 export function parseRuleDate(text: string): RuleDate | undefined {
   const match = /^([\dW-]+)(?:T([\d:.]+)(Z|[+-][\d:]+)?)?$/.exec(text);
   if (!match) return undefined;
@@ -16,52 +22,63 @@ export function parseRuleDate(text: string): RuleDate | undefined {
   const offset =
     zone === undefined || zone === "Z"
       ? 0
-      : timeOfDay(zone.slice(1)) * (zone.startsWith("-") ? -1 : 1);
-  const time = startOfDay(date) + timeOfDay(clock) - offset;
+      : parseTimeOfDay(zone.slice(1)) * (zone.startsWith("-") ? -1 : 1);
+  const time = parseDay(date) + parseTimeOfDay(clock) - offset;
   return Number.isNaN(time) ? undefined : { time, hasZone: zone !== undefined };
 }
 
-/** Returns NaN for anything but a calendar date, an ordinal date or a week date. */
-function startOfDay(text: string): number {
+/**
+ * Returns midnight UTC of an ISO 8601 calendar date, ordinal date or week date, in milliseconds since the epoch.
+ * Returns NaN for any other text.
+ */
+function parseDay(text: string): number {
   const calendar =
-    numbersIn(text, /^(\d{4})-(\d\d?)-(\d\d?)$/) ??
-    numbersIn(text, /^(\d{4})(\d\d)(\d\d)$/);
+    matchNumbers(text, /^(\d{4})-(\d\d?)-(\d\d?)$/) ??
+    matchNumbers(text, /^(\d{4})(\d\d)(\d\d)$/);
   if (calendar) {
     const [year = 0, month = 0, date = 0] = calendar;
     const time = Date.UTC(year, month - 1, date);
     return new Date(time).getUTCMonth() === month - 1 ? time : NaN;
   }
   // Pacemaker reads "2027-12" as the twelfth day of the year and pcs as December, so three digits are required.
-  const ordinal = numbersIn(text, /^(\d{4})-(\d{3})$/);
+  const ordinal = matchNumbers(text, /^(\d{4})-(\d{3})$/);
   if (ordinal) {
     const [year = 0, date = 0] = ordinal;
     const time = Date.UTC(year, 0, date);
     return new Date(time).getUTCFullYear() === year ? time : NaN;
   }
-  const weekDate = numbersIn(text, /^(\d{4})-W(\d\d)-([1-7])$/);
+  const weekDate = matchNumbers(text, /^(\d{4})-W(\d\d)-([1-7])$/);
   if (!weekDate) return NaN;
   const [year = 0, week = 0, weekday = 0] = weekDate;
   // Week 1 contains January 4, and a week belongs to the year of its Thursday.
-  const fourth = new Date(Date.UTC(year, 0, 4));
+  const januaryFourth = new Date(Date.UTC(year, 0, 4));
   const monday =
-    fourth.getTime() + ((week - 1) * 7 - ((fourth.getUTCDay() + 6) % 7)) * day;
-  return new Date(monday + 3 * day).getUTCFullYear() === year
-    ? monday + (weekday - 1) * day
+    januaryFourth.getTime() +
+    ((week - 1) * 7 - ((januaryFourth.getUTCDay() + 6) % 7)) * dayMs;
+  return new Date(monday + 3 * dayMs).getUTCFullYear() === year
+    ? monday + (weekday - 1) * dayMs
     : NaN;
 }
 
-/** Returns milliseconds since midnight, or NaN. Pacemaker drops fractions of a second. */
-function timeOfDay(text: string): number {
+/**
+ * Parses a time of day to milliseconds since midnight, or NaN if it is invalid. Fractions of a second are dropped, as
+ * Pacemaker does.
+ */
+function parseTimeOfDay(text: string): number {
   const parts =
-    numbersIn(text, /^(\d\d?)(?::(\d\d)(?::(\d\d)(?:\.\d+)?)?)?$/) ??
-    numbersIn(text, /^(\d\d)(\d\d)(?:(\d\d)(?:\.\d+)?)?$/);
+    matchNumbers(text, /^(\d\d?)(?::(\d\d)(?::(\d\d)(?:\.\d+)?)?)?$/) ??
+    matchNumbers(text, /^(\d\d)(\d\d)(?:(\d\d)(?:\.\d+)?)?$/);
   if (!parts) return NaN;
   const [hours = 0, minutes = 0, seconds = 0] = parts;
   const time = ((hours * 60 + minutes) * 60 + seconds) * 1000;
-  return minutes < 60 && seconds < 60 && time <= day ? time : NaN;
+  return minutes < 60 && seconds < 60 && time <= dayMs ? time : NaN;
 }
 
-function numbersIn(text: string, pattern: RegExp): number[] | undefined {
+/**
+ * Returns the pattern's capture groups as numbers, with 0 for an unmatched group, or undefined if the text does not
+ * match.
+ */
+function matchNumbers(text: string, pattern: RegExp): number[] | undefined {
   return pattern
     .exec(text)
     ?.slice(1)

@@ -1,21 +1,25 @@
 /**
- * The language in which pcs takes rules: `#uname eq node-01 or (defined rack and not_defined spare)`. It is read here, so that a
- * mistake is found before any node is asked, and so that a rule in the configuration can be compared with a declared one
- * whichever way either is spelled. Ids are left out.
+ * Parses the rule syntax of pcs, such as `#uname eq node-01 or (defined rack and not_defined spare)`. Parsing locally
+ * finds errors before any node is contacted, and lets a rule in the CIB be compared with a declared rule regardless of
+ * how each is written.
  */
 import type { XmlElement } from "./xml";
 
 const comparisons = ["lt", "gt", "lte", "gte", "eq", "ne"];
 const types = ["string", "integer", "number", "version"];
 
-/** How deep the parentheses of a rule may be nested. Rules are parsed, compared and printed by recursion. */
+/**
+ * The maximum nesting depth of parentheses in a rule. It is limited because rules are parsed, compared and printed
+ * recursively.
+ */
 export const maxRuleDepth = 64;
 
 /**
- * Reads a rule. Keywords may be in any case, as in pcs 0.12. The values are checked by `ruleMistakes`.
+ * Parses a rule in pcs syntax. Keywords are case-insensitive, as in pcs 0.12. Values are not checked here: see
+ * `validateRuleValues`.
  *
- * @returns a `<rule>` without ids
- * @throws Error that says what is wrong with it.
+ * @returns a `<rule>` element without ids
+ * @throws Error that describes the syntax error.
  */
 export function parseRule(text: string): XmlElement {
   if (/["']/.test(text))
@@ -24,129 +28,140 @@ export function parseRule(text: string): XmlElement {
     );
   if (isNestedTooDeep(text))
     throw new Error(`has parentheses nested more than ${maxRuleDepth} deep`);
-  const words = wordsOf(text);
-  let at = 0;
-  const here = (): string =>
-    words[at] === undefined ? "at its end" : `at "${words[at]}"`;
+  const tokens = wordsOf(text);
+  let position = 0;
+  const describePosition = (): string =>
+    tokens[position] === undefined ? "at its end" : `at "${tokens[position]}"`;
   const fail = (expected: string): never => {
-    throw new Error(`is no rule of pcs's ${here()}: expected is ${expected}`);
+    throw new Error(
+      `is no rule of pcs's ${describePosition()}: expected is ${expected}`,
+    );
   };
-  const next = (expected: string): string => words[at++] ?? fail(expected);
-  const keyword = (): string => words[at]?.toLowerCase() ?? "";
-  const is = (...wanted: string[]): boolean => wanted.includes(keyword());
+  const consume = (expected: string): string =>
+    tokens[position++] ?? fail(expected);
+  const peekKeyword = (): string => tokens[position]?.toLowerCase() ?? "";
+  const nextIs = (...keywords: string[]): boolean =>
+    keywords.includes(peekKeyword());
 
-  const attribute = (expected: string): string => {
-    // In upper case these words are also names and values: "state eq OR".
-    if (["(", ")", "and", "or", ...comparisons].includes(words[at] ?? ""))
+  const parseOperand = (expected: string): string => {
+    // Only lower-case operators are reserved here. In upper case they are valid names and values, as in "state eq OR".
+    if (
+      ["(", ")", "and", "or", ...comparisons].includes(tokens[position] ?? "")
+    )
       fail(expected);
-    return next(expected);
+    return consume(expected);
   };
 
-  const pairs = (): Record<string, string> => {
-    const found: Record<string, string> = {};
-    while (/^[a-z]+=./.test(words[at] ?? "")) {
-      const [name = "", ...value] = next("").split("=");
-      found[name] = value.join("=");
+  const parsePairs = (): Record<string, string> => {
+    const pairs: Record<string, string> = {};
+    while (/^[a-z]+=./.test(tokens[position] ?? "")) {
+      const [name = "", ...value] = consume("").split("=");
+      pairs[name] = value.join("=");
     }
-    return Object.keys(found).length > 0
-      ? found
+    return Object.keys(pairs).length > 0
+      ? pairs
       : fail(`NAME=VALUE, such as hours=9-16`);
   };
 
-  const date = (): XmlElement => {
-    const operation = next(`gt, lt or in_range`).toLowerCase();
+  const parseDateExpression = (): XmlElement => {
+    const operation = consume(`gt, lt or in_range`).toLowerCase();
     if (operation === "gt")
-      return element("date_expression", {
+      return createElement("date_expression", {
         operation,
-        start: next("a date, such as 2026-01-01"),
+        start: consume("a date, such as 2026-01-01"),
       });
     if (operation === "lt")
-      return element("date_expression", {
+      return createElement("date_expression", {
         operation,
-        end: next("a date, such as 2026-01-01"),
+        end: consume("a date, such as 2026-01-01"),
       });
     if (operation !== "in_range") {
-      at -= 1;
+      position -= 1;
       fail(`gt, lt or in_range`);
     }
-    const start = is("to") ? undefined : next("a date, or to");
-    if (!is("to")) fail(`to`);
-    at += 1;
+    const start = nextIs("to") ? undefined : consume("a date, or to");
+    if (!nextIs("to")) fail(`to`);
+    position += 1;
     const from = { operation, ...(start === undefined ? {} : { start }) };
-    if (start !== undefined && is("duration")) {
-      at += 1;
-      return element("date_expression", from, [element("duration", pairs())]);
+    if (start !== undefined && nextIs("duration")) {
+      position += 1;
+      return createElement("date_expression", from, [
+        createElement("duration", parsePairs()),
+      ]);
     }
-    return element("date_expression", {
+    return createElement("date_expression", {
       ...from,
-      end: next("a date, such as 2026-01-01"),
+      end: consume("a date, such as 2026-01-01"),
     });
   };
 
-  const term = (): XmlElement => {
-    if (is("(")) {
-      at += 1;
-      const inner = expression();
-      if (!is(")")) fail(`)`);
-      at += 1;
+  const parseTerm = (): XmlElement => {
+    if (nextIs("(")) {
+      position += 1;
+      const inner = parseExpression();
+      if (!nextIs(")")) fail(`)`);
+      position += 1;
       return inner;
     }
-    if (is("defined", "not_defined")) {
-      const operation = next("").toLowerCase();
-      return element("expression", {
-        attribute: attribute("the name of a node attribute"),
+    if (nextIs("defined", "not_defined")) {
+      const operation = consume("").toLowerCase();
+      return createElement("expression", {
+        attribute: parseOperand("the name of a node attribute"),
         operation,
       });
     }
-    if (is("date")) {
-      at += 1;
-      return date();
+    if (nextIs("date")) {
+      position += 1;
+      return parseDateExpression();
     }
-    if (is("date-spec", "date_spec")) {
-      at += 1;
-      return element("date_expression", { operation: "date_spec" }, [
-        element("date_spec", pairs()),
+    if (nextIs("date-spec", "date_spec")) {
+      position += 1;
+      return createElement("date_expression", { operation: "date_spec" }, [
+        createElement("date_spec", parsePairs()),
       ]);
     }
-    const name = attribute(
+    const name = parseOperand(
       `defined, not_defined, date, date-spec, the name of a node attribute or (`,
     );
-    if (!is(...comparisons)) fail(comparisons.join(", "));
-    const operation = next("").toLowerCase();
+    if (!nextIs(...comparisons)) fail(comparisons.join(", "));
+    const operation = consume("").toLowerCase();
     const isTyped =
-      is(...types) && !["and", "or", ")"].includes(words[at + 1] ?? ")");
-    const type = isTyped ? next("").toLowerCase() : undefined;
-    return element("expression", {
+      nextIs(...types) &&
+      !["and", "or", ")"].includes(tokens[position + 1] ?? ")");
+    const type = isTyped ? consume("").toLowerCase() : undefined;
+    return createElement("expression", {
       attribute: name,
       operation,
-      value: attribute("a value"),
+      value: parseOperand("a value"),
       ...(type === undefined ? {} : { type }),
     });
   };
 
-  const expression = (): XmlElement => {
-    const parts = [term()];
-    const operator = keyword();
-    while (is("and", "or")) {
-      if (!is(operator))
+  const parseExpression = (): XmlElement => {
+    const parts = [parseTerm()];
+    const operator = peekKeyword();
+    while (nextIs("and", "or")) {
+      if (!nextIs(operator))
         throw new Error(
           `has "and" and "or" side by side: say by parentheses what belongs together, such as "a eq 1 and (b eq 2 or c eq 3)"`,
         );
-      at += 1;
-      parts.push(term());
+      position += 1;
+      parts.push(parseTerm());
     }
-    return joined(operator === "or" ? "or" : "and", parts);
+    return combineConditions(operator === "or" ? "or" : "and", parts);
   };
 
-  const rule = expression();
-  if (at < words.length) fail(`and, or, or its end`);
+  const rule = parseExpression();
+  if (position < tokens.length) fail(`and, or, or its end`);
   return rule;
 }
 
+/** Splits the text of a rule into words and parentheses. */
 export function wordsOf(text: string): string[] {
   return text.match(/[()]|[^\s()]+/g) ?? [];
 }
 
+/** Whether the parentheses of a rule are nested deeper than `maxRuleDepth`. */
 export function isNestedTooDeep(text: string): boolean {
   let depth = 0;
   for (const character of text) {
@@ -156,7 +171,7 @@ export function isNestedTooDeep(text: string): boolean {
   return false;
 }
 
-function element(
+function createElement(
   name: string,
   attributes: Readonly<Record<string, string>>,
   children: readonly XmlElement[] = [],
@@ -164,8 +179,14 @@ function element(
   return { name, attributes, children };
 }
 
-/** One part stands for itself, and what is joined by the same word is one list. */
-function joined(operator: string, parts: readonly XmlElement[]): XmlElement {
+/**
+ * Combines conditions into one `<rule>` with the given operator. A nested rule is flattened if it has only one
+ * condition or uses the same operator.
+ */
+function combineConditions(
+  operator: string,
+  parts: readonly XmlElement[],
+): XmlElement {
   const flat = parts.flatMap((part) =>
     part.name === "rule" &&
     (part.children.length === 1 || part.attributes["boolean-op"] === operator)
@@ -175,25 +196,30 @@ function joined(operator: string, parts: readonly XmlElement[]): XmlElement {
   const [only] = flat;
   return flat.length === 1 && only!.name === "rule"
     ? only!
-    : element("rule", { "boolean-op": operator }, flat);
+    : createElement("rule", { "boolean-op": operator }, flat);
 }
 
-/** Whether two rules hold in the same cases, as far as their form tells it; ids, scores and roles are not looked at. */
-export function sameRule(one: XmlElement, other: XmlElement): boolean {
-  return JSON.stringify(formOf(one)) === JSON.stringify(formOf(other));
+/** Whether two rules have the same structure after flattening. Ids, scores and roles are ignored. */
+export function sameRule(rule: XmlElement, other: XmlElement): boolean {
+  return (
+    JSON.stringify(canonicalForm(rule)) === JSON.stringify(canonicalForm(other))
+  );
 }
 
-function formOf(part: XmlElement): unknown {
+/**
+ * Returns a value whose JSON text is equal for equivalent rules: flattened, without ids, and with sorted attributes.
+ */
+function canonicalForm(part: XmlElement): unknown {
   if (part.name === "rule") {
-    const rule = joined(
+    const rule = combineConditions(
       part.attributes["boolean-op"] ?? "and",
       part.children.map((inner) =>
-        inner.name === "rule" ? normal(inner) : inner,
+        inner.name === "rule" ? flattenRule(inner) : inner,
       ),
     );
     return [
       rule.children.length > 1 ? rule.attributes["boolean-op"] : "and",
-      rule.children.map(formOf),
+      rule.children.map(canonicalForm),
     ];
   }
   const { id, ...attributes } = part.attributes;
@@ -205,36 +231,45 @@ function formOf(part: XmlElement): unknown {
     Object.entries({ ...implied, ...attributes }).sort(([a], [b]) =>
       a < b ? -1 : 1,
     ),
-    part.children.map(formOf),
+    part.children.map(canonicalForm),
   ];
 }
 
-function normal(rule: XmlElement): XmlElement {
-  return joined(
+function flattenRule(rule: XmlElement): XmlElement {
+  return combineConditions(
     rule.attributes["boolean-op"] ?? "and",
     rule.children.map((inner) =>
-      inner.name === "rule" ? normal(inner) : inner,
+      inner.name === "rule" ? flattenRule(inner) : inner,
     ),
   );
 }
 
-/** The same element with ids, by which pcs would call its parts; `free` gives one that nothing has yet. */
+/**
+ * Returns a copy of a rule in which every element has an id, following the naming scheme of pcs.
+ *
+ * @param uniqueId returns an unused id that is based on the given one
+ */
 export function withIds(
   rule: XmlElement,
   id: string,
-  free: (wanted: string) => string,
+  uniqueId: (wanted: string) => string,
 ): XmlElement {
-  const own = free(id);
+  const elementId = uniqueId(id);
   return {
     ...rule,
-    attributes: { id: own, ...rule.attributes },
+    attributes: { id: elementId, ...rule.attributes },
     children: rule.children.map((part) =>
-      withIds(part, `${own}-${partNames[part.name] ?? part.name}`, free),
+      withIds(
+        part,
+        `${elementId}-${idSuffixes[part.name] ?? part.name}`,
+        uniqueId,
+      ),
     ),
   };
 }
 
-const partNames: Readonly<Record<string, string>> = {
+/** The suffix that pcs appends to the parent's id, by element name. */
+const idSuffixes: Readonly<Record<string, string>> = {
   rule: "rule",
   expression: "expr",
   date_expression: "expr",

@@ -1,13 +1,14 @@
 /**
- * Checks the values in a rule. Location rules are written to the CIB as XML, so pcs never sees them, and Pacemaker's schema
- * takes any text as a date or a range. The checks are those of pcs 0.12 (pcs/lib/cib/rule/validator.py).
+ * Validates the values in a rule. Location rules are written to the CIB as XML, so pcs never validates them, and
+ * Pacemaker's schema accepts any text as a date or a range. The checks match those of pcs 0.12
+ * (pcs/lib/cib/rule/validator.py).
  */
 import { parseRuleDate } from "./ruleDates";
 import { parseRule, wordsOf } from "./ruleLanguage";
 import { descendants, type XmlElement } from "./xml";
 
-/** The lowest and the highest value of each part of a date-spec. */
-const dateSpecParts = new Map<string, readonly [number, number]>([
+/** The minimum and maximum value of each field of a date-spec. */
+const dateSpecLimits = new Map<string, readonly [number, number]>([
   ["years", [0, 9999]],
   ["weekyears", [0, 9999]],
   ["months", [1, 12]],
@@ -20,12 +21,13 @@ const dateSpecParts = new Map<string, readonly [number, number]>([
   ["seconds", [0, 59]],
 ]);
 
-const durationParts = [
+const durationFields = [
   ...["years", "months", "weeks", "days"],
   ...["hours", "minutes", "seconds"],
 ];
 
-const typedValues = new Map<string, readonly [RegExp, string]>([
+/** For each value type of an expression: the pattern of valid values, and their description for error messages. */
+const valueFormats = new Map<string, readonly [RegExp, string]>([
   ["integer", [/^[+-]?\d+$/, "an integer, such as 5"]],
   [
     "number",
@@ -35,27 +37,27 @@ const typedValues = new Map<string, readonly [RegExp, string]>([
 ]);
 
 /**
- * Returns one sentence for each wrong value in a rule.
+ * Returns one error message for each invalid value in a rule.
  *
- * @throws Error if the text does not have the syntax of a rule.
+ * @throws Error if the rule has a syntax error.
  */
 export function ruleMistakes(text: string): string[] {
   return [
-    ...[...descendants(parseRule(text))].flatMap(mistakesIn),
-    ...repeatedParts(text),
+    ...[...descendants(parseRule(text))].flatMap(validateElement),
+    ...findRepeatedFields(text),
   ];
 }
 
-function mistakesIn({ name, attributes }: XmlElement): string[] {
+function validateElement({ name, attributes }: XmlElement): string[] {
   switch (name) {
     case "expression":
-      return valueMistakes(attributes);
+      return validateTypedValue(attributes);
     case "date_expression":
-      return dateMistakes(attributes);
+      return validateDates(attributes);
     case "date_spec":
-      return Object.entries(attributes).flatMap(dateSpecMistakes);
+      return Object.entries(attributes).flatMap(validateDateSpecField);
     case "duration":
-      return Object.entries(attributes).flatMap(durationMistakes);
+      return Object.entries(attributes).flatMap(validateDurationField);
     default:
       return [];
   }
@@ -63,12 +65,12 @@ function mistakesIn({ name, attributes }: XmlElement): string[] {
 
 type Attributes = XmlElement["attributes"];
 
-function valueMistakes({ type = "", value = "" }: Attributes): string[] {
-  const [pattern, expected] = typedValues.get(type) ?? [];
+function validateTypedValue({ type = "", value = "" }: Attributes): string[] {
+  const [pattern, expected] = valueFormats.get(type) ?? [];
   return pattern && !pattern.test(value) ? [`${value} is not ${expected}`] : [];
 }
 
-function dateMistakes({ start, end }: Attributes): string[] {
+function validateDates({ start, end }: Attributes): string[] {
   const invalid = [start, end].filter(
     (text) => text !== undefined && !parseRuleDate(text),
   );
@@ -79,18 +81,18 @@ function dateMistakes({ start, end }: Attributes): string[] {
     );
   const [from, to] = [start, end].map((text) => parseRuleDate(text ?? ""));
   if (!from || !to) return [];
-  // A date without a zone may be in the nodes' zone, which is at most 14 hours from UTC.
-  const margin = from.hasZone === to.hasZone ? 0 : 14 * 3_600_000;
-  return from.time >= to.time + margin
+  // A date without a zone may be in the nodes' time zone, which is at most 14 hours from UTC.
+  const marginMs = from.hasZone === to.hasZone ? 0 : 14 * 3_600_000;
+  return from.time >= to.time + marginMs
     ? [`the range starts at ${start}, which is not before its end, ${end}`]
     : [];
 }
 
-function dateSpecMistakes([name, value]: [string, string]): string[] {
-  const limits = dateSpecParts.get(name);
+function validateDateSpecField([name, value]: [string, string]): string[] {
+  const limits = dateSpecLimits.get(name);
   if (!limits)
     return [
-      `date-spec has no part ${name}: it has ${[...dateSpecParts.keys()].join(", ")}`,
+      `date-spec has no part ${name}: it has ${[...dateSpecLimits.keys()].join(", ")}`,
     ];
   const [lowest, highest] = limits;
   const bounds = value.split("-").map(Number);
@@ -105,26 +107,31 @@ function dateSpecMistakes([name, value]: [string, string]): string[] {
   const [from = 0, to] = bounds;
   if (to === undefined || from < to) return [];
   if (from === to) return [`${name}=${value} must be written ${name}=${from}`];
-  const range = (first: number, last: number): string =>
+  const formatRange = (first: number, last: number): string =>
     `date-spec ${name}=${first === last ? first : `${first}-${last}`}`;
   return [
     `${name}=${value} must go from the lower number to the higher one` +
       (name.endsWith("years")
         ? ""
-        : `: to wrap around, write (${range(from, highest)} or ${range(lowest, to)})`),
+        : `: to wrap around, write (${formatRange(from, highest)} or ${formatRange(lowest, to)})`),
   ];
 }
 
-function durationMistakes([name, value]: [string, string]): string[] {
-  if (!durationParts.includes(name))
-    return [`duration has no part ${name}: it has ${durationParts.join(", ")}`];
+function validateDurationField([name, value]: [string, string]): string[] {
+  if (!durationFields.includes(name))
+    return [
+      `duration has no part ${name}: it has ${durationFields.join(", ")}`,
+    ];
   return /^\+?\d+$/.test(value) && Number(value) > 0
     ? []
     : [`${name}=${value} in a duration must be a whole number above 0`];
 }
 
-/** An XML element holds a name once, so repeated parts show only in the text. */
-function repeatedParts(text: string): string[] {
+/**
+ * Reports fields that occur twice in one date-spec or duration. This check needs the rule's text, because the parsed
+ * element keeps only one attribute per name.
+ */
+function findRepeatedFields(text: string): string[] {
   const mistakes: string[] = [];
   let seen: Set<string> | undefined;
   for (const word of wordsOf(text)) {

@@ -1,20 +1,21 @@
+/** Formats `<rule>` elements in the rule syntax of pcs. */
 import { child, type XmlElement } from "./xml";
 
-/** The whole rule in pcs's own language, as its `resource defaults config` prints it. */
+/** Formats a rule in pcs syntax, the way `pcs resource defaults config` prints it. */
 export function spellRule({ attributes, children }: XmlElement): string {
   const operator = attributes["boolean-op"] === "or" ? " or " : " and ";
-  return children.map(expressionText).join(operator);
+  return children.map(formatCondition).join(operator);
 }
 
-function expressionText(part: XmlElement): string {
+function formatCondition(part: XmlElement): string {
   const { attributes } = part;
   switch (part.name) {
     case "rule":
       return `(${spellRule(part)})`;
     case "expression":
       return /defined$/.test(attributes.operation ?? "")
-        ? joined(attributes.operation, attributes.attribute)
-        : joined(
+        ? joinWords(attributes.operation, attributes.attribute)
+        : joinWords(
             attributes.attribute,
             attributes.operation,
             attributes.type,
@@ -23,59 +24,62 @@ function expressionText(part: XmlElement): string {
               : attributes.value,
           );
     case "date_expression":
-      return dateText(part);
+      return formatDateExpression(part);
     case "op_expression":
-      return joined(
+      return joinWords(
         ...["op", attributes.name],
         attributes.interval && `interval=${attributes.interval}`,
       );
     case "rsc_expression":
-      return `resource ${[attributes.class, attributes.provider, attributes.type].map((one) => one ?? "").join(":")}`;
+      return `resource ${[attributes.class, attributes.provider, attributes.type].map((field) => field ?? "").join(":")}`;
     default:
       return part.name;
   }
 }
 
-function dateText(part: XmlElement): string {
+function formatDateExpression(part: XmlElement): string {
   const { operation, start, end } = part.attributes;
   if (operation === "date_spec")
-    return joined("date-spec", pairs(child(part, "date_spec")));
+    return joinWords("date-spec", formatPairs(child(part, "date_spec")));
   if (operation !== "in_range")
-    return joined("date", operation, spelled(start), spelled(end));
+    return joinWords("date", operation, compactDate(start), compactDate(end));
   const duration = child(part, "duration");
-  return joined(
-    ...["date in_range", spelled(start), "to", spelled(end)],
-    duration && `duration ${pairs(duration)}`,
+  return joinWords(
+    ...["date in_range", compactDate(start), "to", compactDate(end)],
+    duration && `duration ${formatPairs(duration)}`,
   );
 }
 
-function pairs(element: XmlElement | undefined): string {
+function formatPairs(element: XmlElement | undefined): string {
   return Object.entries(element?.attributes ?? {})
     .filter(([name]) => name !== "id")
-    .sort(([one], [other]) => (one < other ? -1 : 1))
+    .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([name, value]) => `${name}=${value}`)
     .join(" ");
 }
 
-function spelled(date: string | undefined): string | undefined {
+/**
+ * Removes the spaces from a date so that it is one word: "2026-01-01 12:00 +01:00" becomes "2026-01-01T12:00+01:00".
+ */
+function compactDate(date: string | undefined): string | undefined {
   return date?.replace(/\s*([TZ:.+-])\s*/g, "$1").replace(/\s+/, "T");
 }
 
-function joined(...words: (string | undefined)[]): string {
+function joinWords(...words: (string | undefined)[]): string {
   return words.filter((word) => word !== undefined && word !== "").join(" ");
 }
 
-/** Whether two texts are the same rule, as far as blanks and the case of words of the language go. */
+/** Whether two rule texts are equal, ignoring differences in white space and in the case of "and" and "or". */
 export function sameSpelling(
-  one: string | undefined,
-  other: string | undefined,
+  left: string | undefined,
+  right: string | undefined,
 ): boolean {
-  const plain = (text: string | undefined) =>
+  const normalize = (text: string | undefined) =>
     text
       ?.trim()
       .replace(/\s+/g, " ")
       .replace(/\( /g, "(")
       .replace(/ \)/g, ")")
       .replace(/ (and|or) /gi, (word) => word.toLowerCase());
-  return plain(one) === plain(other);
+  return normalize(left) === normalize(right);
 }

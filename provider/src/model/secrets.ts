@@ -1,25 +1,28 @@
-/** What in a configuration may be a secret: it stands in no program, and in no comment of one. */
+/**
+ * Detects values in a CIB that may be secrets, so that they appear neither in a generated program nor in its comments.
+ */
 import { isSecretName } from "../common/secretNames";
 
-/** What a secret is called within a value, such as MYSQL_PWD. */
-const word =
+/** Matches the words that indicate a secret inside a value, such as "PWD" in MYSQL_PWD. */
+const secretWordPattern =
   "(pass|pwd|secret|token|community|(api|access|account|private)[-_]?key)";
 
-/** Values that hold one among others. */
-const patterns = [
+/** Patterns of values that have a secret embedded in other text. */
+const embeddedSecretPatterns = [
   // "username=mail,password=...", "-e MYSQL_PWD=...", '{ "api-key": "..." }'
-  new RegExp(`${word}\\w*["']?\\s*[=:]`, "i"),
+  new RegExp(`${secretWordPattern}\\w*["']?\\s*[=:]`, "i"),
   // "--db-password ..."
-  new RegExp(`(^|\\s)-[\\w-]*${word}[\\w-]*\\s+\\S`, "i"),
-  // "-e ENCRYPTION_KEY=...", "?sig=...", but no path of a key's file
+  new RegExp(`(^|\\s)-[\\w-]*${secretWordPattern}[\\w-]*\\s+\\S`, "i"),
+  // "-e ENCRYPTION_KEY=..." or "?sig=...", unless the value is the path of a key file
   /([-_]key|[?&](key|sig|auth))["']?\s*[=:]\s*["']?[^\s/"']/i,
   // "https://name:...@host"
   /:\/\/[^/\s]*:[^/\s]*@/,
-  // Servers that are named otherwise: "name:...@tcp(host)/db", "sip:name:...@host", "jdbc:oracle:thin:name/...@host"
+  // Connection strings that are not URLs: "name:...@tcp(host)/db", "sip:name:...@host",
+  // "jdbc:oracle:thin:name/...@host"
   /:[^\s/@]*@(tcp|unix)\(|\bsips?:[^\s:@]+:[^\s@]*@|:thin:[^\s/]+\/[^\s@]*@/i,
   // Samba's "-U name%..." and "username=name%..."
   /(-U|--user|\buser(name)?)[\s=]*[^\s,%]+%[^\s,]/,
-  // Whoever knows the address may write there.
+  // Webhook URLs: anyone who knows the URL can post to it.
   /\/\/hooks\.|\/webhooks?\b/i,
   // "Authorization: Basic ..."
   /\b(authorization["']?\s*[:=]|bearer\s)\s*\S/i,
@@ -28,18 +31,20 @@ const patterns = [
   /(^|\s)-y\s*["']?([\w-]+:)?[^\s:]+:[^\s:]/,
   // "DB_PW=..."
   /(^|[\s_-])pw\s*[=:]\s*\S/i,
-  // "--auth name:...", and no user with a group, both as numbers
+  // "--auth name:...", but not a numeric user and group such as "--user 1000:1000"
   /(^|\s)(-u|--user|--auth)[\s=]+[^\s:]+:[^\s/\d]/,
-  // "-p ...", where it is no port, path or variable: agents are given the options of a program without its name
+  // "-p ...", unless the value is a port, path or variable. Agents take a program's arguments without the program's
+  // name, so this pattern cannot depend on that name.
   /(^|\s)-p\s+(?!["']?([[/.$]|[\d.:-]+(\/(tcp|udp|sctp))?(["'\s]|$)))\S/,
-  // Programs that are given one by a single letter.
+  // Programs that take a password through a single-letter option.
   /\b((mysql|mariadb|sshpass)\w*\s(.*\s)?-p|curl\s(.*\s)?(-u|--user)|ldap\w+\s(.*\s)?-w|redis-cli\s(.*\s)?-a)/,
   /\b((ipmitool|sqlcmd|isql|tsql)\s(.*\s)?-P|snmp\w+\s(.*\s)?-[cAX]|sqlplus\s(.*\s)?[^\s/]+\/[^\s/])/,
 ];
 
 /**
- * Whether an option or an attribute of that name holds one. The classes mark fewer names: another one of theirs would change what
- * stands in old states. Here are the keys of clouds too, that of IPMI 2.0, and what Erlang's nodes know each other by.
+ * Whether an option or attribute with this name holds a secret. Beyond `isSecretName`, this matches cloud API keys, the
+ * IPMI 2.0 Kg key and Erlang cookies. The resource classes keep the shorter list of `isSecretName`, because marking
+ * more names as secret would change existing Pulumi states.
  */
 export function isSecretOption(name: string): boolean {
   return (
@@ -50,27 +55,29 @@ export function isSecretOption(name: string): boolean {
   );
 }
 
+/** Whether the value appears to have a password, token or key embedded in it. */
 export function holdsSecret(value: unknown): boolean {
-  return patterns.some((pattern) => pattern.test(String(value)));
+  return embeddedSecretPatterns.some((pattern) => pattern.test(String(value)));
 }
 
 /**
- * Whether an input is one, by its name or by what it holds: options of mounts and addresses of servers have passwords in them.
+ * Whether an input is a secret, judging by its name or its value. The value matters because mount options and server
+ * URLs can contain passwords.
  *
- * @param within the input that it is a part of
+ * @param parentInput the name of the input that contains this one, such as "options"
  */
 export function isSecret(
   name: string,
   value: unknown,
-  within: string | undefined,
+  parentInput: string | undefined,
 ): boolean {
-  return within === "options" || within === "attributes"
+  return parentInput === "options" || parentInput === "attributes"
     ? isSecretOption(name) || holdsSecret(value)
-    : // Names of agents and of programs are none, whatever words are in them.
+    : // Agent names and program paths are never secrets, even if they contain a word such as "token".
       !["agent", "path"].includes(name) && holdsSecret(value);
 }
 
-/** Names and values for a comment. */
+/** Formats values as "name=value" pairs for a comment in a generated program, with secrets masked. */
 export function pairsInWords(values: Readonly<Record<string, string>>): string {
   return Object.entries(values)
     .map(([name, value]) =>

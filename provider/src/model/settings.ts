@@ -1,30 +1,33 @@
-/** What stands in the configuration beside resources: sets of names and values, with or without a rule. */
+/**
+ * Reads the name-value sets of a CIB that do not belong to a resource, such as cluster properties and node attributes.
+ */
 import type { Cib } from "./cib";
 import { inPrecedence, parseScore } from "./score";
 import { child, children, parseXml, type XmlElement } from "./xml";
 
 const configurations = new WeakMap<Cib, XmlElement>();
 
-/** The CIB's `<configuration>`. */
+/** Returns the CIB's `<configuration>` element. The result is cached for each `Cib` object. */
 export function configurationOf(cib: Cib): XmlElement {
-  const known = configurations.get(cib);
-  if (known) return known;
-  const found = child(parseXml(cib.text), "configuration")!;
-  configurations.set(cib, found);
-  return found;
+  const cached = configurations.get(cib);
+  if (cached) return cached;
+  const configuration = child(parseXml(cib.text), "configuration")!;
+  configurations.set(cib, configuration);
+  return configuration;
 }
 
-/** One set of names and values. */
+/** A set of `<nvpair>` elements, such as a `<cluster_property_set>` or `<instance_attributes>`. */
 export interface SettingSet {
   readonly id: string;
   readonly element: XmlElement;
-  /** Whether it holds only while its rule does. */
+  /** Whether the set has a rule, and so applies only while that rule is satisfied. */
   readonly isRuled: boolean;
   readonly values: Readonly<Record<string, string>>;
-  /** By name: the id of the pair that holds it. */
+  /** Maps each name to the id of its `<nvpair>`. */
   readonly ids: Readonly<Record<string, string>>;
 }
 
+/** Parses a set of `<nvpair>` elements. If a name occurs twice, the first value wins. */
 export function readSet(element: XmlElement): SettingSet {
   const values: Record<string, string> = {};
   const ids: Record<string, string> = {};
@@ -43,27 +46,30 @@ export function readSet(element: XmlElement): SettingSet {
   };
 }
 
-/** The set that counts before all others, whatever their scores: Pacemaker makes it itself. */
+/**
+ * The id of the cluster property set that Pacemaker creates itself. It takes precedence over all other sets, regardless
+ * of their scores.
+ */
 export const firstPropertySet = "cib-bootstrap-options";
 
-/** The sets of the cluster's properties, the one that counts first leading. */
+/** Returns the cluster property sets, highest precedence first. */
 export function propertySets(cib: Cib): SettingSet[] {
-  const found = children(
+  const sets = children(
     child(configurationOf(cib), "crm_config"),
     "cluster_property_set",
   );
-  const isFirst = ({ attributes }: XmlElement) =>
+  const isBootstrapSet = ({ attributes }: XmlElement) =>
     attributes.id === firstPropertySet;
   return [
-    ...found.filter(isFirst),
+    ...sets.filter(isBootstrapSet),
     ...inPrecedence(
-      found.filter((set) => !isFirst(set)),
+      sets.filter((set) => !isBootstrapSet(set)),
       ({ attributes }) => parseScore(attributes.score),
     ),
   ].map(readSet);
 }
 
-/** What holds at all times, of sets in their order: those under a rule are left out. */
+/** Returns the values that always apply: sets with a rule are skipped, and the first set that defines a name wins. */
 export function valuesOf(sets: readonly SettingSet[]): Record<string, string> {
   const values: Record<string, string> = {};
   for (const set of sets)
@@ -73,28 +79,28 @@ export function valuesOf(sets: readonly SettingSet[]): Record<string, string> {
   return values;
 }
 
-/** What the configuration says of a node. */
+/** The permanent attributes and the utilization of a node in the CIB. */
 export interface NodeSettings {
   readonly id: string;
-  /** The sets of its attributes, the one that counts first leading. */
+  /** The sets of node attributes, highest precedence first. */
   readonly attributes: readonly SettingSet[];
-  /** The sets of what it has for resources. */
+  /** The sets of utilization attributes (the node's capacity), highest precedence first. */
   readonly utilization: readonly SettingSet[];
 }
 
-/** A node by its name; undefined where the configuration has none of that name. */
+/** Returns the settings of the node with this name, or undefined if `<nodes>` has no such node. */
 export function nodeSettings(cib: Cib, name: string): NodeSettings | undefined {
-  const found = children(child(configurationOf(cib), "nodes"), "node").find(
+  const node = children(child(configurationOf(cib), "nodes"), "node").find(
     ({ attributes }) => (attributes.uname ?? attributes.id) === name,
   );
-  if (!found) return undefined;
-  const sets = (setName: string) =>
-    inPrecedence(children(found, setName), ({ attributes }) =>
+  if (!node) return undefined;
+  const readSets = (setName: string) =>
+    inPrecedence(children(node, setName), ({ attributes }) =>
       parseScore(attributes.score),
     ).map(readSet);
   return {
-    id: found.attributes.id ?? "",
-    attributes: sets("instance_attributes"),
-    utilization: sets("utilization"),
+    id: node.attributes.id ?? "",
+    attributes: readSets("instance_attributes"),
+    utilization: readSets("utilization"),
   };
 }

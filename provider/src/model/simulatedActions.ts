@@ -1,14 +1,18 @@
+/** Parses the actions of a transition from the XML output of crm_simulate. */
 import { withoutInstance } from "./simulatedStatus";
 import { resourcesOf, type ResourceStatus } from "./status";
 import { child, children, parseXml, type XmlElement } from "./xml";
 
-/** Something that the cluster would do. */
+/** An action that the scheduler would perform on a resource. */
 export interface SimulatedAction {
-  /** Of a clone, what it is made of: an instance ("ID:0") has no name of its own in the configuration. */
+  /**
+   * The resource id. For a clone instance ("ID:0"), this is the id of the cloned resource, because instances have no id
+   * in the configuration.
+   */
   readonly resource: string;
   /**
-   * "start", "stop", "restart", "move", ...: crm_simulate's words, in lower case. "delete": a node forgets what it
-   * remembers of a resource that is no longer in the configuration.
+   * The action as crm_simulate names it, in lower case: "start", "stop", "restart", "move", and so on. "delete" means
+   * that a node clears the history of a resource that is no longer in the configuration.
    */
   readonly action: string;
   readonly node?: string;
@@ -19,9 +23,10 @@ export interface SimulatedAction {
 }
 
 /**
- * Reads the actions out of `crm_simulate --simulate --output-as=xml`. An empty list: the cluster would do nothing.
+ * Parses the actions from the output of `crm_simulate --simulate --output-as=xml`. An empty list means that the cluster
+ * would do nothing.
  *
- * @throws Error when the text is not crm_simulate's.
+ * @throws Error if the text is not crm_simulate output.
  */
 export function parseSimulation(text: string): SimulatedAction[] {
   const root = parseXml(text);
@@ -32,27 +37,28 @@ export function parseSimulation(text: string): SimulatedAction[] {
     ...children(actions, "rsc_action").map(({ attributes }) => ({
       resource: withoutInstance(attributes.resource ?? ""),
       action: (attributes.action ?? "").toLowerCase(),
-      ...optional("node", attributes.node),
-      ...optional("source", attributes.source),
-      ...optional("target", attributes.dest),
-      ...optional("reason", attributes.reason),
+      ...optionalProperty("node", attributes.node),
+      ...optionalProperty("source", attributes.source),
+      ...optionalProperty("target", attributes.dest),
+      ...optionalProperty("reason", attributes.reason),
       blocked: attributes.blocked === "true",
     })),
-    ...deletions(child(root, "transition")),
+    ...parseHistoryDeletions(child(root, "transition")),
   ];
 }
 
-/** What the cluster would still do, and what runs where, at one and the same moment. */
+/** The actions that the scheduler still plans, and the status of the resources at the same moment. */
 export interface Plans {
   readonly actions: readonly SimulatedAction[];
   readonly resources: ReadonlyMap<string, ResourceStatus>;
 }
 
 /**
- * Reads the same, and what it started from. The two belong together: of an operation under way, such as the stop of a restart,
- * nothing stands among the actions any more, but in the role of its resource.
+ * Parses the planned actions and the initial resource status from one output of crm_simulate. Both are needed: an
+ * operation in progress, such as the stop of a restart, is no longer listed as an action and shows only in the role of
+ * its resource.
  *
- * @throws Error when the text is not crm_simulate's.
+ * @throws Error if the text is not crm_simulate output.
  */
 export function parsePlans(text: string): Plans {
   const status = child(parseXml(text), "cluster_status");
@@ -62,19 +68,25 @@ export function parsePlans(text: string): Plans {
   };
 }
 
-/** Where nothing but a memory goes, there is a step of the transition, and no action above it. */
-function deletions(transition: XmlElement | undefined): SimulatedAction[] {
+/**
+ * Returns the steps that clear the history of deleted resources. crm_simulate lists these only under `<transition>`,
+ * not under `<actions>`.
+ */
+function parseHistoryDeletions(
+  transition: XmlElement | undefined,
+): SimulatedAction[] {
   return children(transition, "rsc_action")
     .filter(({ attributes }) => attributes.op === "delete")
     .map(({ attributes }) => ({
       resource: withoutInstance(attributes.resource ?? ""),
       action: "delete",
-      ...optional("node", attributes.node),
+      ...optionalProperty("node", attributes.node),
       blocked: false,
     }));
 }
 
-function optional<Key extends string>(
+/** Returns `{ [key]: value }`, or an empty object if the value is undefined. */
+function optionalProperty<Key extends string>(
   key: Key,
   value: string | undefined,
 ): Partial<Record<Key, string>> {

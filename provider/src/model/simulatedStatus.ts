@@ -1,43 +1,51 @@
+/** Parses node states, resource instances and allocation scores from the XML output of crm_simulate. */
 import { child, children, descendants, parseXml, type XmlElement } from "./xml";
 import { parseScore } from "./score";
 import { nodesIn } from "./status";
 
-/** One instance of a resource, as crm_simulate sees it now. */
+/** The state of one instance of a resource, as reported by crm_simulate. */
 export interface Instance {
   /** "Started", "Stopped", "Promoted" ("Master" before Pacemaker 3.0), ... */
   readonly role: string;
   readonly nodes: readonly string[];
-  /** The node that was shut down while it ran there, and to which it is bound (shutdown-lock). */
+  /**
+   * The node to which `shutdown-lock` binds the instance, because the node was shut down while the instance ran on it.
+   */
   readonly lockedTo?: string;
 }
 
-/** A node, as far as it decides whether anything can start there. */
+/** The state of a node that determines whether resources can start on it. */
 export interface SimulatedNode {
   readonly name: string;
   readonly online: boolean;
   readonly pending: boolean;
   readonly standby: boolean;
-  /** In standby because of a failure whose operation says on-fail=standby. */
+  /** Whether the node is in standby because an operation with on-fail=standby failed. */
   readonly standbyOnFail: boolean;
   readonly maintenance: boolean;
   readonly unclean: boolean;
   readonly shutdown: boolean;
 }
 
-/** What Pacemaker computed from the configuration and the status of one moment. */
+/** The cluster state and the allocation scores that the scheduler computed from one CIB. */
 export interface Simulated {
   readonly nodes: readonly SimulatedNode[];
   readonly instances: ReadonlyMap<string, readonly Instance[]>;
-  /** By resource, then by node. A node that is missing was not even considered. */
+  /**
+   * The allocation scores by resource id, then by node name. A node is missing if the scheduler did not consider it for
+   * the resource.
+   */
   readonly scores: ReadonlyMap<string, ReadonlyMap<string, number>>;
 }
 
 /**
- * Reads what `crm_simulate --live-check --run --show-scores --output-as=xml` prints. Of several scores of one resource
- * and node the lowest counts: members of a group are listed before and after the others' places are known. Of a clone's
- * instances the highest does: each is kept from the nodes that others have taken, and one too many from all of them.
+ * Parses the output of `crm_simulate --live-check --run --show-scores --output-as=xml`.
  *
- * @throws Error when the text is not crm_simulate's.
+ * If a resource has several scores for one node, the lowest is used: group members are listed both before and after the
+ * other members are placed. Among the instances of a clone, the highest is used: each instance is banned from the nodes
+ * that other instances occupy, and a surplus instance is banned from all nodes.
+ *
+ * @throws Error if the text is not crm_simulate output.
  */
 export function parseSimulated(text: string): Simulated {
   const root = parseXml(text);
@@ -45,80 +53,84 @@ export function parseSimulated(text: string): Simulated {
   if (!status || !child(root, "actions"))
     throw new Error(`expected crm_simulate's actions, found <${root.name}>`);
   return {
-    nodes: nodesIn(status).map(nodeOf),
-    instances: instancesOf(child(status, "resources")),
-    scores: scoresIn(child(root, "allocations")),
+    nodes: nodesIn(status).map(parseNode),
+    instances: parseInstances(child(status, "resources")),
+    scores: parseAllocationScores(child(root, "allocations")),
   };
 }
 
 type Scores = Map<string, Map<string, number>>;
 
-function scoresIn(allocations: XmlElement | undefined): Scores {
-  const instances: Scores = new Map();
+function parseAllocationScores(allocations: XmlElement | undefined): Scores {
+  const instanceScores: Scores = new Map();
   for (const weight of children(allocations, "node_weight")) {
     const { id = "", node = "", score } = weight.attributes;
-    note(instances, id, node, parseScore(score), Math.min);
+    recordScore(instanceScores, id, node, parseScore(score), Math.min);
   }
   const scores: Scores = new Map();
-  for (const [id, nodes] of instances)
+  for (const [id, nodes] of instanceScores)
     for (const [node, score] of nodes)
-      note(scores, withoutInstance(id), node, score, Math.max);
+      recordScore(scores, withoutInstance(id), node, score, Math.max);
   return scores;
 }
 
-function note(
+/** Records the score of a resource on a node. If a score is already recorded, `choose` selects which one to keep. */
+function recordScore(
   scores: Scores,
   id: string,
   node: string,
   score: number,
-  choose: (one: number, other: number) => number,
+  choose: (recorded: number, added: number) => number,
 ): void {
   const nodes = scores.get(id) ?? new Map<string, number>();
   scores.set(id, nodes);
   nodes.set(node, choose(nodes.get(node) ?? score, score));
 }
 
-function nodeOf({ attributes }: XmlElement): SimulatedNode {
-  const says = (name: string) => attributes[name] === "true";
+function parseNode({ attributes }: XmlElement): SimulatedNode {
+  const isSet = (name: string) => attributes[name] === "true";
   return {
     name: attributes.name ?? "",
-    online: says("online"),
-    pending: says("pending"),
-    standby: says("standby"),
-    standbyOnFail: says("standby_onfail"),
-    maintenance: says("maintenance"),
-    unclean: says("unclean"),
-    shutdown: says("shutdown"),
+    online: isSet("online"),
+    pending: isSet("pending"),
+    standby: isSet("standby"),
+    standbyOnFail: isSet("standby_onfail"),
+    maintenance: isSet("maintenance"),
+    unclean: isSet("unclean"),
+    shutdown: isSet("shutdown"),
   };
 }
 
-function instancesOf(
+function parseInstances(
   resources: XmlElement | undefined,
 ): Map<string, readonly Instance[]> {
   const instances = new Map<string, Instance[]>();
-  for (const found of resources ? descendants(resources) : []) {
-    if (found.name !== "resource") continue;
-    const { id = "", role = "", locked_to: lockedTo } = found.attributes;
-    const known = instances.get(withoutInstance(id)) ?? [];
-    instances.set(withoutInstance(id), known);
-    known.push({
+  for (const element of resources ? descendants(resources) : []) {
+    if (element.name !== "resource") continue;
+    const { id = "", role = "", locked_to: lockedTo } = element.attributes;
+    const resourceInstances = instances.get(withoutInstance(id)) ?? [];
+    instances.set(withoutInstance(id), resourceInstances);
+    resourceInstances.push({
       role,
-      nodes: children(found, "node").map((node) => node.attributes.name ?? ""),
+      nodes: children(element, "node").map(
+        (node) => node.attributes.name ?? "",
+      ),
       ...(lockedTo === undefined ? {} : { lockedTo }),
     });
   }
   return instances;
 }
 
-/** An instance of a clone is "ID:0". */
+/** Removes the instance number from the id of a clone instance: "ID:0" becomes "ID". */
 export function withoutInstance(id: string): string {
   return id.replace(/:\d+$/, "");
 }
 
 /**
- * Reads from `crm_simulate --simulate --output-as=xml` what would run where in the end.
+ * Returns the instances of each resource as they would be after the transition, from the output of `crm_simulate
+ * --simulate --output-as=xml`.
  *
- * @throws Error when the text is not crm_simulate's.
+ * @throws Error if the text is not crm_simulate output.
  */
 export function parseOutcome(
   text: string,
@@ -127,5 +139,5 @@ export function parseOutcome(
   const revised = child(root, "revised_cluster_status");
   if (!revised)
     throw new Error(`expected crm_simulate's outcome, found <${root.name}>`);
-  return instancesOf(child(revised, "resources"));
+  return parseInstances(child(revised, "resources"));
 }

@@ -1,34 +1,48 @@
+/**
+ * Defines the marks (our own meta attributes) that record unfinished changes to a primitive in the CIB, and builds the
+ * commands that set and clear them.
+ */
 import type { Cib, Primitive } from "./cib";
 import { clearMeta, type PcsCommand } from "../pcs/commands";
 import { indexBy, type Lookup } from "./lookup";
 import { setMarks } from "./cibEdits";
 
 /**
- * A staged resource stands in the configuration, but waits for somebody of ours to start it. Pacemaker has one way to say
- * "stopped", target-role=Stopped, and so has the operator (`pcs resource disable`): this mark tells the two apart.
- * Its value is the id of who will start the resource: its group; or a resource, itself or the one before it, that was
- * stopped for a moment to be changed.
+ * The meta attribute that marks a resource as held stopped by this provider, which will start it later. The provider
+ * and an operator (`pcs resource disable`) both stop resources with target-role=Stopped, and this mark tells the two
+ * apart.
+ *
+ * The value is the id of the object that the resource waits for: its group, or a resource (itself or an earlier group
+ * member) that was stopped briefly for a change. It can also be a comma-separated list of ids: see waitingMark.ts.
  */
 export const stagedMark = "pulumi-staged";
 
 /**
- * A member that is declared for another place stays where it is until its group lets it go, or its new group takes it.
- * The value is the new group's id, or its own where it is to stand alone. It says nothing of whether it runs.
+ * The meta attribute that marks a group member as declared in another group, or in none. The member stays in its
+ * current group until that group releases it or the new group takes it. The value is the id of the new group, or the
+ * member's own id if it will be standalone. The mark does not affect whether the resource runs.
  */
 export const movingMark = "pulumi-moves-to";
 
 /**
- * A service that ran on every node is to run on one: Pacemaker is told to stop the others and to leave that one alone, until
- * it has. The value is the id of its group.
+ * The meta attribute that marks a service during a change from hot to cold standby. It is set until Pacemaker has
+ * stopped the service on all nodes but one, where the service keeps running. The value is the id of the service's
+ * group.
  */
 export const narrowingMark = "pulumi-leaves-others";
 
-/** What says so to Pacemaker, from 2.1.3 on; before, it stops all and starts one. */
+/**
+ * Returns the meta attributes for a change from hot to cold standby, which make Pacemaker stop only the surplus
+ * instances. Before version 2.1.3, Pacemaker stops all instances and then starts one.
+ */
 export function narrowingMeta(group: string): Record<string, string> {
   return { "multiple-active": "stop_unexpected", [narrowingMark]: group };
 }
 
-/** Takes that away again from those of the resources that carry it. */
+/**
+ * Returns the commands that remove the meta attributes of `hotToColdMeta` from those of the given resources that have
+ * them.
+ */
 export function narrowed(cib: Cib, ids: readonly string[]): PcsCommand[] {
   const marked = ids.filter(
     (id) => narrowingMark in (cib.primitives.get(id)?.meta ?? {}),
@@ -47,16 +61,19 @@ interface WithMeta {
   readonly meta: Readonly<Record<string, string>>;
 }
 
-/** The meta attributes of a resource that waits for its group. */
+/** Returns the meta attributes that hold a resource stopped until the given group or other object starts it. */
 export function stagedMeta(group: string): Record<string, string> {
   return { "target-role": "Stopped", [stagedMark]: group };
 }
 
-/** Takes our marks away from those that carry them, and the role with them. */
-export function unstage(staged: readonly string[]): PcsCommand[] {
-  return staged.length > 0
+/**
+ * Returns the commands that let held-stopped resources start. They remove the `pulumi-staged` and `pulumi-moves-to`
+ * marks, and the target-role that was set together with `pulumi-staged`.
+ */
+export function unstage(ids: readonly string[]): PcsCommand[] {
+  return ids.length > 0
     ? [
-        clearMeta(staged, [stagedMark, movingMark], {
+        clearMeta(ids, [stagedMark, movingMark], {
           name: "target-role",
           besides: stagedMark,
         }),
@@ -64,18 +81,21 @@ export function unstage(staged: readonly string[]): PcsCommand[] {
     : [];
 }
 
-/** Members have come where they were declared to be: those that are staged start, and an operator's role stays. */
+/**
+ * Returns the commands that clear the marks of members that are now in their declared group. Members that the provider
+ * held stopped start. A target-role that an operator set is kept.
+ */
 export function arrive(cib: Cib, members: readonly string[]): PcsCommand[] {
-  const found = members.flatMap((id) => cib.primitives.get(id) ?? []);
-  const unmarked = found.filter(
-    (one) => !isStaged(one) && movingMark in one.meta,
+  const primitives = members.flatMap((id) => cib.primitives.get(id) ?? []);
+  const movedOnly = primitives.filter(
+    (primitive) => !isStaged(primitive) && movingMark in primitive.meta,
   );
   return [
-    ...unstage(found.filter(isStaged).map(({ id }) => id)),
-    ...(unmarked.length > 0
+    ...unstage(primitives.filter(isStaged).map(({ id }) => id)),
+    ...(movedOnly.length > 0
       ? [
           clearMeta(
-            unmarked.map(({ id }) => id),
+            movedOnly.map(({ id }) => id),
             [movingMark],
           ),
         ]
@@ -83,57 +103,64 @@ export function arrive(cib: Cib, members: readonly string[]): PcsCommand[] {
   ];
 }
 
+/** Whether the resource has the `pulumi-staged` mark, which means that the provider is holding it stopped. */
 export function isStaged({ meta }: WithMeta): boolean {
   return stagedMark in meta;
 }
 
-/** Stopped by somebody who is not us. */
-export function isDisabled(found: WithMeta): boolean {
-  return isToStop(found) && !isStaged(found);
+/** Whether the resource was stopped by an operator or another tool, and not by this provider. */
+export function isDisabled(resource: WithMeta): boolean {
+  return isToStop(resource) && !isStaged(resource);
 }
 
-/** Whether the configuration says that it shall not run, whoever wrote that. */
+/** Whether the resource has target-role=Stopped, regardless of who set it. */
 export function isToStop({ meta }: WithMeta): boolean {
   return meta["target-role"]?.toLowerCase() === "stopped";
 }
 
 /**
- * Stops one resource, unless it is to be stopped already.
+ * Returns the commands that stop a primitive and mark it as held stopped by the provider. If its target-role is Stopped
+ * already, at most the mark is updated.
  *
- * @param starter who will start it again; default: its new place, else its group, else itself
+ * @param starter the id of the object that will start the primitive again. Defaults to the first of: the target of its
+ *   `pulumi-moves-to` mark, its current `pulumi-staged` mark, its group, and its own id.
  */
 export function stopCommand(
   cib: Cib,
   id: string,
   starter?: string,
 ): PcsCommand[] {
-  const found = cib.primitives.get(id);
-  if (!found) return [];
-  if (isToStop(found))
-    // What was stopped for a moment must now wait for its group, since what it stands on goes.
-    return isStaged(found) &&
-      starter === found.group &&
+  const primitive = cib.primitives.get(id);
+  if (!primitive) return [];
+  if (isToStop(primitive))
+    // A member that was stopped briefly for a change must now wait for its group, because a resource that it depends on
+    // is being removed.
+    return isStaged(primitive) &&
+      starter === primitive.group &&
       starter !== undefined &&
-      found.meta[stagedMark] !== starter
-      ? [setMarks(cib, found, { [stagedMark]: starter })]
+      primitive.meta[stagedMark] !== starter
+      ? [setMarks(cib, primitive, { [stagedMark]: starter })]
       : [];
   const mark =
     starter ??
-    found.meta[movingMark] ??
-    found.meta[stagedMark] ??
-    found.group ??
+    primitive.meta[movingMark] ??
+    primitive.meta[stagedMark] ??
+    primitive.group ??
     id;
-  return [setMarks(cib, found, stagedMeta(mark))];
+  return [setMarks(cib, primitive, stagedMeta(mark))];
 }
 
-/** The members that wait for this one, and for nobody else, to start: it was stopped for a moment to be changed. */
+/**
+ * Returns the ids of the primitives whose `pulumi-staged` mark is exactly this id: they wait for that group or
+ * resource, and for nothing else.
+ */
 export function waitingFor(cib: Cib, id: string): string[] {
   return markedFor(cib, id)
     .filter(({ meta }) => meta[stagedMark] === id)
-    .map((one) => one.id);
+    .map((primitive) => primitive.id);
 }
 
-/** The primitives whose mark names this object, alone or among others. */
+/** Returns the primitives whose `pulumi-staged` mark lists this id, alone or among other ids. */
 export function markedFor(cib: Cib, id: string): Primitive[] {
   return cib.memo(indexByMark, cib.primitives)([id]);
 }
@@ -145,9 +172,13 @@ function indexByMark(primitives: Cib["primitives"]): Lookup<Primitive> {
   );
 }
 
-/** Whether the state should say that something is left to do, though the inputs are the same. */
-export function isUnfinished(found: WithMeta & { readonly id: string }) {
+/**
+ * Whether a mark shows that the primitive's own restart, or its move out of a group, was not completed. The Pulumi
+ * state must then record it as incomplete, so that it is updated although its inputs are unchanged.
+ */
+export function isUnfinished(primitive: WithMeta & { readonly id: string }) {
   return (
-    found.meta[stagedMark] === found.id || found.meta[movingMark] === found.id
+    primitive.meta[stagedMark] === primitive.id ||
+    primitive.meta[movingMark] === primitive.id
   );
 }

@@ -1,16 +1,20 @@
+/** Parses the cluster status from the XML output of crm_mon. */
 import { findProperty } from "./propertyNames";
 import { child, children, descendants, parseXml, type XmlElement } from "./xml";
 
 export interface NodeStatus {
   readonly name: string;
   readonly online: boolean;
-  /** Joining: a member of corosync's membership, but not yet of Pacemaker's. */
+  /** Whether the node is joining: it is in the corosync membership, but has not yet joined Pacemaker. */
   readonly pending: boolean;
   readonly standby: boolean;
-  /** In standby, by a failure whose operation says on-fail=standby: "pcs node unstandby" does not end that. */
+  /**
+   * Set if the node is in standby because an operation with on-fail=standby failed. `pcs node unstandby` does not end
+   * this kind of standby.
+   */
   readonly isStandbyOnFail?: true;
   readonly maintenance: boolean;
-  /** A remote or a guest node: it need not be one of the connection's hosts. */
+  /** Set for a remote node or a guest node. Such a node does not have to be among the connection's hosts. */
   readonly isRemote?: true;
 }
 
@@ -20,22 +24,23 @@ export interface ResourceStatus {
   /** "Started", "Stopped", "Starting", ... */
   readonly role: string;
   readonly active: boolean;
-  /** In the cluster's memory only, no longer in the configuration. */
+  /** Whether the resource still has a status but is no longer in the configuration. */
   readonly orphaned: boolean;
-  /** Pacemaker will not touch it until somebody cleans up, as after a failed stop. */
+  /** Whether Pacemaker takes no action on the resource until it is cleaned up, for example after a failed stop. */
   readonly blocked: boolean;
   readonly managed: boolean;
   readonly failed: boolean;
-  /** Where it is active; of a clone, every node on which an instance is. */
+  /** The nodes on which the resource is active. For a clone, these are the nodes of all instances. */
   readonly nodes: readonly string[];
-  /** Of a clone with several, each instance. */
+  /** The status of each instance, if the resource is a clone with several instances. */
   readonly instances?: readonly ResourceStatus[];
-  /** The operation under way, such as "Starting". */
+  /** The operation in progress, such as "Starting". */
   readonly pending?: string;
-  /** Whether it counts as running though it has failed, by on-fail=ignore. */
+  /** Whether the resource has failed but still counts as running, because of on-fail=ignore. */
   readonly isFailureIgnored?: boolean;
 }
 
+/** A failed resource operation, as listed by crm_mon. */
 export interface FailureStatus {
   /** Such as `smtp_service_start_0`. */
   readonly operationKey: string;
@@ -45,52 +50,55 @@ export interface FailureStatus {
   readonly node: string;
   /** Such as "not running" or "not installed". */
   readonly exitStatus: string;
-  /** The agent's own words; may be empty. */
+  /** The exit reason that the resource agent reported. It may be empty. */
   readonly exitReason: string;
   readonly exitCode: number;
-  /** Whether it was done, timed out, ... */
+  /** The execution status, which tells for example whether the operation completed or timed out. */
   readonly status: string;
   readonly lastChange: string;
 }
 
-/** A node that was turned off or restarted by its fencing device, or by a person's word that it is off. */
+/**
+ * A successful fencing: a fencing device turned the node off or rebooted it, or an operator confirmed that it is off.
+ */
 export interface Fencing {
   readonly node: string;
-  /** When that was done, in milliseconds since the epoch. */
+  /** The completion time, in milliseconds since the epoch. */
   readonly at: number;
 }
 
 export interface ClusterStatus {
-  /** The designated controller's name, where one is elected. */
+  /** The name of the DC (designated controller), if one is elected. */
   readonly dc?: string;
   readonly quorate: boolean;
-  /** What a partition without quorum does: "stop", "freeze", "ignore", ... */
+  /** The `no-quorum-policy` property: "stop", "freeze", "ignore", and so on. */
   readonly quorumPolicy?: string;
   readonly maintenance: boolean;
   readonly stopAll: boolean;
+  /** Whether fencing is enabled (the `stonith-enabled` property). */
   readonly fencing: boolean;
   readonly nodes: readonly NodeStatus[];
   readonly resources: ReadonlyMap<string, ResourceStatus>;
   readonly failures: readonly FailureStatus[];
-  /** As far as Pacemaker remembers them; left out where there are none. */
+  /** The successful fencings in Pacemaker's fencing history. Omitted if there are none. */
   readonly fencings?: readonly Fencing[];
 }
 
 /**
- * Why crm_mon has no status to show, in its own words. Where it finds the daemon, but not the configuration, it succeeds (Pacemaker
- * 2.1).
+ * Returns the error message if the output of crm_mon has no status, and otherwise undefined. The exit code does not
+ * show this case: crm_mon of Pacemaker 2.1 succeeds if it reaches the daemon but cannot read the CIB.
  */
 export function whyNoStatus(text: string): string | undefined {
-  const isAnswer = /^\s*(<\?xml[^>]*>\s*)?<pacemaker-result\b/.test(text);
-  if (!isAnswer || /<summary\b/.test(text)) return undefined;
+  const isCrmMonXml = /^\s*(<\?xml[^>]*>\s*)?<pacemaker-result\b/.test(text);
+  if (!isCrmMonXml || /<summary\b/.test(text)) return undefined;
   const error = /<error>([^<]+)<\/error>/.exec(text)?.[1]?.trim();
   return error ?? "it shows no status";
 }
 
 /**
- * Reads what `crm_mon --output-as=xml` prints (Pacemaker 2.0 and later).
+ * Parses the output of `crm_mon --output-as=xml` (Pacemaker 2.0 and later).
  *
- * @throws Error when the text is not crm_mon's.
+ * @throws Error if the text is not crm_mon output.
  */
 export function parseStatus(text: string): ClusterStatus {
   const root = parseXml(text);
@@ -99,7 +107,7 @@ export function parseStatus(text: string): ClusterStatus {
   if (!summary)
     throw new Error(`expected crm_mon's summary, found <${root.name}>`);
   const options = child(summary, "cluster_options")?.attributes ?? {};
-  const fencings = fencingsIn(child(root, "fence_history"));
+  const fencings = parseFenceHistory(child(root, "fence_history"));
   return {
     ...(dc?.attributes.name === undefined ? {} : { dc: dc.attributes.name }),
     quorate: dc?.attributes.with_quorum === "true",
@@ -109,17 +117,18 @@ export function parseStatus(text: string): ClusterStatus {
     maintenance: options["maintenance-mode"] === "true",
     stopAll: options["stop-all-resources"] === "true",
     fencing: findProperty(options, "stonith-enabled").value === "true",
-    nodes: nodesIn(root).map(nodeStatus),
+    nodes: nodesIn(root).map(parseNodeStatus),
     resources: resourcesOf(child(root, "resources")),
-    failures: children(child(root, "failures"), "failure").map(failureStatus),
+    failures: children(child(root, "failures"), "failure").map(parseFailure),
     ...(fencings.length > 0 ? { fencings } : {}),
   };
 }
 
-function fencingsIn(history: XmlElement | undefined): Fencing[] {
+function parseFenceHistory(history: XmlElement | undefined): Fencing[] {
   return children(history, "fence_event").flatMap(({ attributes }) => {
     const { action = "", status, target = "", completed = "" } = attributes;
-    // Such as "2026-12-18 03:21:36Z" or, from Pacemaker 3.0 on, "2026-12-18 04:21:36.120045 +01:00".
+    // The completion time looks like "2026-12-18 03:21:36Z" or, since Pacemaker 3.0, "2026-12-18 04:21:36.120045
+    // +01:00".
     const at = Date.parse(completed.replace(" ", "T").replace(" ", ""));
     const isOff = status === "success" && /^(off|reboot)$/.test(action);
     return isOff && !Number.isNaN(at) ? [{ node: target, at }] : [];
@@ -127,11 +136,11 @@ function fencingsIn(history: XmlElement | undefined): Fencing[] {
 }
 
 /**
- * The nodes below crm_mon's root, or crm_simulate's status. A bundle's containers are listed among them, and are none: nothing
- * but the bundle's own runs there.
+ * Returns the `<node>` elements below the root of crm_mon output or the `<cluster_status>` of crm_simulate output.
+ * Bundle containers are listed as nodes too, but are excluded here because they run only the bundle's own resource.
  */
 export function nodesIn(status: XmlElement): XmlElement[] {
-  const contained = new Set(
+  const bundlePartIds = new Set(
     children(child(status, "resources"), "bundle")
       .flatMap((bundle) => [...descendants(bundle)])
       .map(({ attributes }) => attributes.id),
@@ -139,11 +148,11 @@ export function nodesIn(status: XmlElement): XmlElement[] {
   return children(child(status, "nodes"), "node").filter(
     ({ attributes }) =>
       attributes.type !== "remote" ||
-      !contained.has(attributes.id_as_resource ?? attributes.name),
+      !bundlePartIds.has(attributes.id_as_resource ?? attributes.name),
   );
 }
 
-function nodeStatus({ attributes }: XmlElement): NodeStatus {
+function parseNodeStatus({ attributes }: XmlElement): NodeStatus {
   return {
     name: attributes.name ?? "",
     online: attributes.online === "true",
@@ -155,17 +164,20 @@ function nodeStatus({ attributes }: XmlElement): NodeStatus {
   };
 }
 
-/** Reads the resources below crm_mon's or crm_simulate's "resources". */
+/**
+ * Parses the `<resources>` element of crm_mon or crm_simulate output into a map by resource id. The instances of a
+ * clone are merged into one entry.
+ */
 export function resourcesOf(
   element: XmlElement | undefined,
 ): Map<string, ResourceStatus> {
   const resources = new Map<string, ResourceStatus>();
-  for (const found of element ? descendants(element) : []) {
-    if (found.name !== "resource") continue;
-    const { attributes } = found;
-    const id = withoutInstance(attributes.id ?? "");
-    const before = resources.get(id);
-    const one: ResourceStatus = {
+  for (const resourceElement of element ? descendants(element) : []) {
+    if (resourceElement.name !== "resource") continue;
+    const { attributes } = resourceElement;
+    const id = withoutInstanceNumber(attributes.id ?? "");
+    const merged = resources.get(id);
+    const instance: ResourceStatus = {
       id,
       agent: attributes.resource_agent ?? "",
       role: attributes.role ?? "",
@@ -174,7 +186,9 @@ export function resourcesOf(
       blocked: attributes.blocked === "true",
       managed: attributes.managed !== "false",
       failed: attributes.failed === "true",
-      nodes: children(found, "node").map((node) => node.attributes.name ?? ""),
+      nodes: children(resourceElement, "node").map(
+        (node) => node.attributes.name ?? "",
+      ),
       ...(attributes.pending === undefined
         ? {}
         : { pending: attributes.pending }),
@@ -182,54 +196,65 @@ export function resourcesOf(
         ? { isFailureIgnored: true }
         : {}),
     };
-    resources.set(id, before ? together(before, one) : one);
+    resources.set(id, merged ? mergeInstances(merged, instance) : instance);
   }
   return resources;
 }
 
-/** Instances that differ have a number after their id. No id in the configuration holds a colon. */
-function withoutInstance(id: string): string {
+/**
+ * Removes the instance number that the instances of a unique clone have ("ID:0"). No id in the configuration contains a
+ * colon.
+ */
+function withoutInstanceNumber(id: string): string {
   return id.replace(/:\d+$/, "");
 }
 
-/** The roles of what is being started, stopped, moved, promoted or demoted. */
-const rolesUnderWay = /^(Starting|Stopping|Migrating|Promoting|Demoting)$/;
+/** The roles that a resource has while it is being started, stopped, migrated, promoted or demoted. */
+const transitionalRoles = /^(Starting|Stopping|Migrating|Promoting|Demoting)$/;
 
-const isLook = (pending: string): boolean =>
+const isMonitorOperation = (pending: string): boolean =>
   /^(monitoring|checking)$/i.test(pending);
 
-/** Whether an operation of it is under way that will change what runs: any but a look at it. */
-export function isUnderWay(found: ResourceStatus | undefined): boolean {
-  if (!found) return false;
-  return (found.instances ?? [found]).some(
+/** Whether any instance of the resource has an operation in progress, other than a monitor or probe. */
+export function isUnderWay(resource: ResourceStatus | undefined): boolean {
+  if (!resource) return false;
+  return (resource.instances ?? [resource]).some(
     ({ role, pending }) =>
-      rolesUnderWay.test(role) || (pending !== undefined && !isLook(pending)),
+      transitionalRoles.test(role) ||
+      (pending !== undefined && !isMonitorOperation(pending)),
   );
 }
 
-/** Clone instances share an id: one that is active says more than one that is not, and what is wrong with any is wrong. */
-function together(before: ResourceStatus, one: ResourceStatus): ResourceStatus {
-  const first = !before.active && one.active ? one : before;
+/**
+ * Merges the status of another clone instance into the status so far. The first active instance supplies the role. The
+ * result is blocked, failed or unmanaged if any instance is.
+ */
+function mergeInstances(
+  merged: ResourceStatus,
+  instance: ResourceStatus,
+): ResourceStatus {
+  const representative = !merged.active && instance.active ? instance : merged;
   return {
-    ...first,
-    blocked: before.blocked || one.blocked,
-    failed: before.failed || one.failed,
-    managed: before.managed && one.managed,
-    nodes: [...new Set([...before.nodes, ...one.nodes])],
-    instances: [...(before.instances ?? [before]), one],
+    ...representative,
+    blocked: merged.blocked || instance.blocked,
+    failed: merged.failed || instance.failed,
+    managed: merged.managed && instance.managed,
+    nodes: [...new Set([...merged.nodes, ...instance.nodes])],
+    instances: [...(merged.instances ?? [merged]), instance],
   };
 }
 
-function failureStatus({ attributes }: XmlElement): FailureStatus {
+function parseFailure({ attributes }: XmlElement): FailureStatus {
   const operationKey = attributes.op_key ?? attributes.id ?? "";
-  // Both an id and an operation's name may hold "_".
-  const [, start, lastWord] = /^(.*)_([a-z]+)_\d+$/.exec(operationKey) ?? [];
-  const task = attributes.task ?? lastWord ?? "";
+  // The key has the form RESOURCE_TASK_INTERVAL, and both the resource id and the task name may contain "_".
+  const [, guessedResource, guessedTask] =
+    /^(.*)_([a-z]+)_\d+$/.exec(operationKey) ?? [];
+  const task = attributes.task ?? guessedTask ?? "";
   const end = operationKey.search(new RegExp(`_${task}_\\d+$`));
   return {
     operationKey,
-    resource: withoutInstance(
-      end < 0 ? (start ?? operationKey) : operationKey.slice(0, end),
+    resource: withoutInstanceNumber(
+      end < 0 ? (guessedResource ?? operationKey) : operationKey.slice(0, end),
     ),
     task,
     node: attributes.node ?? "",
@@ -241,20 +266,25 @@ function failureStatus({ attributes }: XmlElement): FailureStatus {
   };
 }
 
-/** The same without the operations under way that only look at a resource, and change nothing of it. */
+/** Returns the status without pending monitor and probe operations, which do not change the state of a resource. */
 export function withoutLooks(status: ClusterStatus): ClusterStatus {
-  const calm = (found: ResourceStatus): ResourceStatus => {
-    const { pending, instances, ...rest } = found;
+  const dropPendingMonitor = (resource: ResourceStatus): ResourceStatus => {
+    const { pending, instances, ...rest } = resource;
     return {
       ...rest,
-      ...(pending === undefined || isLook(pending) ? {} : { pending }),
-      ...(instances ? { instances: instances.map(calm) } : {}),
+      ...(pending === undefined || isMonitorOperation(pending)
+        ? {}
+        : { pending }),
+      ...(instances ? { instances: instances.map(dropPendingMonitor) } : {}),
     };
   };
   return {
     ...status,
     resources: new Map(
-      [...status.resources].map(([id, found]) => [id, calm(found)]),
+      [...status.resources].map(([id, resource]) => [
+        id,
+        dropPendingMonitor(resource),
+      ]),
     ),
   };
 }

@@ -1,6 +1,7 @@
+/** Parses the output of systemctl about systemd units, and converts between the forms of unit names. */
 /**
- * The settings by which one unit starts another, each with the property that shows it on the started unit. systemd
- * before 249 has no UpheldBy, OnFailureOf and OnSuccessOf, and `systemctl show` leaves out what it does not know.
+ * Maps each setting by which one unit starts another to the reverse property on the started unit. systemd before 249
+ * lacks UpheldBy, OnFailureOf and OnSuccessOf. `systemctl show` omits properties that it does not know.
  */
 export const startProperties = {
   Triggers: "TriggeredBy",
@@ -21,38 +22,51 @@ export interface StartLink {
   readonly setting: StartSetting;
 }
 
-/** What `systemctl show` says of a service unit. */
+/** A systemd unit, as reported by `systemctl show`. */
 export interface Unit {
-  /** Its real name, whatever alias it was asked by; without ".service", as pcs names it. */
+  /** The unit's primary name, even if it was queried by an alias. It has no ".service" suffix, as in pcs. */
   readonly name: string;
-  /** All its names that systemd knows of, each with its suffix: the real one and the aliases. */
+  /** The primary name and all aliases that systemd knows, each with its suffix. */
   readonly names: readonly string[];
   /** "loaded", "not-found", "masked", "bad-setting", ... */
   readonly loadState: string;
   readonly isEnabled: boolean;
-  /** It has no place of its own among what starts at boot: what wants it starts it, and "systemctl disable" changes nothing. */
+  /**
+   * Set if the unit is static: it cannot be enabled, it is started by the units that want it, and `systemctl disable`
+   * has no effect.
+   */
   readonly isStatic?: true;
   readonly isActive: boolean;
-  /** It runs nothing of its own: it counts as active however its instances are. */
+  /**
+   * Whether the unit is a oneshot with RemainAfterExit=yes. Such a wrapper has no process of its own, and stays active
+   * regardless of the state of the instances that it starts.
+   */
   readonly isWrapper: boolean;
-  /** The units that it pulls in. */
+  /** The units that this unit wants or requires. */
   readonly starts: readonly string[];
-  /** The units that pull it in. */
+  /** The units that want or require this unit. */
   readonly startedBy: readonly string[];
-  /** Every way in which a loaded unit can start it. */
+  /** The settings of all loaded units that can start this unit. */
   readonly startLinks: readonly StartLink[];
-  /** The units that systemd stops with it: those that require it, are bound to it or a part of it. */
+  /**
+   * The units that systemd stops together with this unit: those that require it, are bound to it, or are part of it.
+   */
   readonly stops: readonly string[];
-  /** The units with which systemd stops and restarts it, though it does not need them. */
+  /**
+   * The units in `PartOf=`. systemd stops and restarts this unit together with them, although it does not require them.
+   */
   readonly partOf: readonly string[];
-  /** The units that do not run beside it: systemd stops them where it starts, and it where one of them starts. */
+  /**
+   * The units that conflict with this unit. Starting this unit stops them, and starting any of them stops this unit.
+   */
   readonly conflicts: readonly string[];
-  /** The sockets, timers and paths that start it when something happens. */
+  /** The socket, timer and path units that activate this unit. */
   readonly triggeredBy: readonly string[];
-  /** A script for SysV's init, which systemd made a unit of. */
+  /** Whether systemd generated the unit from a SysV init script. */
   readonly isScript: boolean;
 }
 
+/** The properties to request from `systemctl show` for `parseUnit`. */
 export const unitProperties = [
   "Id",
   "Names",
@@ -79,61 +93,70 @@ export const unitProperties = [
 ] as const;
 
 /**
- * Reads the lines `Name=value` that `systemctl show --property=...` prints.
+ * Parses the `Name=value` lines that `systemctl show --property=...` prints for one unit.
  *
- * @param asked the name that was asked for
+ * @param requestedName the name that was passed to systemctl, used if the output has no `Id`
  */
-export function parseUnit(asked: string, text: string): Unit {
-  const values = valuesIn(text);
-  const words = (property: string): string[] =>
+export function parseUnit(requestedName: string, text: string): Unit {
+  const values = parseProperties(text);
+  const listProperty = (property: string): string[] =>
     (values.get(property) ?? "")
       .split(" ")
       .filter((word) => word !== "")
-      .map(unquoted);
-  const id = values.get("Id") || fullName(asked);
+      .map(unquote);
+  const id = values.get("Id") || fullName(requestedName);
   return {
     name: shortName(id),
-    names: [...new Set([id, ...words("Names")])],
+    names: [...new Set([id, ...listProperty("Names")])],
     loadState: values.get("LoadState") ?? "",
-    // "enabled-runtime" is gone at the next boot, or comes from a wrapper's generator: then the wrapper counts.
+    // "enabled-runtime" does not count. It either ends at the next boot, or comes from the generator of a wrapper unit,
+    // in which case the wrapper's own state decides.
     isEnabled: values.get("UnitFileState") === "enabled",
     ...(values.get("UnitFileState") === "static" ? { isStatic: true } : {}),
     isActive: isActive(values),
     isWrapper:
       values.get("Type") === "oneshot" &&
       values.get("RemainAfterExit") === "yes",
-    starts: [...words("Wants"), ...words("Requires")],
-    startedBy: [...words("WantedBy"), ...words("RequiredBy")],
+    starts: [...listProperty("Wants"), ...listProperty("Requires")],
+    startedBy: [...listProperty("WantedBy"), ...listProperty("RequiredBy")],
     startLinks: Object.entries(startProperties).flatMap(([setting, property]) =>
-      words(property).map((by) => ({ by, setting: setting as StartSetting })),
+      listProperty(property).map((by) => ({
+        by,
+        setting: setting as StartSetting,
+      })),
     ),
     stops: [
       ...new Set(
         [
           ...["RequiredBy", "RequisiteOf", "BoundBy"],
           ...["ConsistsOf", "PropagatesStopTo"],
-        ].flatMap(words),
+        ].flatMap(listProperty),
       ),
     ],
-    partOf: words("PartOf"),
-    conflicts: [...new Set(["Conflicts", "ConflictedBy"].flatMap(words))],
-    triggeredBy: words("TriggeredBy"),
+    partOf: listProperty("PartOf"),
+    conflicts: [
+      ...new Set(["Conflicts", "ConflictedBy"].flatMap(listProperty)),
+    ],
+    triggeredBy: listProperty("TriggeredBy"),
     isScript: values.get("UnitFileState") === "generated",
   };
 }
 
-/** In a list, systemctl quotes a name with a backslash as for a shell. */
-const unquoted = (word: string): string =>
+/** Removes the shell-style quotes that systemctl puts around a unit name in a list if the name contains a backslash. */
+const unquote = (word: string): string =>
   /^".*"$/.test(word) ? word.slice(1, -1).replace(/\\(.)/g, "$1") : word;
 
-function valuesIn(text: string): ReadonlyMap<string, string> {
+function parseProperties(text: string): ReadonlyMap<string, string> {
   return new Map(
     text
       .split("\n")
       .filter((line) => line.includes("="))
       .map((line) => {
-        const at = line.indexOf("=");
-        return [line.slice(0, at), line.slice(at + 1).trim()] as const;
+        const separator = line.indexOf("=");
+        return [
+          line.slice(0, separator),
+          line.slice(separator + 1).trim(),
+        ] as const;
       }),
   );
 }
@@ -141,23 +164,23 @@ function valuesIn(text: string): ReadonlyMap<string, string> {
 const isActive = (values: ReadonlyMap<string, string>): boolean =>
   !["inactive", "failed", ""].includes(values.get("ActiveState") ?? "");
 
-/** Reads what `systemctl show --property=Id,ActiveState` prints of several units: the real names of those that are active. */
+/** Returns the primary names of the active units in the output of `systemctl show --property=Id,ActiveState`. */
 export function parseActive(text: string): string[] {
   return text
     .split(/\n\s*\n/)
-    .map(valuesIn)
+    .map(parseProperties)
     .filter(isActive)
     .map((values) => values.get("Id") ?? "");
 }
 
 /**
- * Reads what `systemctl show --property=Id,LoadState` prints of several units: for each, in the order in which they were
- * asked for, its real name; undefined where there is none.
+ * Returns the primary name of each unit in the output of `systemctl show --property=Id,LoadState`, in the order in
+ * which the units were requested. The entry is undefined for a unit that does not exist.
  */
 export function parseIds(text: string): (string | undefined)[] {
   return text
     .split(/\n\s*\n/)
-    .map(valuesIn)
+    .map(parseProperties)
     .filter((values) => values.has("Id"))
     .map((values) =>
       values.get("LoadState") === "not-found" ? undefined : values.get("Id"),
@@ -165,44 +188,49 @@ export function parseIds(text: string): (string | undefined)[] {
 }
 
 /**
- * The unit whose [Install] section gives it this alias. The link that makes the alias is there only while the unit is
- * enabled: where it is not, systemd itself does not know the name.
+ * Returns the unit whose [Install] section defines this alias. systemd itself knows an alias only while the unit is
+ * enabled, because enabling creates the alias symlink.
  *
- * @param found lines as "grep -H" prints them: `/lib/systemd/system/ssh.service:Alias=sshd.service`
+ * @param grepOutput lines as `grep -H` prints them: `/lib/systemd/system/ssh.service:Alias=sshd.service`
  */
 export function unitWithAlias(
   alias: string,
-  found: string,
+  grepOutput: string,
 ): string | undefined {
-  const [, start = "", instance = "", suffix = ""] =
+  const [, templatePrefix = "", instance = "", suffix = ""] =
     /^([^@]+@)(.*)(\.\w+)$/.exec(alias) ?? [];
-  for (const line of found.split("\n")) {
+  for (const line of grepOutput.split("\n")) {
     const [, path = "", values = ""] =
       /^([^:]+):\s*Alias\s*=(.*)$/.exec(line) ?? [];
-    const named = values.trim().split(/\s+/);
+    const aliases = values.trim().split(/\s+/);
     const [, file = ""] =
       /\/([^/]+\.(?:service|socket|timer|path|target))(?:\.d\/[^/]+)?$/.exec(
         path,
       ) ?? [];
     if (file === "" || file === alias) continue;
-    if (named.includes(alias)) return file;
-    if (start !== "" && named.includes(`${start}${suffix}`))
+    if (aliases.includes(alias)) return file;
+    if (templatePrefix !== "" && aliases.includes(`${templatePrefix}${suffix}`))
       return file.replace("@.", `@${instance}.`);
   }
   return undefined;
 }
 
-/** What `systemctl enable` and `disable` do besides to the unit itself. */
+/**
+ * The settings of an [Install] section through which `systemctl enable` and `disable` affect more than the unit itself.
+ */
 export interface Install {
-  /** Units that are enabled and disabled with it. */
+  /** `Also=`: the units that are enabled and disabled together with this unit. */
   readonly also: readonly string[];
-  /** Names that are there while it is enabled. */
+  /** `Alias=`: the additional names that the unit has while it is enabled. */
   readonly aliases: readonly string[];
-  /** Units that uphold it while it is enabled. */
+  /** `UpheldBy=`: the units that keep this unit running while it is enabled. */
   readonly upheldBy: readonly string[];
 }
 
-/** Reads the [Install] sections of what `systemctl cat` prints; an empty value takes those before it back. */
+/**
+ * Parses the [Install] sections in the output of `systemctl cat`. An empty value resets the list, as in systemd. Names
+ * that contain a specifier such as "%i" are omitted.
+ */
 export function parseInstall(text: string): Install {
   const values = {
     Also: [] as string[],
@@ -216,18 +244,19 @@ export function parseInstall(text: string): Install {
     const words = value.split(/\s+/).filter((word) => word !== "");
     values[name] = words.length === 0 ? [] : [...values[name], ...words];
   }
-  const plain = (names: string[]): string[] =>
+  const literalNames = (names: string[]): string[] =>
     [...new Set(names)].filter((name) => !name.includes("%"));
   return {
-    also: plain(values.Also),
-    aliases: plain(values.Alias),
-    upheldBy: plain(values.UpheldBy),
+    also: literalNames(values.Also),
+    aliases: literalNames(values.Alias),
+    upheldBy: literalNames(values.UpheldBy),
   };
 }
 
 /**
- * The instances that an empty wrapper stands for: `postfix@-` for Debian 12's `postfix`, which is a oneshot unit that
- * stays active although the master has died. None where the unit is no wrapper.
+ * Returns the template instances that a wrapper unit starts, or an empty list if the unit is not a wrapper. For
+ * example, `postfix` on Debian 12 is a oneshot unit that starts `postfix@-`, and stays active even if the Postfix
+ * master process dies.
  */
 export function instancesBehind(unit: Unit): string[] {
   if (!unit.isWrapper) return [];
@@ -238,24 +267,29 @@ export function instancesBehind(unit: Unit): string[] {
     .map((name) => name.slice(0, -".service".length));
 }
 
-/** Whether the name says what kind of unit it is: one without is a service, and may hold dots all the same. */
+/**
+ * Whether the name ends in a unit type suffix such as ".socket". A name without one is a service, and may still contain
+ * dots.
+ */
 export function isFullName(name: string): boolean {
   return /.\.(service|socket|timer|path|target|mount|automount|swap|slice|scope|device)$/.test(
     name,
   );
 }
 
-/** The name with its suffix, as systemd has it. */
+/** Returns the unit name as systemd writes it, with ".service" appended if it has no type suffix. */
 export function fullName(name: string): string {
   return isFullName(name) ? name : `${name}.service`;
 }
 
-/** An agent that is a service, by its short name; any other as it is. */
+/** Removes the ".service" suffix from a `systemd:` agent. Other agents are returned unchanged. */
 export function shortAgent(agent: string): string {
   return agent.replace(/(?<=^systemd:.+)\.service$/, "");
 }
 
-/** The name of a service without its suffix, as pcs has it; any other unit's as it is. */
+/**
+ * Removes the ".service" suffix from a unit name, as pcs does. The names of other unit types are returned unchanged.
+ */
 export function shortName(name: string): string {
   return name.replace(/(?<=.)\.service$/, "");
 }

@@ -1,4 +1,4 @@
-/** Which other units make systemd start a unit that only Pacemaker should start. */
+/** Finds the units that make systemd start a unit that only Pacemaker should start. */
 import { quoteArgv } from "../ssh/quote";
 import {
   instancesBehind,
@@ -7,9 +7,11 @@ import {
   type Unit,
 } from "./unit";
 
-/** Another unit that starts the unit. */
+/** A setting of another unit that makes systemd start a unit outside of Pacemaker's control. */
 export interface OutsideStart extends StartLink {
-  /** The arguments of `systemctl disable` that end it. Undefined if the setting has to be removed instead. */
+  /**
+   * The arguments for `systemctl disable` that prevent the start. Undefined if the setting has to be removed instead.
+   */
   readonly disable?: string;
 }
 
@@ -20,53 +22,69 @@ const isDependency = (setting: StartSetting): boolean =>
   ["Wants", "Requires", "BindsTo"].includes(setting);
 
 /**
- * The links that can still start the unit once it is disabled. `systemctl enable` makes targets want a unit, and
- * `systemctl show` does not tell those links from a target's own `Wants=`, so they count only for a disabled unit.
+ * Returns the links that can still start the unit after it is disabled. `systemctl enable` makes targets want a unit,
+ * and `systemctl show` does not distinguish those links from a target's own `Wants=`. Links from targets are therefore
+ * returned only if the unit is already disabled.
  *
- * @param installed the units that uphold it only because of `UpheldBy=` in its own [Install] section
+ * @param upheldByInstall the units that uphold this unit only because of `UpheldBy=` in its own [Install] section
  */
 export function linksAfterDisable(
   unit: Unit,
-  installed: readonly string[],
+  upheldByInstall: readonly string[],
 ): StartLink[] {
-  const isInstalled = ({ by, setting }: StartLink): boolean =>
+  const isCreatedByEnable = ({ by, setting }: StartLink): boolean =>
     setting === "Upholds"
-      ? installed.includes(by)
+      ? upheldByInstall.includes(by)
       : ["Wants", "Requires"].includes(setting) && !isService(by);
   return unit.startLinks.filter(
-    (link) => !((unit.isEnabled || unit.isScript) && isInstalled(link)),
+    (link) => !((unit.isEnabled || unit.isScript) && isCreatedByEnable(link)),
   );
 }
 
-/** Whether a link takes effect, given the state of the unit that has the setting. */
+/**
+ * Returns the link, with the way to disable it if there is one, if it can actually start `unit` outside of Pacemaker's
+ * control. Returns undefined if the link is harmless.
+ *
+ * @param starter the unit that has the link's setting
+ */
 export function outsideStart(
   unit: Unit,
   link: StartLink,
-  other: Unit,
+  starter: Unit,
 ): OutsideStart | undefined {
   const { by, setting } = link;
   // A wrapper is stopped and disabled together with its instance.
-  if (isDependency(setting) && instancesBehind(other).includes(unit.name))
+  if (isDependency(setting) && instancesBehind(starter).includes(unit.name))
     return undefined;
   if (setting === "Triggers") {
-    // A socket that the service requires is active wherever the service runs, and stopping it stops the service.
-    const isNeeded =
-      unit.isActive && other.stops.some((name) => unit.names.includes(name));
-    if (!other.isEnabled && (!other.isActive || isNeeded)) return undefined;
-    return { ...link, disable: quoteArgv(isNeeded ? [by] : ["--now", by]) };
+    // A socket that the service requires is active whenever the service runs, and stopping the socket would stop the
+    // service.
+    const isRequiredByRunningUnit =
+      unit.isActive && starter.stops.some((name) => unit.names.includes(name));
+    if (!starter.isEnabled && (!starter.isActive || isRequiredByRunningUnit))
+      return undefined;
+    return {
+      ...link,
+      disable: quoteArgv(isRequiredByRunningUnit ? [by] : ["--now", by]),
+    };
   }
-  // These settings act while the other unit runs or when it ends, whoever has started it.
+  // Upholds=, OnFailure= and OnSuccess= take effect while the other unit runs or when it ends, no matter what started
+  // it.
   if (!isDependency(setting))
-    return other.isActive || startsWithoutPacemaker(other) ? link : undefined;
-  // A dependency acts when the other unit starts. A helper that only this unit starts changes nothing, and neither does
-  // a socket that triggers it, for which the trigger is reported.
+    return starter.isActive || startsWithoutPacemaker(starter)
+      ? link
+      : undefined;
+  // A dependency takes effect when the other unit starts. It is harmless if only this unit starts the other one. If the
+  // other unit is a socket that triggers this unit, the trigger is reported instead.
   const isHelper =
-    other.startLinks.length > 0 &&
-    other.startLinks.every((one) => unit.names.includes(one.by));
+    starter.startLinks.length > 0 &&
+    starter.startLinks.every((starterLink) =>
+      unit.names.includes(starterLink.by),
+    );
   if (isHelper || unit.triggeredBy.includes(by)) return undefined;
-  if (other.isEnabled && !isTarget(by))
+  if (starter.isEnabled && !isTarget(by))
     return { ...link, disable: quoteArgv([by]) };
-  return startsWithoutPacemaker(other) || (other.isActive && !isService(by))
+  return startsWithoutPacemaker(starter) || (starter.isActive && !isService(by))
     ? link
     : undefined;
 }
@@ -83,7 +101,8 @@ function startsWithoutPacemaker(unit: Unit): boolean {
   );
 }
 
-const occasions: Readonly<Record<StartSetting, string>> = {
+/** For each setting, the phrase that tells the user when it starts the unit. */
+const triggerPhrases: Readonly<Record<StartSetting, string>> = {
   Triggers: "whenever it is triggered",
   Upholds: "again whenever Pacemaker stops it",
   Wants: "whenever it starts itself",
@@ -93,13 +112,16 @@ const occasions: Readonly<Record<StartSetting, string>> = {
   OnSuccess: "whenever it ends",
 };
 
-/** For example "a.service starts b.service whenever it fails (OnFailure=)". */
+/** Describes a link for the user, for example "a.service starts b.service whenever it fails (OnFailure=)". */
 export function describeLink({ by, setting }: StartLink, unit: string): string {
   const origin = setting === "Triggers" ? "" : ` (${setting}=)`;
-  return `${by} starts ${unit} ${occasions[setting]}${origin}`;
+  return `${by} starts ${unit} ${triggerPhrases[setting]}${origin}`;
 }
 
-/** How to remove a link. A drop-in can add a dependency, but cannot remove one. */
+/**
+ * Returns instructions for removing a link. They point to the original unit files, because a drop-in can add a
+ * dependency but cannot remove one.
+ */
 export function removalAdvice(
   { by, setting }: StartLink,
   unit: string,

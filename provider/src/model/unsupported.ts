@@ -1,35 +1,38 @@
-/** What is not understood is not touched: it is refused before anything happens. */
+/** Rejects CIB structures that the provider cannot manage safely, before anything is changed. */
 import { PacemakerError } from "../common/errors";
 import type { Group, Primitive } from "./cib";
 
 /**
- * What runs in a clone or a bundle runs several times, or in containers: no resource of ours is that, but for what stands by
- * in a clone of ours.
+ * Asserts that a resource is not part of a clone or bundle, which would run it on several nodes or in containers.
+ * Clones that the program declares for the resource, such as that of a hot standby, are allowed.
  *
- * @param ours the ids of the clones that are declared for it
- * @throws PacemakerError (conflict) that names it.
+ * @param allowedCloneIds the ids of the clones that the program declares for the resource
+ * @throws PacemakerError (conflict) that names the clone or bundle.
  */
 export function refuseParent(
-  found: Primitive | Group | undefined,
-  ours: readonly string[] = [],
+  resource: Primitive | Group | undefined,
+  allowedCloneIds: readonly string[] = [],
 ): void {
-  if (found?.parent && !ours.includes(found.parent.id))
+  if (resource?.parent && !allowedCloneIds.includes(resource.parent.id))
     throw new PacemakerError(
       "conflict",
-      `${found.id} is part of the ${found.parent.kind} ${found.parent.id}, ${wayOut(found)} Nothing was changed.`,
+      `${resource.id} is part of the ${resource.parent.kind} ${resource.parent.id}, ${formatReasonAndRemedy(resource)} Nothing was changed.`,
     );
 }
 
-/** The same in words, for a list. */
+/**
+ * Returns a message, for a list of problems, if the resource is part of a clone or bundle. Otherwise returns undefined.
+ */
 export function parentProblem(
-  found: Primitive | Group | undefined,
+  resource: Primitive | Group | undefined,
 ): string | undefined {
-  return found?.parent
-    ? `${found.id} is part of the ${found.parent.kind} ${found.parent.id}, ${wayOut(found)}`
+  return resource?.parent
+    ? `${resource.id} is part of the ${resource.parent.kind} ${resource.parent.id}, ${formatReasonAndRemedy(resource)}`
     : undefined;
 }
 
-function wayOut({ id, parent }: Primitive | Group): string {
+/** Returns the end of the message: why a resource in a clone or bundle cannot be managed, and what to do. */
+function formatReasonAndRemedy({ id, parent }: Primitive | Group): string {
   return parent?.kind === "clone"
     ? `which runs it on several nodes at once: it cannot be managed by itself. Take it out of the clone first ` +
         `("pcs resource unclone ${id}"), or choose another resourceId.`
@@ -37,16 +40,17 @@ function wayOut({ id, parent }: Primitive | Group): string {
 }
 
 /**
- * What other resources refer to would be gone for them too.
+ * Asserts that no other resource refers to a part of this resource with `id-ref`. Deleting the resource would remove
+ * that part from the other resource too.
  *
- * @throws PacemakerError (conflict) that names them.
+ * @throws PacemakerError (conflict) that names the referring resources.
  */
-export function refuseShared(found: Primitive | Group | undefined): void {
-  const [shared] = found?.source?.sharedParts ?? [];
+export function refuseShared(resource: Primitive | Group | undefined): void {
+  const [shared] = resource?.source?.sharedParts ?? [];
   if (shared)
     throw new PacemakerError(
       "conflict",
-      `${found!.id} holds ${shared.part}, to which ${shared.by.join(", ")} refers (id-ref): it would be lost there too. ` +
+      `${resource!.id} holds ${shared.part}, to which ${shared.by.join(", ")} refers (id-ref): it would be lost there too. ` +
         `Give ${shared.by.join(", ")} values of its own first. Nothing was changed.`,
     );
 }

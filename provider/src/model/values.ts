@@ -1,8 +1,15 @@
+/**
+ * Parses and compares attribute values as Pacemaker interprets them, so that "yes" equals "true" and "60s" equals
+ * "1min".
+ */
 import { isIP } from "node:net";
 import { sameDuration } from "./duration";
 import { sameAddress } from "./network";
 
-/** The bits of a prefix, as the agents for addresses take it: "24", or the netmask "255.255.255.0". */
+/**
+ * Returns the prefix length for a `cidr_netmask` value, which is a length ("24") or a netmask ("255.255.255.0").
+ * Returns undefined if the text is neither.
+ */
 export function parsePrefix(text: string): number | undefined {
   if (/^\d{1,3}$/.test(text)) return Number(text);
   if (isIP(text) !== 4) return undefined;
@@ -14,21 +21,21 @@ export function parsePrefix(text: string): number | undefined {
   return zeros < 0 || zeros === ones ? ones : undefined;
 }
 
-/** A boolean as Pacemaker spells it (crm_str_to_boolean); undefined where the text is none. */
+/** Parses a boolean as Pacemaker's crm_str_to_boolean does. Returns undefined if the text is not a boolean. */
 export function parseBoolean(text: string): boolean | undefined {
   if (/^(true|on|yes|y|1)$/i.test(text)) return true;
   if (/^(false|off|no|n|0)$/i.test(text)) return false;
   return undefined;
 }
 
-/** A role by today's word for it, whichever a schema has. */
+/** Returns a role in lower case, with the legacy names "master" and "slave" replaced by "promoted" and "unpromoted". */
 export function roleOf(text: string): string {
   const role = text.toLowerCase();
   return { master: "promoted", slave: "unpromoted" }[role] ?? role;
 }
 
 /** The cluster properties, meta attributes and operation attributes that Pacemaker reads as booleans. */
-const booleans: ReadonlySet<string> = new Set([
+const booleanAttributes: ReadonlySet<string> = new Set([
   ...["symmetric-cluster", "maintenance-mode", "start-failure-is-fatal"],
   ...["enable-startup-probes", "shutdown-lock", "enable-acl", "have-watchdog"],
   ...["stonith-enabled", "fencing-enabled", "concurrent-fencing"],
@@ -41,8 +48,11 @@ const booleans: ReadonlySet<string> = new Set([
   ...["enabled", "record-pending"],
 ]);
 
-/** Those that it reads as durations, with the options of fencing devices and remote nodes that it reads itself. */
-const durations: ReadonlySet<string> = new Set([
+/**
+ * The cluster properties, meta attributes, operation attributes, and options of fencing devices and remote nodes that
+ * Pacemaker reads as durations.
+ */
+const durationAttributes: ReadonlySet<string> = new Set([
   ...["shutdown-lock-limit", "stonith-timeout", "fencing-timeout"],
   ...["stonith-watchdog-timeout", "fencing-watchdog-timeout", "cluster-delay"],
   ...["priority-fencing-delay", "node-pending-timeout", "dc-deadtime"],
@@ -56,56 +66,60 @@ const durations: ReadonlySet<string> = new Set([
   ),
 ]);
 
-/** Those that it reads as scores. */
-const scores: ReadonlySet<string> = new Set([
+/** The cluster properties and meta attributes that Pacemaker reads as scores. */
+const scoreAttributes: ReadonlySet<string> = new Set([
   ...["priority", "resource-stickiness", "migration-threshold"],
   ...["stonith-max-attempts", "fencing-max-attempts"],
-  ...["base", "green", "yellow", "red"].map((one) => `node-health-${one}`),
+  ...["base", "green", "yellow", "red"].map((level) => `node-health-${level}`),
 ]);
 
-/** What may stand between the nodes that a fencing device is for. */
+/** The characters that may separate entries in the host list and the host map of a fencing device. */
 const hostSeparators: ReadonlyMap<string, RegExp> = new Map([
   ["pcmk_host_list", /[\s,;]+/g],
   ["pcmk_host_map", /[\s;]+/g],
 ]);
 
-/** Compares two values of an attribute. */
+/** Tests whether an attribute's value in the CIB is equivalent to its declared value. */
 export type Comparison = (
   name: string,
-  found: string | undefined,
+  actual: string | undefined,
   declared: string,
 ) => boolean;
 
-/** For values that Pacemaker passes on without reading them. */
-export const sameText: Comparison = (_name, found, declared) =>
-  found === declared;
+/** Compares values as plain text. Use it for values that Pacemaker passes on without interpreting them. */
+export const sameText: Comparison = (_name, actual, declared) =>
+  actual === declared;
 
 /**
- * Whether two spellings of an attribute mean the same. The name decides which spellings are equal, and the value of an unknown
- * name is compared as text. The options of a resource have names of the agent's choice: compare them with `sameOption`.
+ * Whether two values of an attribute mean the same to Pacemaker. The attribute's name determines how the values are
+ * parsed, and values of unknown attributes are compared as text. For resource options, whose names the agent defines,
+ * use `sameOption`.
  */
 export function sameValue(
   name: string,
-  found: string | undefined,
+  actual: string | undefined,
   declared: string,
 ): boolean {
-  if (found === undefined) return false;
-  if (found === declared) return true;
-  const sameAs = (parse: (text: string) => unknown): boolean =>
-    parse(found) !== undefined && parse(found) === parse(declared);
-  if (booleans.has(name)) return sameAs(parseBoolean);
-  if (durations.has(name)) return sameDuration(found, declared);
-  if (scores.has(name)) return sameAs((text) => text.replace(/^\+/, ""));
-  if (name === "role") return sameAs(roleOf);
-  if (name === "cidr_netmask") return sameAs(parsePrefix);
+  if (actual === undefined) return false;
+  if (actual === declared) return true;
+  const equalWhenParsedBy = (parse: (text: string) => unknown): boolean =>
+    parse(actual) !== undefined && parse(actual) === parse(declared);
+  if (booleanAttributes.has(name)) return equalWhenParsedBy(parseBoolean);
+  if (durationAttributes.has(name)) return sameDuration(actual, declared);
+  if (scoreAttributes.has(name))
+    return equalWhenParsedBy((text) => text.replace(/^\+/, ""));
+  if (name === "role") return equalWhenParsedBy(roleOf);
+  if (name === "cidr_netmask") return equalWhenParsedBy(parsePrefix);
   if (name === "ip")
     return (
-      isIP(found) !== 0 && isIP(declared) !== 0 && sameAddress(found, declared)
+      isIP(actual) !== 0 &&
+      isIP(declared) !== 0 &&
+      sameAddress(actual, declared)
     );
   const separators = hostSeparators.get(name);
   return (
     separators !== undefined &&
-    sameAs((text) =>
+    equalWhenParsedBy((text) =>
       text
         .replace(separators, " ")
         .replace(/=/g, ":")

@@ -1,20 +1,20 @@
-/** The votes of a cluster's nodes, as corosync counts them. */
+/** Parses corosync's quorum votes, and determines whether the cluster keeps quorum when nodes are lost. */
 
 export interface Votes {
   readonly total: number;
-  /** How many make the quorum. In a cluster of two, with two_node, it is one. */
+  /** The number of votes that quorum requires. It is 1 in a two-node cluster with `two_node` set. */
   readonly needed: number;
-  /** By node. A quorum device stands among them, as "Qdevice". */
+  /** The votes of each node, by node name. A quorum device is listed as "Qdevice". */
   readonly of: ReadonlyMap<string, number>;
-  /** See `parseFlags`. */
+  /** The votequorum flags, such as "2Node" and "WaitForAll". */
   readonly flags: readonly string[];
 }
 
-/** Reads what `corosync-quorumtool -s` prints; undefined where the votes do not stand there. */
+/** Parses the output of `corosync-quorumtool -s`. Returns undefined if the output has no vote counts. */
 export function parseVotes(text: string): Votes | undefined {
-  const number = (name: string): number =>
+  const readCount = (name: string): number =>
     Number(new RegExp(`^${name}:\\s+(\\d+)`, "m").exec(text)?.[1]);
-  const [total, needed] = [number("Total votes"), number("Quorum")];
+  const [total, needed] = [readCount("Total votes"), readCount("Quorum")];
   if (Number.isNaN(total + needed)) return undefined;
   const rows = text.matchAll(
     /^\s+\d+\s+(\d+)\s+(?:\S+\s+)*?(\S+)(?: \(local\))?$/gm,
@@ -27,27 +27,29 @@ export function parseVotes(text: string): Votes | undefined {
   };
 }
 
-/** How corosync counts, in its own words, as the same command prints them: "2Node", "WaitForAll", ... */
+/** Returns the votequorum flags, such as "2Node" and "WaitForAll", from the output of `corosync-quorumtool -s`. */
 export function parseFlags(text: string): string[] | undefined {
   const [, flags] = /^Flags:[ \t]*(.*)$/m.exec(text) ?? [];
   return flags?.split(/\s+/).filter((flag) => flag !== "");
 }
 
 /**
- * Why those that are left would have no quorum when these nodes are lost at once; undefined where they would.
+ * Explains why the remaining nodes would have no quorum if the given nodes were lost at the same time. Returns
+ * undefined if they would keep quorum.
  *
- * @param lost names; one that corosync knows by another name counts as one vote
+ * @param lostNodes node names. A node that corosync knows by a different name is assumed to have one vote.
  */
 export function noQuorumWithout(
   votes: Votes | undefined,
-  lost: readonly string[],
+  lostNodes: readonly string[],
 ): string | undefined {
   if (!votes)
     return "what corosync-quorumtool says of the votes cannot be read";
   const { total, needed, of, flags } = votes;
-  const missing = lost.reduce((sum, node) => sum + (of.get(node) ?? 1), 0);
+  const missing = lostNodes.reduce((sum, node) => sum + (of.get(node) ?? 1), 0);
   if (total - missing >= needed) return undefined;
-  // What these two come to depends on settings, and on an order, that corosync-quorumtool does not show: votequorum(5).
+  // The effect of auto_tie_breaker and last_man_standing depends on settings that corosync-quorumtool does not show,
+  // and on the order in which nodes are lost. See votequorum(5).
   return [
     `of ${total} votes ${needed} are needed, and ${missing === 1 ? "one" : missing} would be missing`,
     ...(flags.includes("AutoTieBreaker") && 2 * missing === total
@@ -55,7 +57,7 @@ export function noQuorumWithout(
           "auto_tie_breaker is not counted, and may keep the quorum for this half",
         ]
       : []),
-    ...(flags.includes("LastManStanding") && lost.length > 1
+    ...(flags.includes("LastManStanding") && lostNodes.length > 1
       ? [
           "last_man_standing is not counted, and may keep the quorum if they are lost one after the other",
         ]

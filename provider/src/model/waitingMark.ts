@@ -1,6 +1,7 @@
 /**
- * Resources that wait, stopped, for what the program declares of them beside themselves: constraints, so that they never start
- * where these forbid it. Their mark names all that they wait for; what comes last starts them.
+ * Keeps a resource stopped until the objects that the program declares for it, such as constraints, exist. The resource
+ * then never starts on a node that a constraint forbids. Its `pulumi-staged` mark lists the ids of these objects, and
+ * the object that is written last starts the resource.
  */
 import type { PcsCommand } from "../pcs/commands";
 import type { Cib } from "./cib";
@@ -9,40 +10,48 @@ import { indexById } from "./lookup";
 import type { Reference } from "./references";
 import { markedFor, stagedMark, unstage } from "./staging";
 
-/** What the mark of a resource says that waits for these. No id holds a comma. */
+/**
+ * Returns the value of the `pulumi-staged` mark for a resource that waits for these objects. Ids cannot contain commas.
+ */
 export function waitingMark(ids: readonly string[]): string {
   return ids.join(",");
 }
 
-/** The primitives that wait for this object, among others. */
+/** Returns the ids of the primitives that wait for this object, and possibly for other objects too. */
 export function waitingOn(cib: Cib, id: string): string[] {
-  return markedFor(cib, id).map((one) => one.id);
+  return markedFor(cib, id).map((primitive) => primitive.id);
 }
 
-/** The object is being written: the holds for it end, and staged resources that wait for nothing else start. */
+/**
+ * Returns the commands to run when the object with this id is written to the CIB. They start the held-stopped resources
+ * that wait for nothing else, and remove the temporary hold constraints that wait for the object.
+ */
 export function released(cib: Cib, id: string): PcsCommand[] {
-  const ready = waitingOn(cib, id).filter((one) => {
-    const { meta, group, parent } = cib.primitives.get(one)!;
-    const names = [one, group, parent?.id];
-    const isNamed = (named: string): boolean =>
-      names.includes(named) || cib.ids.get(named) === "tag";
+  const ready = waitingOn(cib, id).filter((waitingId) => {
+    const { meta, group, parent } = cib.primitives.get(waitingId)!;
+    const ownIds = [waitingId, group, parent?.id];
+    const refersToResource = (referencedId: string): boolean =>
+      ownIds.includes(referencedId) || cib.ids.get(referencedId) === "tag";
     return (meta[stagedMark] ?? "")
       .split(",")
-      .every((mark) => mark === id || isInPlace(cib, mark, isNamed));
+      .every(
+        (awaitedId) =>
+          awaitedId === id || isInPlace(cib, awaitedId, refersToResource),
+      );
   });
   return [...unstage(ready), ...removeHolds(holdsWaitingFor(cib, id))];
 }
 
 /**
- * Whether an object that a resource waits for is in the CIB. A constraint must also name the resource: it can exist
- * without it, for example while a member of its set is replaced.
+ * Whether an object that a resource waits for is in the CIB. A constraint counts only if it also refers to the
+ * resource. It can exist without that reference, for example while a member of its resource set is being replaced.
  */
 export function isInPlace(
   cib: Cib,
   id: string,
-  namesResource: (named: string) => boolean,
+  refersToResource: (referencedId: string) => boolean,
 ): boolean {
   if (!cib.ids.get(id)?.startsWith("rsc_")) return cib.ids.has(id);
   const [constraint] = cib.memo(indexById<Reference>, cib.references)([id]);
-  return constraint?.resources.some(namesResource) === true;
+  return constraint?.resources.some(refersToResource) === true;
 }

@@ -1,3 +1,4 @@
+/** Parses XML into a small read-only element tree, and searches and serializes that tree. */
 import { SaxesParser } from "saxes";
 
 /** An element of an XML document. */
@@ -5,7 +6,7 @@ export interface XmlElement {
   readonly name: string;
   readonly attributes: Readonly<Record<string, string>>;
   readonly children: readonly XmlElement[];
-  /** What stands between its tags, where that is more than white space: what a tool printed, never in a CIB. */
+  /** The text content, unless it is only white space. Tool output can have text content, but a CIB never does. */
   readonly text?: string;
 }
 
@@ -16,83 +17,96 @@ interface MutableElement {
   text?: string;
 }
 
-/** The last large documents, which several readers take apart one after the other; nobody changes them. */
-const recent: { readonly text: string; readonly root: XmlElement }[] = [];
+/**
+ * A cache of the most recently parsed large documents, because several callers parse the same text in turn. The trees
+ * are read-only, so they can be shared.
+ */
+const recentDocuments: { readonly text: string; readonly root: XmlElement }[] =
+  [];
 
-/** How many are kept, and from how many characters on. */
-const kept = 4;
-const large = 4096;
+/** The number of documents that the cache keeps. */
+const maxCachedDocuments = 4;
+/** The minimum length, in characters, of a document that is cached. */
+const minCachedLength = 4096;
 
-/** How deep elements may be nested, counting the root. Everything that reads a parsed document may recurse this far. */
+/**
+ * The maximum nesting depth of elements, including the root. Code that walks a parsed document may recurse this deep.
+ */
 export const maxXmlDepth = 256;
 
-/** A document is well-formed, but nested deeper than `maxXmlDepth`. */
+/** Thrown if a document is well-formed but nested deeper than `maxXmlDepth`. */
 export class XmlDepthError extends Error {
   override readonly name = "XmlDepthError";
 }
 
 /**
- * Parses a whole document strictly.
+ * Parses a complete XML document strictly, and returns its root element.
  *
- * @throws Error when the text is not well-formed XML, truncated text included.
- * @throws XmlDepthError when its elements are nested deeper than `maxXmlDepth`.
+ * @throws Error if the text is not well-formed XML, for example because it is truncated.
+ * @throws XmlDepthError if its elements are nested deeper than `maxXmlDepth`.
  */
 export function parseXml(text: string): XmlElement {
-  if (text.length < large) return parsed(text);
-  const known = recent.find((one) => one.text === text);
-  if (known) return known.root;
-  const root = parsed(text);
-  recent.unshift({ text, root });
-  recent.length = Math.min(recent.length, kept);
+  if (text.length < minCachedLength) return parseUncached(text);
+  const cached = recentDocuments.find((document) => document.text === text);
+  if (cached) return cached.root;
+  const root = parseUncached(text);
+  recentDocuments.unshift({ text, root });
+  recentDocuments.length = Math.min(recentDocuments.length, maxCachedDocuments);
   return root;
 }
 
-function parsed(text: string): XmlElement {
+function parseUncached(text: string): XmlElement {
   const parser = new SaxesParser();
-  const open: MutableElement[] = [];
+  const openElements: MutableElement[] = [];
   let root: MutableElement | undefined;
   parser.on("error", (error) => {
     throw error;
   });
   parser.on("opentag", (tag) => {
-    if (open.length === maxXmlDepth) throw tooDeep(open);
+    if (openElements.length === maxXmlDepth)
+      throw createDepthError(openElements);
     const element: MutableElement = {
       name: tag.name,
       attributes: { ...tag.attributes },
       children: [],
     };
-    const parent = open.at(-1);
+    const parent = openElements.at(-1);
     if (parent) parent.children.push(element);
     else root = element;
-    open.push(element);
+    openElements.push(element);
   });
   const addText = (text: string): void => {
-    const element = open.at(-1);
+    const element = openElements.at(-1);
     if (element && text.trim() !== "")
       element.text = (element.text ?? "") + text;
   };
   parser.on("text", addText);
   parser.on("cdata", addText);
   parser.on("closetag", () => {
-    open.pop();
+    openElements.pop();
   });
   parser.write(text).close();
   if (!root) throw new Error("the document holds no element");
   return root;
 }
 
-/** Names the outermost element that has an id, such as the constraint that holds a rule. */
-function tooDeep(open: readonly XmlElement[]): XmlDepthError {
-  const named = open.find(({ attributes }) => attributes.id !== undefined);
-  const place = named
-    ? `<${named.name} id="${named.attributes.id}">`
-    : `<${open[0]!.name}>`;
+/**
+ * Creates the error for XML that is nested too deeply. It names the outermost element with an id, such as the
+ * constraint that contains a rule.
+ */
+function createDepthError(openElements: readonly XmlElement[]): XmlDepthError {
+  const identified = openElements.find(
+    ({ attributes }) => attributes.id !== undefined,
+  );
+  const place = identified
+    ? `<${identified.name} id="${identified.attributes.id}">`
+    : `<${openElements[0]!.name}>`;
   return new XmlDepthError(
     `the XML in ${place} is nested deeper than the limit of ${maxXmlDepth} elements`,
   );
 }
 
-/** The first child of that name. */
+/** Returns the first child element with this name. */
 export function child(
   element: XmlElement | undefined,
   name: string,
@@ -100,7 +114,7 @@ export function child(
   return element?.children.find((candidate) => candidate.name === name);
 }
 
-/** All children of that name, in document order. */
+/** Returns all child elements with this name, in document order. */
 export function children(
   element: XmlElement | undefined,
   name: string,
@@ -108,7 +122,7 @@ export function children(
   return element?.children.filter((candidate) => candidate.name === name) ?? [];
 }
 
-/** Every element below (not including) this one, in document order. */
+/** Yields all elements below this one, in document order. The element itself is not included. */
 export function* descendants(element: XmlElement): Generator<XmlElement> {
   for (const inner of element.children) {
     yield inner;
@@ -116,24 +130,24 @@ export function* descendants(element: XmlElement): Generator<XmlElement> {
   }
 }
 
-/** The element as text. Text content was left out when it was read. */
+/** Serializes an element with its attributes and children. Text content is omitted. */
 export function renderXml({ name, attributes, children }: XmlElement): string {
-  const given = Object.entries(attributes).map(
+  const renderedAttributes = Object.entries(attributes).map(
     ([key, value]) => ` ${key}="${escapeXml(value)}"`,
   );
   return children.length > 0
-    ? `<${name}${given.join("")}>${children.map(renderXml).join("")}</${name}>`
-    : `<${name}${given.join("")}/>`;
+    ? `<${name}${renderedAttributes.join("")}>${children.map(renderXml).join("")}</${name}>`
+    : `<${name}${renderedAttributes.join("")}/>`;
 }
 
-/** A text as it stands in an attribute, or between tags. */
+/** Escapes a string for use as a double-quoted attribute value or as text content. */
 export function escapeXml(value: string): string {
   return (
     value
       .replace(/&/g, "&amp;")
       .replace(/</g, "&lt;")
       .replace(/"/g, "&quot;")
-      // A parser makes blanks of them.
-      .replace(/[\t\n\r]/g, (one) => `&#${one.charCodeAt(0)};`)
+      // An XML parser would normalize literal tabs and line breaks in an attribute value to spaces.
+      .replace(/[\t\n\r]/g, (character) => `&#${character.charCodeAt(0)};`)
   );
 }

@@ -1,4 +1,7 @@
-/** What a node is asked for `pulumi-pacemaker lint`, all by one command, and how its answers are read. */
+/**
+ * Builds the script that collects a node's data for `pulumi-pacemaker lint` in a single remote command, and parses its
+ * output.
+ */
 import { createHash } from "node:crypto";
 import { isIPv6 } from "node:net";
 import {
@@ -18,38 +21,44 @@ import { pythonSetup, type Setup } from "../../postfix/sync";
 import { pythonCommand } from "../../common/python";
 import { shipped } from "../../common/nodeScripts";
 
+/** A command that batch.py runs on the node. */
 interface Job {
   readonly argv: readonly string[];
   readonly stdin?: string;
 }
 
+/** The exit code and output of one command that batch.py ran. */
 export interface Answer {
   readonly code: number;
   readonly stdout: string;
   readonly stderr: string;
 }
 
+/** The results of the commands that batch.py ran, by job name. */
 export type Answers = Readonly<Record<string, Answer | undefined>>;
 
-/** What of a cluster the nodes are asked about. */
+/** The units, addresses, resource agents and Postfix instances to inspect on every node. */
 export interface Subjects {
-  /** With their suffix. */
+  /** The names of the systemd units that the cluster manages, each with its suffix. */
   readonly units: readonly string[];
   readonly addresses: readonly string[];
-  /** Those of the addresses that run nowhere. */
+  /**
+   * The addresses whose resource is not running on any node. They are pinged to detect another machine that uses them.
+   */
   readonly silent: readonly string[];
-  /** By agent: its file. */
+  /** Maps each resource agent or fence agent to the path of its executable. */
   readonly agents: ReadonlyMap<string, string>;
-  /** The instances of Postfix that the cluster runs. */
+  /** The Postfix instances that the cluster runs. */
   readonly postfix: readonly string[];
 }
 
+/** Determines from the CIB and the cluster status what to inspect on the nodes. */
 export function subjectsIn(evidence: Evidence): Subjects {
   const { cib, status } = evidence;
   const services = servicesIn(evidence);
-  const held = services.flatMap((found) => {
-    const ip = heldAddress(found);
-    return ip === undefined ? [] : [{ ip, id: found.id }];
+  const addressResources = services.flatMap((primitive) => {
+    const ip = heldAddress(primitive);
+    return ip === undefined ? [] : [{ ip, id: primitive.id }];
   });
   const devices = [...cib.primitives.values()].filter(isFencing);
   const instances = services.flatMap(
@@ -57,30 +66,32 @@ export function subjectsIn(evidence: Evidence): Subjects {
       instanceOf(agent.startsWith("systemd:") ? agent.slice(8) : "") ?? [],
   );
   return {
-    units: unique(
+    units: sortedUnique(
       managersIn(cib, "")
         .filter(({ kind }) => kind !== "perhaps")
         .flatMap(({ units }) => units),
     ),
-    addresses: unique(held.map(({ ip }) => ip)),
-    silent: unique(
-      held
+    addresses: sortedUnique(addressResources.map(({ ip }) => ip)),
+    silent: sortedUnique(
+      addressResources
         .filter(({ id }) => status.resources.get(id)?.nodes.length === 0)
         .map(({ ip }) => ip),
     ),
     agents: new Map(
       [...services, ...devices].flatMap(({ agent }) => {
-        const file = fileOf(agent);
+        const file = agentPath(agent);
         return file === undefined ? [] : [[agent, file] as const];
       }),
     ),
-    postfix: unique(instances),
+    postfix: sortedUnique(instances),
   };
 }
 
-const unique = (all: readonly string[]): string[] => [...new Set(all)].sort();
+const sortedUnique = (items: readonly string[]): string[] =>
+  [...new Set(items)].sort();
 
-function fileOf(agent: string): string | undefined {
+/** Returns the path of the executable of an OCF agent or fence agent, or undefined for other agent classes. */
+function agentPath(agent: string): string | undefined {
   const [standard, ...names] = agent.split(":");
   if (standard === "ocf")
     return `/usr/lib/ocf/resource.d/${names.length < 2 ? `heartbeat/${names[0]}` : names.join("/")}`;
@@ -88,10 +99,11 @@ function fileOf(agent: string): string | undefined {
 }
 
 /**
- * Shows the units, those that start them, and those that start the services among these, which may be wrappers. systemd
- * separates units by an empty line. In a list, it quotes a name that has a backslash, and doubles the backslash.
+ * A shell script that shows the given units, the units that start them, and the units that start any service among
+ * those, since such a service may be a wrapper. systemctl separates units with an empty line. In a list, it quotes a
+ * name that contains a backslash, and doubles the backslash.
  */
-const showUnits = String.raw`set -f
+const showUnitsScript = String.raw`set -f
 show() { systemctl show --property=${[...unitProperties, "TimeoutStopUSec"].join(",")} -- "$@"; }
 starters() {
   [ $# = 0 ] || systemctl show --property=${Object.values(startProperties).join(",")} --value -- "$@" |
@@ -101,97 +113,116 @@ show "$@" && direct=$(starters "$@")
 all=$({ printf '%s\n' $direct; starters $(printf '%s\n' $direct | grep '\.service$'); } | sort -u)
 [ -z "$all" ] || { echo; show $all; }`;
 
-const showSettings = `folder=$("$@") && exec postconf -c "$folder" ${noNetworks} -x ${greetingParameters.join(" ")}`;
+/**
+ * A shell script that prints the Postfix parameters. Its arguments are the command that prints the configuration
+ * directory.
+ */
+const showPostfixSettingsScript = `folder=$("$@") && exec postconf -c "$folder" ${noNetworks} -x ${greetingParameters.join(" ")}`;
 
-/** The text that python3 runs on a node. */
-export function script(subjects: Subjects): string {
-  const { units, addresses, silent, agents, postfix } = subjects;
+/** Returns the Python script that runs all inspection commands on a node. */
+export function script(targets: Subjects): string {
+  const { units, addresses, silent, agents, postfix } = targets;
   const jobs: Record<string, Job> = {
     addresses: { argv: showAddresses },
     pacemaker: { argv: ["pacemakerd", "--version"] },
     agents: { argv: ["sha256sum", "--", ...new Set(agents.values())] },
     ...(units.length > 0 && {
-      units: { argv: ["/bin/sh", "-c", showUnits, "units", ...units] },
+      units: { argv: ["/bin/sh", "-c", showUnitsScript, "units", ...units] },
     }),
-    ...named(units, "unit", (unit) => ({
+    ...jobsFor(units, "unit", (unit) => ({
       argv: ["systemctl", "cat", "--", unit],
     })),
-    ...named(addresses, "route", (ip) => ({
-      argv: ["ip", familyOf(ip), "-json", "route", "show", "match", ip],
+    ...jobsFor(addresses, "route", (ip) => ({
+      argv: [
+        "ip",
+        addressFamilyFlag(ip),
+        "-json",
+        "route",
+        "show",
+        "match",
+        ip,
+      ],
     })),
-    ...named(silent, "ping", (ip) => ({
-      argv: ["ping", familyOf(ip), "-c", "1", "-W", "1", "--", ip],
+    ...jobsFor(silent, "ping", (ip) => ({
+      argv: ["ping", addressFamilyFlag(ip), "-c", "1", "-W", "1", "--", ip],
     })),
-    ...named(postfix, "folder", (instance) => ({ argv: findFolder(instance) })),
-    ...named(postfix, "setup", (instance) => ({
+    ...jobsFor(postfix, "folder", (instance) => ({
+      argv: findFolder(instance),
+    })),
+    ...jobsFor(postfix, "setup", (instance) => ({
       argv: pythonCommand("-"),
       stdin: pythonSetup(instance),
     })),
-    ...named(postfix, "settings", (instance) => ({
+    ...jobsFor(postfix, "settings", (instance) => ({
       argv: [
         "/bin/sh",
         "-c",
-        showSettings,
+        showPostfixSettingsScript,
         "postconf",
         ...findFolder(instance),
       ],
     })),
   };
-  // What is a text in JSON twice over is one in Python as well.
+  // Encoding the jobs as JSON twice yields a string literal that is also valid in Python.
   return `import json\njobs = json.loads(${JSON.stringify(JSON.stringify(jobs))})\n${shipped(__dirname, "batch.py")}`;
 }
 
-const familyOf = (ip: string): string => (isIPv6(ip) ? "-6" : "-4");
+const addressFamilyFlag = (ip: string): string => (isIPv6(ip) ? "-6" : "-4");
 
-function named(
-  all: readonly string[],
-  kind: string,
-  job: (one: string) => Job,
+/** Creates one job for each item, named "PREFIX ITEM". */
+function jobsFor(
+  items: readonly string[],
+  prefix: string,
+  createJob: (item: string) => Job,
 ): Record<string, Job> {
-  return Object.fromEntries(all.map((one) => [`${kind} ${one}`, job(one)]));
+  return Object.fromEntries(
+    items.map((item) => [`${prefix} ${item}`, createJob(item)]),
+  );
 }
 
-/** Reads what a node has answered. What it could not say is left out. */
-export function lookFrom(subjects: Subjects, answers: Answers): NodeLook {
-  const { units, addresses, silent, agents, postfix } = subjects;
-  const said = (name: string): string | undefined => {
-    const answer = answers[name];
-    return answer?.code === 0 ? answer.stdout : undefined;
+/** Parses the results of a node's inspection commands. The data of commands that failed is omitted. */
+export function lookFrom(targets: Subjects, results: Answers): NodeLook {
+  const { units, addresses, silent, agents, postfix } = targets;
+  const stdoutOf = (name: string): string | undefined => {
+    const result = results[name];
+    return result?.code === 0 ? result.stdout : undefined;
   };
   return {
-    units: unitsIn(said("units") ?? ""),
-    addresses: parseAddresses(said("addresses") ?? "[]"),
+    units: parseUnits(stdoutOf("units") ?? ""),
+    addresses: parseAddresses(stdoutOf("addresses") ?? "[]"),
     routed: new Set(
-      addresses.filter((ip) => isRouted(said(`route ${ip}`) ?? "[]")),
+      addresses.filter((ip) => hasDirectRoute(stdoutOf(`route ${ip}`) ?? "[]")),
     ),
-    answering: new Set(silent.filter((ip) => said(`ping ${ip}`) !== undefined)),
+    answering: new Set(
+      silent.filter((ip) => stdoutOf(`ping ${ip}`) !== undefined),
+    ),
     versions: new Map([
-      ...versionOf(said("pacemaker")),
-      ...hashesOf(agents, answers.agents),
-      ...units.flatMap((unit) => textOf(unit, answers[`unit ${unit}`])),
+      ...parsePacemakerVersion(stdoutOf("pacemaker")),
+      ...parseAgentHashes(agents, results.agents),
+      ...units.flatMap((unit) => hashUnitFiles(unit, results[`unit ${unit}`])),
     ]),
     postfix: new Map(
       postfix.flatMap((instance) => {
         const [folder, setup, settings] = [
           ...["folder", "setup", "settings"],
-        ].map((kind) => said(`${kind} ${instance}`));
+        ].map((prefix) => stdoutOf(`${prefix} ${instance}`));
         if (!folder || !setup || !settings) return [];
-        const found = JSON.parse(setup) as Setup;
-        const look = {
+        const parsedSetup = JSON.parse(setup) as Setup;
+        const snapshot = {
           folder: folder.trim().split("\n").at(-1)!,
-          setup: found,
+          setup: parsedSetup,
           settings: {
             parameters: parseParameters(settings),
-            services: Object.values(found.master),
+            services: Object.values(parsedSetup.master),
           },
         };
-        return [[instance, look] as const];
+        return [[instance, snapshot] as const];
       }),
     ),
   };
 }
 
-function unitsIn(text: string): UnitLook[] {
+function parseUnits(text: string): UnitLook[] {
   const blocks = text.split(/\n\s*\n/).filter((block) => block.includes("Id="));
   return blocks.map((block) => ({
     ...parseUnit("", block),
@@ -201,36 +232,44 @@ function unitsIn(text: string): UnitLook[] {
   }));
 }
 
-const spans: Readonly<Record<string, number>> = {
+const msPerTimeUnit: Readonly<Record<string, number>> = {
   ...{ ms: 1, s: 1000, min: 60_000, h: 3_600_000, d: 86_400_000 },
 };
 
-/** Milliseconds of a time as systemd prints it: "1min 30s", "infinity"; NaN where it is none. */
+/**
+ * Parses a systemd time span, such as "1min 30s" or "infinity", to milliseconds. Returns NaN if the text is not a time
+ * span.
+ */
 export function parseSpan(text: string): number {
   if (text === "infinity") return Infinity;
   const parts = [...text.matchAll(/([\d.]+)([a-z]+)/g)];
   return parts.length === 0
     ? NaN
     : parts.reduce(
-        (sum, [, number, unit]) => sum + Number(number) * (spans[unit!] ?? 0),
+        (sum, [, number, unit]) =>
+          sum + Number(number) * (msPerTimeUnit[unit!] ?? 0),
         0,
       );
 }
 
+/** A route in the output of `ip -json route show`. */
 interface Route {
   readonly dst?: string;
   readonly gateway?: string;
-  /** A gateway of the other address family. */
+  /** The gateway, if it belongs to the other address family. */
   readonly via?: object;
-  /** Several gateways. */
+  /** The gateways of a multipath route. */
   readonly nexthops?: readonly object[];
-  /** Of what a router has announced: the kernel makes that route too. */
+  /** Set on a route from a router advertisement. Such a route has the protocol "kernel" too. */
   readonly expires?: number;
   readonly protocol?: string;
 }
 
-/** The kernel makes the routes of a node's addresses, the cluster's included: only another one says more than these. */
-function isRouted(text: string): boolean {
+/**
+ * Whether the output of `ip -json route show match` has a route without a gateway. The routes that the kernel creates
+ * for the node's own addresses, including cluster addresses, are ignored: they add nothing to the list of addresses.
+ */
+function hasDirectRoute(text: string): boolean {
   const routes = JSON.parse(text.trim() || "[]") as Route[];
   return routes.some(
     ({ gateway, via, nexthops, protocol, expires }) =>
@@ -239,17 +278,20 @@ function isRouted(text: string): boolean {
   );
 }
 
-function versionOf(text: string | undefined): [string, string][] {
+function parsePacemakerVersion(text: string | undefined): [string, string][] {
   const [, version] = /^Pacemaker (\S+)/.exec(text ?? "") ?? [];
   return version === undefined ? [] : [["pacemaker", version]];
 }
 
-/** sha256sum says what it has found, also where it has not found all. What it may not read is not known. */
-function hashesOf(
+/**
+ * Returns the shortened hash of each agent's file, or undefined for a file that does not exist. sha256sum prints the
+ * hashes that it can compute even if it fails for other files. Unreadable files are omitted.
+ */
+function parseAgentHashes(
   agents: Subjects["agents"],
-  answer: Answer | undefined,
+  result: Answer | undefined,
 ): [string, string | undefined][] {
-  const { stdout = "", stderr = "" } = answer ?? {};
+  const { stdout = "", stderr = "" } = result ?? {};
   const hashes = new Map(
     stdout.split("\n").map((line) => {
       const [hash = "", file = ""] = line.split(/\s+/);
@@ -264,23 +306,24 @@ function hashesOf(
 }
 
 /**
- * The unit's files, without their paths, which differ where /lib is no link to /usr/lib; and without those in /run: Pacemaker
- * itself puts one there while it runs the unit.
+ * Returns the hash of a unit's files from the output of `systemctl cat`, with undefined as the hash if the unit does
+ * not exist. File paths are ignored, because they differ on nodes where /lib is not a symlink to /usr/lib. Files in
+ * /run are ignored, because Pacemaker creates a drop-in there while it runs the unit.
  */
-function textOf(
+function hashUnitFiles(
   unit: string,
-  answer: Answer | undefined,
+  result: Answer | undefined,
 ): [string, string | undefined][] {
-  if (answer?.code === 0) {
-    const files = answer.stdout
+  if (result?.code === 0) {
+    const files = result.stdout
       .split(/^(?=# \/)/m)
       .filter((file) => !file.startsWith("# /run/"))
       .map((file) => file.replace(/^# \/.*\n/, "").trim());
-    return [[unit, digest(files.join("\n"))]];
+    return [[unit, shortHash(files.join("\n"))]];
   }
-  return answer?.stderr.includes("No files found") ? [[unit, undefined]] : [];
+  return result?.stderr.includes("No files found") ? [[unit, undefined]] : [];
 }
 
-function digest(text: string): string {
+function shortHash(text: string): string {
   return createHash("sha256").update(text).digest("hex").slice(0, 12);
 }

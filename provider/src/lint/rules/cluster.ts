@@ -1,4 +1,4 @@
-/** Settings of the whole cluster, and of its nodes. */
+/** Lint rules for cluster-wide settings and node states: fencing, quorum, maintenance and standby. */
 import { isFencing } from "../../model/cib";
 import { parseDuration } from "../../model/duration";
 import { metaHolder, metaOf, metaWayOut } from "../../model/inherited";
@@ -10,7 +10,7 @@ export const clusterRules = {
   "no-fencing": (evidence) => {
     const { name, value: enabled } = fencingProperty(evidence);
     if (votersIn(evidence).length < 2) return [];
-    const devices = allDevicesIn(evidence);
+    const devices = allFencingDevices(evidence);
     if (isFalse(enabled))
       return [
         {
@@ -20,10 +20,13 @@ export const clusterRules = {
             "while they may still run there, and both write to the same data.",
           ...(devices.length > 0
             ? { command: `pcs property set ${name}=true` }
-            : { otherwise: declareFencing(name) }),
+            : { otherwise: fencingRemedy(name) }),
         },
       ];
-    if (devicesIn(evidence).length > 0 || isFencedByWatchdog(evidence))
+    if (
+      enabledFencingDevices(evidence).length > 0 ||
+      isFencedByWatchdog(evidence)
+    )
       return [];
     return devices.length > 0
       ? [
@@ -37,15 +40,15 @@ export const clusterRules = {
           {
             object: "cluster",
             why: `There is no fencing device, and without one Pacemaker starts nothing (${name} is true).`,
-            otherwise: declareFencing(name),
+            otherwise: fencingRemedy(name),
           },
         ];
   },
 
   "unfenced-node": (evidence) => {
     const { value: enabled } = fencingProperty(evidence);
-    const hosts = devicesIn(evidence).map(hostsOf);
-    // What a device finds out by itself is not known here.
+    const hosts = enabledFencingDevices(evidence).map(fenceableNodes);
+    // If a device determines its targets dynamically, the CIB does not show which nodes it can fence.
     if (isFalse(enabled) || hosts.length === 0 || hosts.includes(undefined))
       return [];
     if (isFencedByWatchdog(evidence)) return [];
@@ -75,9 +78,9 @@ export const clusterRules = {
 
   "two-node-quorum": (evidence) => {
     const { quorumFlags: flags } = evidence;
-    const survives = ["2Node", "Qdevice", "AutoTieBreaker"];
+    const flagsThatKeepQuorum = ["2Node", "Qdevice", "AutoTieBreaker"];
     if (!flags || votersIn(evidence).length !== 2) return [];
-    return flags.some((flag) => survives.includes(flag))
+    return flags.some((flag) => flagsThatKeepQuorum.includes(flag))
       ? []
       : [
           {
@@ -104,16 +107,16 @@ export const clusterRules = {
       : [],
 
   maintenance: (evidence) => [
-    ...maintainedCluster(evidence),
-    ...maintainedNodes(evidence),
-    ...unmanaged(evidence),
+    ...findClusterMaintenance(evidence),
+    ...findNodesInMaintenance(evidence),
+    ...findUnmanagedResources(evidence),
   ],
 
   standby: ({ placement }) =>
     placement.nodes
       .filter(({ attributes }) => {
-        const found = attributes.get("standby");
-        return isTrue(found?.value) && !found?.isTransient;
+        const standby = attributes.get("standby");
+        return isTrue(standby?.value) && !standby?.isTransient;
       })
       .map(({ name }) => ({
         object: name,
@@ -136,82 +139,91 @@ export const clusterRules = {
 const fencingProperty = ({ placement }: Evidence) =>
   findProperty(placement.properties, "stonith-enabled");
 
-const declareFencing = (name: string): string =>
+const fencingRemedy = (name: string): string =>
   `Declare a StonithDevice, and "${name}": true in ClusterProperties; by hand, "pcs stonith create", then "pcs property set ` +
   `${name}=true".`;
 
-const allDevicesIn = ({ cib }: Evidence) =>
+const allFencingDevices = ({ cib }: Evidence) =>
   [...cib.primitives.values()].filter(isFencing);
 
-/** Without those that are disabled: no node may use them. */
-const devicesIn = (evidence: Evidence) =>
-  allDevicesIn(evidence).filter(({ id }) => {
+/** Returns the fencing devices that are not disabled. No node can use a disabled device. */
+const enabledFencingDevices = (evidence: Evidence) =>
+  allFencingDevices(evidence).filter(({ id }) => {
     const { placement, now } = evidence;
     const role = metaOf(placement, id, "target-role", now)?.value ?? "";
     return !/^stopped$/i.test(role);
   });
 
-/** Where sbd's watchdog switches a node off that is alone, no device is needed. */
+/** Whether sbd's watchdog fences a node that is isolated. In that case the cluster needs no fencing device. */
 function isFencedByWatchdog({ placement }: Evidence): boolean {
   const { properties } = placement;
-  const has = properties["have-watchdog"];
+  const haveWatchdog = properties["have-watchdog"];
   const timeout = findProperty(properties, "stonith-watchdog-timeout").value;
-  return isTrue(has) && (parseDuration(timeout ?? "0") ?? 1) > 0;
+  return isTrue(haveWatchdog) && (parseDuration(timeout ?? "0") ?? 1) > 0;
 }
 
-/** The nodes that a device is for, in small letters; undefined where it finds out by itself, or takes any. */
-function hostsOf({
+/**
+ * Returns the lower-case names of the nodes that a fencing device can fence. Returns undefined if the device determines
+ * them dynamically or accepts any node.
+ */
+function fenceableNodes({
   options,
-}: ReturnType<typeof devicesIn>[number]): string[] | undefined {
+}: ReturnType<typeof enabledFencingDevices>[number]): string[] | undefined {
   const { pcmk_host_list: list, pcmk_host_map: map } = options;
   const check = options.pcmk_host_check ?? "static-list";
   if (check !== "static-list" || (list === undefined && map === undefined))
     return undefined;
-  const mapped = (map ?? "").split(/[;\s]+/).map((one) => one.split(/[:=]/)[0]);
-  return [...(list ?? "").split(/[,;\s]+/), ...mapped].map((one) =>
-    (one ?? "").toLowerCase(),
+  const mapped = (map ?? "")
+    .split(/[;\s]+/)
+    .map((entry) => entry.split(/[:=]/)[0]);
+  return [...(list ?? "").split(/[,;\s]+/), ...mapped].map((name) =>
+    (name ?? "").toLowerCase(),
   );
 }
 
-const untouched = "Pacemaker neither restarts nor moves";
+const noRecoveryPhrase = "Pacemaker neither restarts nor moves";
 
-function maintainedCluster({ placement }: Evidence): Remark[] {
+function findClusterMaintenance({ placement }: Evidence): Remark[] {
   return isTrue(placement.properties["maintenance-mode"])
     ? [
         {
           object: "cluster",
-          why: `The cluster is in maintenance: ${untouched} what fails.`,
+          why: `The cluster is in maintenance: ${noRecoveryPhrase} what fails.`,
           command: "pcs property set maintenance-mode=false",
         },
       ]
     : [];
 }
 
-function maintainedNodes({ placement }: Evidence): Remark[] {
+function findNodesInMaintenance({ placement }: Evidence): Remark[] {
   return placement.nodes
     .filter(({ attributes }) => isTrue(attributes.get("maintenance")?.value))
     .map(({ name }) => ({
       object: name,
-      why: `${name} is in maintenance: ${untouched} what fails there.`,
+      why: `${name} is in maintenance: ${noRecoveryPhrase} what fails there.`,
       command: `pcs node unmaintenance ${name}`,
     }));
 }
 
-function unmanaged({ placement, now }: Evidence): Remark[] {
-  const found = new Map<string, Remark>();
+/**
+ * Reports the resources that `is-managed=false` or `maintenance=true` applies to, once for each object that sets the
+ * attribute.
+ */
+function findUnmanagedResources({ placement, now }: Evidence): Remark[] {
+  const problems = new Map<string, Remark>();
   for (const id of placement.objects.keys())
-    for (const [name, keeps] of [
+    for (const [name, disablesManagement] of [
       ["is-managed", isFalse],
       ["maintenance", isTrue],
     ] as const) {
-      const value = metaOf(placement, id, name, now);
-      if (!value || !keeps(value.value)) continue;
-      const object = value.by === "itself" ? id : value.holder;
-      found.set(`${object} ${name}`, {
+      const setting = metaOf(placement, id, name, now);
+      if (!setting || !disablesManagement(setting.value)) continue;
+      const object = setting.by === "itself" ? id : setting.holder;
+      problems.set(`${object} ${name}`, {
         object,
-        why: `${untouched} it when it fails: ${metaHolder(value)} says ${name}=${value.value}.`,
-        command: metaWayOut(value, name),
+        why: `${noRecoveryPhrase} it when it fails: ${metaHolder(setting)} says ${name}=${setting.value}.`,
+        command: metaWayOut(setting, name),
       });
     }
-  return [...found.values()];
+  return [...problems.values()];
 }

@@ -1,4 +1,6 @@
-/** Constraints: what an operator has left behind, and what is only half said. */
+/**
+ * Lint rules for constraints: leftovers of manual moves, and missing or incomplete order and colocation constraints.
+ */
 import { heldAddress } from "../../model/addresses";
 import { isFencing } from "../../model/cib";
 import { temporary, type Constraint } from "../../model/constraints";
@@ -24,10 +26,10 @@ import {
 
 export const constraintRules = {
   "leftover-move": (evidence) =>
-    evidence.cib.constraints.flatMap((one) => {
-      const { by, end } = temporary(one) ?? {};
-      if (end === undefined || isOver(evidence, one)) return [];
-      const { id, attributes } = one;
+    evidence.cib.constraints.flatMap((constraint) => {
+      const { by, end } = temporary(constraint) ?? {};
+      if (end === undefined || isExpired(evidence, constraint)) return [];
+      const { id, attributes } = constraint;
       const { rsc = "", node = "a node", score } = attributes;
       if (by === "provider")
         return {
@@ -35,7 +37,7 @@ export const constraintRules = {
           why: `It is held in place by the constraint ${id}, which a failed "pulumi up" or "pulumi destroy" has left. The next run removes it.`,
           command: end,
         };
-      // pcs 0.12 clears no fencing device.
+      // In pcs 0.12, `pcs resource clear` does not accept a fencing device.
       const command = isFencing(evidence.cib.primitives.get(rsc))
         ? `pcs constraint delete ${id}`
         : end;
@@ -49,11 +51,12 @@ export const constraintRules = {
       };
     }),
 
-  // Of a resource that is gone, Pacemaker's own schema allows no constraint.
+  // Only node names are checked, because Pacemaker's schema already rejects a constraint on a resource that does not
+  // exist.
   "dangling-constraint": (evidence) =>
     evidence.cib.constraints.flatMap(({ id, attributes }) => {
       const { node, rsc = "its resources" } = attributes;
-      return node === undefined || isNode(evidence, node)
+      return node === undefined || isPossibleNode(evidence, node)
         ? []
         : {
             object: id,
@@ -64,15 +67,22 @@ export const constraintRules = {
 
   "no-interleave": ({ cib, placement, now }) =>
     cib.constraints.flatMap(({ kind, isPlain, attributes }) => {
-      const { first = "", then = "", kind: how } = attributes;
-      const [one, other] = [first, then].map((id) => placement.objects.get(id));
+      const { first = "", then = "", kind: orderKind } = attributes;
+      const [firstObject, thenObject] = [first, then].map((id) =>
+        placement.objects.get(id),
+      );
       if (
         kind !== "order" ||
         !isPlain ||
-        /^(serialize|optional)$/i.test(how ?? "")
+        /^(serialize|optional)$/i.test(orderKind ?? "")
       )
         return [];
-      if (!one || !other || !isInstances(one.kind) || !isInstances(other.kind))
+      if (
+        !firstObject ||
+        !thenObject ||
+        !isCloneKind(firstObject.kind) ||
+        !isCloneKind(thenObject.kind)
+      )
         return [];
       return isTrue(metaOf(placement, then, "interleave", now)?.value)
         ? []
@@ -87,7 +97,7 @@ export const constraintRules = {
 
   "no-order": (evidence) =>
     evidence.cib.constraints.flatMap((constraint) => {
-      const pair = pairOf(evidence, constraint, "colocation");
+      const pair = findAddressAndService(evidence, constraint, "colocation");
       if (!pair || areLinked(evidence, "order", pair.address, pair.service))
         return [];
       const { address, service } = pair;
@@ -112,17 +122,20 @@ export const constraintRules = {
 
   "no-colocation": (evidence) =>
     evidence.cib.constraints.flatMap((constraint) => {
-      const pair = pairOf(evidence, constraint, "order");
-      // A clone runs where its address is as well; and an address that has a service may be what another one connects to.
+      const pair = findAddressAndService(evidence, constraint, "order");
+      // A cloned service also runs on the node that has the address, so it needs no colocation.
       if (!pair || isClone(evidence.placement.objects.get(pair.service)!))
         return [];
       const { address, service } = pair;
-      if (evidence.cib.memo(unitsWithService, evidence).has(address)) return [];
-      // Whatever else is with the address may be what is reached there: a clone, or an agent that is not known here.
-      const isAlone = primitivesIn(evidence.placement, address).every((id) =>
-        heldAddress(evidence.cib.primitives.get(id)!),
+      // If the address already has a service of its own, this service may only be a client of it.
+      if (evidence.cib.memo(findResourcesWithService, evidence).has(address))
+        return [];
+      // Any other resource with the address, such as a clone or an unknown agent, may be the service that the address
+      // is for.
+      const hasOnlyAddresses = primitivesIn(evidence.placement, address).every(
+        (id) => heldAddress(evidence.cib.primitives.get(id)!),
       );
-      if (!isAlone || isColocated(evidence, address)) return [];
+      if (!hasOnlyAddresses || isColocated(evidence, address)) return [];
       return {
         object: constraint.id,
         why: `${service} starts after ${address}, but on any node: an order does not keep them together, and no other service is with that address.`,
@@ -140,16 +153,16 @@ export const constraintRules = {
           (attributes["then-action"] ?? "start") === "start";
         if (kind !== "order" || !isPlain || !isStart || !isFalse(symmetrical))
           return [];
-        const [one, other] = [first, then].map((name) =>
+        const [firstTopLevelId, thenTopLevelId] = [first, then].map((name) =>
           unitOf(evidence, name),
         );
-        const isNeeded = resolve(evidence.placement, first)
+        const providesAddressOrStorage = resolve(evidence.placement, first)
           .flatMap((name) => primitivesIn(evidence.placement, name))
-          .some((name) => isGround(evidence, name));
-        return isNeeded &&
-          one !== undefined &&
-          other !== undefined &&
-          areLinked(evidence, "colocation", one, other)
+          .some((name) => isAddressOrStorage(evidence, name));
+        return providesAddressOrStorage &&
+          firstTopLevelId !== undefined &&
+          thenTopLevelId !== undefined &&
+          areLinked(evidence, "colocation", firstTopLevelId, thenTopLevelId)
           ? [
               {
                 object: id,
@@ -163,15 +176,19 @@ export const constraintRules = {
     ),
 } satisfies Record<string, Rule>;
 
-/** Whether its time is over: what was made with a lifetime stays, and does nothing then. */
-function isOver({ now }: Evidence, { element }: Constraint): boolean {
+/** Whether the lifetime of a constraint has expired. An expired constraint stays in the CIB but has no effect. */
+function isExpired({ now }: Evidence, { element }: Constraint): boolean {
   return [...descendants(element)].some(
-    (one) => one.name === "rule" && holds(one, { now }) === false,
+    (descendant) =>
+      descendant.name === "rule" && holds(descendant, { now }) === false,
   );
 }
 
-/** Whether there is such a node, or may be: remote ones and those of containers are known to Pacemaker alone while they are off. */
-function isNode(evidence: Evidence, name: string): boolean {
+/**
+ * Whether the name is, or may be, that of a node. Remote, guest and bundle nodes count even while they are offline and
+ * not listed. Any name that starts with a bundle's id and "-" is accepted.
+ */
+function isPossibleNode(evidence: Evidence, name: string): boolean {
   const { nodes, bundles } = evidence.cib.memo(possibleNodes, evidence);
   return (
     nodes.has(name.toLowerCase()) ||
@@ -181,7 +198,10 @@ function isNode(evidence: Evidence, name: string): boolean {
   );
 }
 
-/** The names of all nodes in lower case, and the ids of the bundles, with which the names of their nodes begin. */
+/**
+ * Returns the names of all nodes in lower case, and the ids of all bundles. The name of a bundle node starts with the
+ * bundle's id.
+ */
 function possibleNodes({
   cib,
   placement,
@@ -202,72 +222,90 @@ function possibleNodes({
   };
 }
 
-const isInstances = (kind: string): boolean =>
+const isCloneKind = (kind: string): boolean =>
   kind === "clone" || kind === "master";
 
-function holdsAddress({ cib, placement }: Evidence, unit: string): boolean {
-  return primitivesIn(placement, unit).some((id) =>
+function containsAddress(
+  { cib, placement }: Evidence,
+  topLevelId: string,
+): boolean {
+  return primitivesIn(placement, topLevelId).some((id) =>
     heldAddress(cib.primitives.get(id)!),
   );
 }
 
-/** The resources that run a service: a unit of the nodes, or a daemon by itself. */
-const running = perEvidence(
+/**
+ * Returns the ids of the primitives that run a service, either through a systemd unit or by starting a daemon directly.
+ */
+const serviceResourceIds = perEvidence(
   ({ cib }) => new Set(managersIn(cib, "").map(({ id }) => id)),
 );
 
-function runsService(evidence: Evidence, unit: string): boolean {
-  return primitivesIn(evidence.placement, unit).some((id) =>
-    running(evidence).has(id),
+function runsService(evidence: Evidence, topLevelId: string): boolean {
+  return primitivesIn(evidence.placement, topLevelId).some((id) =>
+    serviceResourceIds(evidence).has(id),
   );
 }
 
-/** The resources that run a service, and those that colocations keep on one node with them. */
-function unitsWithService(evidence: Evidence): Set<string> {
+/** Returns the top-level resources that run a service, and those that are colocated with them. */
+function findResourcesWithService(evidence: Evidence): Set<string> {
   return new Set(
     attractedTogether(evidence)
-      .filter((units) => units.some((unit) => runsService(evidence, unit)))
+      .filter((topLevelIds) =>
+        topLevelIds.some((topLevelId) => runsService(evidence, topLevelId)),
+      )
       .flat(),
   );
 }
 
-/** What others work on: an address, a file system. */
-function isGround({ cib }: Evidence, id: string): boolean {
-  const found = cib.primitives.get(id);
+/** Whether the primitive provides an IP address or storage that other resources use while they run. */
+function isAddressOrStorage({ cib }: Evidence, id: string): boolean {
+  const primitive = cib.primitives.get(id);
   return (
-    found !== undefined &&
-    (heldAddress(found) !== undefined ||
-      /:(Filesystem|LVM(-activate)?|ZFS)$/.test(found.agent))
+    primitive !== undefined &&
+    (heldAddress(primitive) !== undefined ||
+      /:(Filesystem|LVM(-activate)?|ZFS)$/.test(primitive.agent))
   );
 }
 
-/** The two ends of a plain constraint that asks for them, where one is nothing but an address and the other one a service. */
-function pairOf(
+/**
+ * Returns the two top-level resources of a mandatory constraint of the wanted kind, if one has an address but no
+ * service and the other runs a service. Returns undefined for any other constraint, and for constraints with resource
+ * sets or rules.
+ */
+function findAddressAndService(
   evidence: Evidence,
   { kind, isPlain, attributes }: Constraint,
-  wanted: "colocation" | "order",
+  wantedKind: "colocation" | "order",
 ): { address: string; service: string } | undefined {
-  if (kind !== wanted || !isPlain) return undefined;
-  const { score, kind: how } = attributes;
-  const isBinding =
+  if (kind !== wantedKind || !isPlain) return undefined;
+  const { score, kind: orderKind } = attributes;
+  const isMandatory =
     kind === "colocation"
       ? parseScore(score ?? "INFINITY") >= infinity
-      : (how === undefined || /^mandatory$/i.test(how)) &&
+      : (orderKind === undefined || /^mandatory$/i.test(orderKind)) &&
         (attributes["first-action"] ?? "start") === "start" &&
         (attributes["then-action"] ?? "start") === "start";
   const ends =
     kind === "colocation"
       ? [attributes.rsc, attributes["with-rsc"]]
       : [attributes.first, attributes.then];
-  const [one, other] = ends.map((id) => unitOf(evidence, id ?? ""));
-  if (!isBinding || one === undefined || other === undefined || one === other)
+  const [left, right] = ends.map((id) => unitOf(evidence, id ?? ""));
+  if (
+    !isMandatory ||
+    left === undefined ||
+    right === undefined ||
+    left === right
+  )
     return undefined;
-  const isAddress = (unit: string): boolean =>
-    holdsAddress(evidence, unit) && !runsService(evidence, unit);
-  if (isAddress(one) && runsService(evidence, other))
-    return { address: one, service: other };
-  // What starts before an address does not need it.
-  return kind === "colocation" && isAddress(other) && runsService(evidence, one)
-    ? { address: other, service: one }
+  const isAddress = (topLevelId: string): boolean =>
+    containsAddress(evidence, topLevelId) && !runsService(evidence, topLevelId);
+  if (isAddress(left) && runsService(evidence, right))
+    return { address: left, service: right };
+  // For an order, the address must come first: a service that starts before an address does not need it.
+  return kind === "colocation" &&
+    isAddress(right) &&
+    runsService(evidence, left)
+    ? { address: right, service: left }
     : undefined;
 }

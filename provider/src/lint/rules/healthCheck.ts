@@ -1,4 +1,4 @@
-/** The `healthCheck` of an SmtpStack: where it is missing, and what it does for the other rules. */
+/** The lint rule that recommends a `healthCheck` for an SmtpStack, and the check's detection time for other rules. */
 import type { Primitive } from "../../model/cib";
 import { parseDuration } from "../../model/duration";
 import { healthCheckDefaults, healthCheckOf } from "../../model/healthCheck";
@@ -19,7 +19,10 @@ export const healthCheckRules = {
       })),
 } satisfies Record<string, Rule>;
 
-/** Only an SmtpStack has the input. Its service is a systemd unit, and its group begins with the address. */
+/**
+ * Whether a Postfix service has the structure of an SmtpStack, the only class with a `healthCheck` input: the service
+ * is a systemd unit, and its group, if any, begins with the IPaddr2 address.
+ */
 function fitsSmtpStack(
   { cib }: Evidence,
   { service, addresses: [address] }: PostfixStack,
@@ -32,7 +35,10 @@ function fitsSmtpStack(
   );
 }
 
-/** How long the health check of a service may take to notice a failure, in milliseconds; undefined if no enabled check watches it. */
+/**
+ * Returns the longest time that the health check of a service takes to detect a failure, in milliseconds. Returns
+ * undefined if the service has no enabled health check.
+ */
 export function noticedByCheckAfter(
   { cib }: Evidence,
   service: Primitive,
@@ -46,7 +52,7 @@ export function noticedByCheckAfter(
     timeout = healthCheckDefaults.timeout,
     failures = healthCheckDefaults.failures,
   } = check.options;
-  // The retries follow one another within one monitor operation, so the interval counts once.
+  // All retries run within one monitor operation, so the interval counts only once.
   return (
     (parseDuration(monitor.interval) ?? 0) +
     Number(failures) * (parseDuration(timeout) ?? 0)

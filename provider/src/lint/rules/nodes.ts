@@ -1,4 +1,4 @@
-/** What is so on the nodes themselves, beside the cluster's configuration. */
+/** Lint rules that compare the CIB with the state of the nodes: systemd units, IP addresses, agents and Postfix. */
 import { isIPv6 } from "node:net";
 import { heldAddress } from "../../model/addresses";
 import type { Primitive } from "../../model/cib";
@@ -40,28 +40,35 @@ export const nodeRules = {
     const managers = managersIn(evidence.cib, "").filter(
       ({ kind }) => kind !== "perhaps",
     );
-    /** A wrapper starts instances at boot that are none of the cluster's. */
-    const disabling = (unit: UnitLook): string => {
-      const others = instancesBehind(unit).filter((one) =>
-        managersOf(evidence.cib, new Set([`${one}.service`])).every(
+    /**
+     * Returns the command that disables a unit. A wrapper may also start instances that the cluster does not manage, so
+     * these are enabled individually first, and still start at boot.
+     */
+    const disableCommand = (unit: UnitLook): string => {
+      const unmanagedInstances = instancesBehind(unit).filter((instance) =>
+        managersOf(evidence.cib, new Set([`${instance}.service`])).every(
           ({ kind }) => kind === "perhaps",
         ),
       );
-      const first =
-        others.length > 0 ? `systemctl enable ${others.join(" ")} && ` : "";
-      return `${first}systemctl disable ${unit.name}`;
+      const enableFirst =
+        unmanagedInstances.length > 0
+          ? `systemctl enable ${unmanagedInstances.join(" ")} && `
+          : "";
+      return `${enableFirst}systemctl disable ${unit.name}`;
     };
     return managers.flatMap((manager) => {
-      const starters = (look: NodeLook): string[] =>
+      const enabledUnits = (snapshot: NodeLook): string[] =>
         evidence.cib
           .memo(
             indexUnits,
-            look,
+            snapshot,
           )(unitKeys(manager))
           .filter(({ isEnabled }) => isEnabled)
-          .filter((unit) => isNamedBy(manager, new Set(namesStarted(unit))))
-          .map((unit) => JSON.stringify([unit.name, disabling(unit)]));
-      return byValue(evidence, starters).map(([value, on]) => {
+          .filter((unit) =>
+            isNamedBy(manager, new Set(unitAndInstanceNames(unit))),
+          )
+          .map((unit) => JSON.stringify([unit.name, disableCommand(unit)]));
+      return groupNodesByValue(evidence, enabledUnits).map(([value, on]) => {
         const [name, command] = JSON.parse(value) as [string, string];
         return {
           object: manager.id,
@@ -74,35 +81,36 @@ export const nodeRules = {
   },
 
   "short-stop": (evidence) =>
-    servicesIn(evidence).flatMap((found): Remark[] => {
-      const timeout = stopTimeout(evidence, found);
-      const milliseconds = parseDuration(timeout ?? "");
-      const [, name] = /^systemd:(.+)$/.exec(found.agent) ?? [];
-      if (name === undefined || !milliseconds) return [];
+    servicesIn(evidence).flatMap((primitive): Remark[] => {
+      const timeout = stopTimeout(evidence, primitive);
+      const timeoutMs = parseDuration(timeout ?? "");
+      const [, name] = /^systemd:(.+)$/.exec(primitive.agent) ?? [];
+      if (name === undefined || !timeoutMs) return [];
       const unit = `${shortName(name)}.service`;
-      const longest = Math.max(
-        ...[...evidence.nodes.values()].flatMap((look) =>
+      const systemdTimeoutMs = Math.max(
+        ...[...evidence.nodes.values()].flatMap((snapshot) =>
           evidence.cib
             .memo(
               indexUnits,
-              look,
+              snapshot,
             )([unit])
             .filter(({ names }) => names.includes(unit))
             .map(({ stopMilliseconds }) => stopMilliseconds),
         ),
       );
-      // What systemd never kills, Pacemaker has to give up some time.
-      if (!(longest > milliseconds) || longest === Infinity) return [];
-      const seconds = Math.ceil(longest / 1000);
+      // If systemd never kills the unit, no Pacemaker timeout is long enough, so there is nothing to recommend.
+      if (!(systemdTimeoutMs > timeoutMs) || systemdTimeoutMs === Infinity)
+        return [];
+      const seconds = Math.ceil(systemdTimeoutMs / 1000);
       return [
         {
-          object: found.id,
+          object: primitive.id,
           why:
             `A slow stop gets its node fenced, or leaves it blocked where there is no fencing: Pacemaker gives up after ${timeout}, and ` +
             `systemd would have ended it after ${seconds} s.`,
           ...commandFor(
-            found,
-            found.operations.find((one) => one.name === "stop"),
+            primitive,
+            primitive.operations.find((operation) => operation.name === "stop"),
             `op stop timeout=${seconds + 10}s`,
           ),
           otherwise: `Or declare it ("timeouts", "operations"); or have systemd end it earlier, by TimeoutStopSec= in a drop-in of the unit.`,
@@ -111,21 +119,27 @@ export const nodeRules = {
     }),
 
   "no-network": (evidence) => {
-    const all = addressesIn(evidence);
-    const held = new Set(all.map(({ ip }) => canonicalAddress(ip)));
-    const nodes = [...evidence.nodes].map(([node, look]) => ({
+    const addressResources = findAddressResources(evidence);
+    const clusterAddresses = new Set(
+      addressResources.map(({ ip }) => canonicalAddress(ip)),
+    );
+    const nodes = [...evidence.nodes].map(([node, snapshot]) => ({
       node,
-      look,
-      isInNetwork: networkTest(
-        look.addresses.filter(({ ip }) => !held.has(canonicalAddress(ip))),
+      look: snapshot,
+      isInNetwork: createNetworkMatcher(
+        snapshot.addresses.filter(
+          ({ ip }) => !clusterAddresses.has(canonicalAddress(ip)),
+        ),
       ),
     }));
-    return all.flatMap(({ found, ip }): Remark[] => {
-      // With an interface given, it may be the only address of its network there.
+    return addressResources.flatMap(({ found, ip }): Remark[] => {
+      // If `nic` is set, the address may intentionally be the only one of its network on that interface.
       if (found.options.nic !== undefined || isHostRoute(found, ip)) return [];
       const missing = nodes.filter(
-        ({ look, isInNetwork }) =>
-          look.addresses.length > 0 && !look.routed.has(ip) && !isInNetwork(ip),
+        ({ look: snapshot, isInNetwork }) =>
+          snapshot.addresses.length > 0 &&
+          !snapshot.routed.has(ip) &&
+          !isInNetwork(ip),
       );
       if (missing.length === 0) return [];
       const names = missing.map(({ node }) => node).sort();
@@ -140,25 +154,26 @@ export const nodeRules = {
   },
 
   "address-elsewhere": (evidence) =>
-    addressesIn(evidence).flatMap(({ found, ip }): Remark[] => {
+    findAddressResources(evidence).flatMap(({ found, ip }): Remark[] => {
       const status = evidence.status.resources.get(found.id);
       if (!status || isUnderWay(status)) return [];
-      const holders = [...evidence.nodes].flatMap(([node, look]) =>
+      const holders = [...evidence.nodes].flatMap(([node, snapshot]) =>
         evidence.cib
           .memo(
             indexAddresses,
-            look,
+            snapshot,
           )([canonicalAddress(ip)])
-          // A server behind a balancer holds the address on its loopback, and does not announce it.
+          // A server behind a load balancer has the address on a loopback or dummy interface, and does not announce it.
           .filter(
             ({ nic }) =>
               !/^(lo|dummy)/.test(nic) &&
               (!isLinkLocal(ip) || nic === found.options.nic?.split(":")[0]),
           )
-          .map((own) => ({ node, own })),
+          .map((address) => ({ node, own: address })),
       );
       const strays = holders.filter(({ node }) => !status.nodes.includes(node));
-      if (strays.length > 0) return strays.map((one) => stray(found.id, one));
+      if (strays.length > 0)
+        return strays.map((holder) => strayAddressProblem(found.id, holder));
       const isAnswered = [...evidence.nodes.values()].some(({ answering }) =>
         answering.has(ip),
       );
@@ -169,29 +184,31 @@ export const nodeRules = {
 
   "address-twice": (evidence) => {
     const firstHolders = new Map<string, Primitive>();
-    return addressesIn(evidence).flatMap(({ found, ip }): Remark[] => {
-      // A link-local address is one on each interface.
+    return findAddressResources(evidence).flatMap(({ found, ip }): Remark[] => {
+      // A link-local address needs to be unique only on its own interface.
       const nic = isLinkLocal(ip) ? found.options.nic : undefined;
       const key = JSON.stringify([canonicalAddress(ip), nic]);
       const other = firstHolders.get(key);
       firstHolders.set(key, other ?? found);
-      // Servers behind a balancer hold its address on their loopback.
-      const isQuiet = [found, other].some((one) =>
-        /^(lo|dummy)/.test(one?.options.nic ?? ""),
+      // Servers behind a load balancer have the balancer's address on a loopback or dummy interface, which is not a
+      // conflict.
+      const isOnLoopback = [found, other].some((primitive) =>
+        /^(lo|dummy)/.test(primitive?.options.nic ?? ""),
       );
-      if (other === undefined || isQuiet) return [];
-      const runs = ({ id }: Primitive): boolean =>
+      if (other === undefined || isOnLoopback) return [];
+      const isRunning = ({ id }: Primitive): boolean =>
         (evidence.status.resources.get(id)?.nodes ?? []).length > 0;
-      const [kept, spare] =
-        runs(found) && !runs(other) ? [found, other] : [other, found];
+      const [kept, duplicate] =
+        isRunning(found) && !isRunning(other) ? [found, other] : [other, found];
       return [
         {
-          object: spare.id,
+          object: duplicate.id,
           why: `${kept.id} has the address ${ip} too: on two nodes, clients reach now the one and now the other.`,
-          // With one that runs, the address would go, wherever the other one is.
-          ...(runs(spare)
+          // Suggest no deletion of a running resource: stopping it would remove the address, even if the other resource
+          // uses it on the same node.
+          ...(isRunning(duplicate)
             ? {}
-            : { command: `pcs resource delete ${spare.id}` }),
+            : { command: `pcs resource delete ${duplicate.id}` }),
           otherwise: `Or correct "ip" of one of them.`,
         },
       ];
@@ -199,68 +216,76 @@ export const nodeRules = {
   },
 
   "inet-interfaces": (evidence) =>
-    servicesIn(evidence).flatMap((found): Remark[] => {
-      const [, unit = ""] = /^systemd:(.+)$/.exec(found.agent) ?? [];
+    servicesIn(evidence).flatMap((primitive): Remark[] => {
+      const [, unit = ""] = /^systemd:(.+)$/.exec(primitive.agent) ?? [];
       const instance = instanceOf(unit);
       if (instance === undefined) return [];
-      const deaf = ({ postfix }: NodeLook): string[] => {
-        const look = postfix.get(instance);
-        return look === undefined
+      const listenProblems = ({ postfix }: NodeLook): string[] => {
+        const instanceSnapshot = postfix.get(instance);
+        return instanceSnapshot === undefined
           ? []
-          : addressesWith(evidence, found)
-              .flatMap((ip) => whyNotListening(look.settings, ip))
-              .map((reason) => JSON.stringify([reason, look.folder]));
+          : serviceAddresses(evidence, primitive)
+              .flatMap((ip) => whyNotListening(instanceSnapshot.settings, ip))
+              .map((reason) =>
+                JSON.stringify([reason, instanceSnapshot.folder]),
+              );
       };
-      return byValue(evidence, deaf).map(([value, on]) => {
+      return groupNodesByValue(evidence, listenProblems).map(([value, on]) => {
         const [reason, folder] = JSON.parse(value) as [string, string];
-        // Each reason begins with the parameter that it is about.
+        // Each reason starts with the name of the Postfix parameter that causes it.
         const [parameter = ""] = reason.split(" ");
         return {
-          object: found.id,
+          object: primitive.id,
           why: `On ${on.join(", ")}, nobody answers at the address: ${reason}.`,
           command: byHand(instance, folder, `postconf -e ${parameter}=all`),
           on,
-          otherwise: `It counts once Postfix is started again ("pcs resource restart ${found.id}"). Or declare it ("postfix").`,
+          otherwise: `It counts once Postfix is started again ("pcs resource restart ${primitive.id}"). Or declare it ("postfix").`,
         };
       });
     }),
 
   "nodes-differ": (evidence) => [
-    ...differentVersions(evidence),
-    ...differentPostfix(evidence),
+    ...findVersionDifferences(evidence),
+    ...findPostfixDifferences(evidence),
   ],
 } satisfies Record<string, Rule>;
 
-/** Each value that the nodes have, with those that have it, sorted. */
-function byValue(
+/**
+ * Groups the nodes by value: returns each value that `valuesOf` yields for any node, with the sorted names of those
+ * nodes.
+ */
+function groupNodesByValue(
   { nodes }: Evidence,
-  valuesOf: (look: NodeLook) => readonly string[],
+  valuesOf: (snapshot: NodeLook) => readonly string[],
 ): [value: string, nodes: string[]][] {
-  const found = new Map<string, string[]>();
-  for (const [node, look] of nodes)
-    for (const value of new Set(valuesOf(look)))
-      found.set(value, [...(found.get(value) ?? []), node].sort());
-  return [...found];
+  const nodesByValue = new Map<string, string[]>();
+  for (const [node, snapshot] of nodes)
+    for (const value of new Set(valuesOf(snapshot)))
+      nodesByValue.set(
+        value,
+        [...(nodesByValue.get(value) ?? []), node].sort(),
+      );
+  return [...nodesByValue];
 }
 
-/** The names of a unit, and of the instances that it starts as a wrapper. */
-function namesStarted(unit: UnitLook): string[] {
+/** Returns the names of a unit and, if it is a wrapper, the names of the instances that it starts. */
+function unitAndInstanceNames(unit: UnitLook): string[] {
   return [
     ...unit.names,
-    ...instancesBehind(unit).map((one) => `${one}.service`),
+    ...instancesBehind(unit).map((instance) => `${instance}.service`),
   ];
 }
 
 function indexUnits({ units }: NodeLook): Lookup<UnitLook> {
-  return indexBy(units, (unit) => [anyUnit, ...namesStarted(unit)]);
+  return indexBy(units, (unit) => [anyUnit, ...unitAndInstanceNames(unit)]);
 }
 
 function indexAddresses({ addresses }: NodeLook): Lookup<NodeAddress> {
   return indexBy(addresses, ({ ip }) => [canonicalAddress(ip)]);
 }
 
-/** Returns a function that tells whether an address is in the network of any of these. */
-function networkTest(
+/** Returns a function that tests whether an address is in the network of any of the given addresses. */
+function createNetworkMatcher(
   addresses: readonly NodeAddress[],
 ): (ip: string) => boolean {
   const keyOf = (ip: string, prefix: number): string =>
@@ -272,31 +297,39 @@ function networkTest(
   return (ip) => prefixes.some((prefix) => networks.has(keyOf(ip, prefix)));
 }
 
-/** The timeout of its stop, where it is sure. */
+/** Returns the timeout of a primitive's stop operation, or undefined if it cannot be determined with certainty. */
 function stopTimeout(evidence: Evidence, { operations }: Primitive) {
-  const own = operations.find(({ name }) => name === "stop");
-  if (own?.attributes.timeout !== undefined) return own.attributes.timeout;
-  return own?.nested ? undefined : defaultTimeout(evidence);
+  const stopOperation = operations.find(({ name }) => name === "stop");
+  if (stopOperation?.attributes.timeout !== undefined)
+    return stopOperation.attributes.timeout;
+  return stopOperation?.nested ? undefined : defaultTimeout(evidence);
 }
 
-interface Held {
+/** A primitive that manages an IP address, together with that address. */
+interface AddressResource {
   readonly found: Primitive;
   readonly ip: string;
 }
 
-function addressesIn(evidence: Evidence): Held[] {
-  return servicesIn(evidence).flatMap((found) => {
-    const ip = heldAddress(found);
-    return ip === undefined ? [] : [{ found, ip }];
+function findAddressResources(evidence: Evidence): AddressResource[] {
+  return servicesIn(evidence).flatMap((primitive) => {
+    const ip = heldAddress(primitive);
+    return ip === undefined ? [] : [{ found: primitive, ip }];
   });
 }
 
-/** Routers are told of such an address one by one: it is in no network. */
+/**
+ * Whether the address has a /32 or /128 prefix. Such an address is routed individually, and need not be in a network of
+ * the node.
+ */
 function isHostRoute({ options }: Primitive, ip: string): boolean {
   return parsePrefix(options.cidr_netmask ?? "") === (isIPv6(ip) ? 128 : 32);
 }
 
-/** What is said of an address that another machine has: in preview, also of one that is still to be made. */
+/**
+ * Returns the problem to report if another machine uses a resource's address. The preview also reports it for an
+ * address that is not created yet.
+ */
 export function takenRemark(object: string, ip: string): Remark {
   return {
     object,
@@ -305,21 +338,25 @@ export function takenRemark(object: string, ip: string): Remark {
   };
 }
 
-function stray(
+/** Returns the problem to report if a node has a cluster address although the resource does not run on that node. */
+function strayAddressProblem(
   object: string,
-  { node, own }: { node: string; own: NodeAddress },
+  { node, own: address }: { node: string; own: NodeAddress },
 ): Remark {
   return {
     object,
-    why: `${node} holds ${own.ip} on ${own.nic}, and the cluster does not run it there: clients may reach the wrong node.`,
-    command: `ip address delete ${own.ip}/${own.prefix} dev ${own.nic}`,
+    why: `${node} holds ${address.ip} on ${address.nic}, and the cluster does not run it there: clients may reach the wrong node.`,
+    command: `ip address delete ${address.ip}/${address.prefix} dev ${address.nic}`,
     on: [node],
     otherwise: `Take it out of that node's network configuration too, where it stands there.`,
   };
 }
 
-/** The addresses that a service is reached at: those of its group, or those that follow it where it stands by hot. */
-function addressesWith({ cib }: Evidence, service: Primitive): string[] {
+/**
+ * Returns the addresses at which clients reach a service: those in its group or, for a hot standby, those that follow
+ * its clone.
+ */
+function serviceAddresses({ cib }: Evidence, service: Primitive): string[] {
   const members =
     cib.groups.get(service.group ?? "")?.members ??
     standbyOf(cib, service.id)?.addresses ??
@@ -327,17 +364,20 @@ function addressesWith({ cib }: Evidence, service: Primitive): string[] {
   return members.flatMap((id) => heldAddress(cib.primitives.get(id)!) ?? []);
 }
 
-function differentVersions(evidence: Evidence): Remark[] {
-  const looks = [...evidence.nodes.values()];
-  const all = new Set(looks.flatMap(({ versions }) => [...versions.keys()]));
-  return [...all].sort().flatMap((what) => {
-    const values = byValue(evidence, ({ versions }) =>
-      versions.has(what) ? [versions.get(what) ?? "nothing"] : [],
+/** Reports Pacemaker versions, resource agents and unit files that differ between the nodes. */
+function findVersionDifferences(evidence: Evidence): Remark[] {
+  const snapshots = [...evidence.nodes.values()];
+  const items = new Set(
+    snapshots.flatMap(({ versions }) => [...versions.keys()]),
+  );
+  return [...items].sort().flatMap((item) => {
+    const values = groupNodesByValue(evidence, ({ versions }) =>
+      versions.has(item) ? [versions.get(item) ?? "nothing"] : [],
     );
     return values.length < 2
       ? []
       : {
-          object: what,
+          object: item,
           why: `It is not the same on every node, so that a failover changes it: ${values
             .map(([value, on]) => `${value} on ${on.join(", ")}`)
             .join("; ")}.`,
@@ -346,7 +386,10 @@ function differentVersions(evidence: Evidence): Remark[] {
   });
 }
 
-function differentPostfix({ cib, nodes, perNode }: Evidence): Remark[] {
+/**
+ * Reports the Postfix instances whose configuration differs between the nodes, other than by declared `perNode` values.
+ */
+function findPostfixDifferences({ cib, nodes, perNode }: Evidence): Remark[] {
   const instances = [...nodes.values()].flatMap(({ postfix }) => [
     ...postfix.keys(),
   ]);
@@ -356,8 +399,8 @@ function differentPostfix({ cib, nodes, perNode }: Evidence): Remark[] {
   });
   return [...new Set(instances)].flatMap((instance) => {
     const setups = [...nodes].flatMap(([node, { postfix }]) => {
-      const look = postfix.get(instance);
-      return look ? [[node, look.setup] as const] : [];
+      const instanceSnapshot = postfix.get(instance);
+      return instanceSnapshot ? [[node, instanceSnapshot.setup] as const] : [];
     });
     const lines = differences(
       new Map(setups),

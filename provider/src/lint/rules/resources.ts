@@ -1,4 +1,4 @@
-/** What a resource says of itself: where it stays, how often it is looked at, what becomes of its failures. */
+/** Lint rules for the settings of individual resources: stickiness, failure handling and monitor operations. */
 import { heldAddress } from "../../model/addresses";
 import type { Operation, Primitive } from "../../model/cib";
 import { parseDuration } from "../../model/duration";
@@ -26,41 +26,46 @@ export const resourceRules = {
   "no-stickiness": (evidence) => {
     if (votersIn(evidence).length < 2) return [];
     const { cib, placement, now } = evidence;
-    const isSticky = (unit: string): boolean =>
-      primitivesIn(placement, unit).some((id) => {
-        const found = metaOf(placement, id, "resource-stickiness", now);
-        if (parseScore(found?.value) !== 0) return true;
+    const isSticky = (topLevelId: string): boolean =>
+      primitivesIn(placement, topLevelId).some((id) => {
+        const stickiness = metaOf(placement, id, "resource-stickiness", now);
+        if (parseScore(stickiness?.value) !== 0) return true;
         const agent = cib.primitives.get(id)?.agent ?? "";
         return (
-          (found === undefined || found.by === "defaults") &&
-          placement.defaults.some((set) => isStickyAtTimes(set, { agent, now }))
+          (stickiness === undefined || stickiness.by === "defaults") &&
+          placement.defaults.some((set) =>
+            isConditionallySticky(set, { agent, now }),
+          )
         );
       });
     return attractedTogether(evidence)
       .filter(
-        (units) =>
-          !units.some((unit) => isSticky(unit) || isPreferred(evidence, unit)),
+        (topLevelIds) =>
+          !topLevelIds.some(
+            (topLevelId) =>
+              isSticky(topLevelId) || isPreferred(evidence, topLevelId),
+          ),
       )
-      .map(([unit = ""]) => ({
-        object: unit,
-        why: `A node that comes back may pull ${unit} back to it, and that is a second outage: its resource-stickiness is 0.`,
-        command: `pcs resource meta ${unit} resource-stickiness=100`,
+      .map(([topLevelId = ""]) => ({
+        object: topLevelId,
+        why: `A node that comes back may pull ${topLevelId} back to it, and that is a second outage: its resource-stickiness is 0.`,
+        command: `pcs resource meta ${topLevelId} resource-stickiness=100`,
         otherwise: `Or declare ResourceDefaults with "resource-stickiness": 100, for all resources.`,
       }));
   },
 
   "failures-kept": (evidence) => {
     const { placement, now } = evidence;
-    const found = new Map<string, Remark>();
+    const problems = new Map<string, Remark>();
     for (const { id } of servicesIn(evidence)) {
       const threshold = metaOf(placement, id, "migration-threshold", now);
       const limit = parseScore(threshold?.value);
       if (!threshold || limit <= 0 || limit >= infinity) continue;
-      if (forgets(evidence, id)) continue;
+      if (hasFailureTimeout(evidence, id)) continue;
       const { by, isRuled } = threshold;
-      const isForeign = by === "template" || isRuled;
-      const object = isForeign ? id : threshold.holder;
-      found.set(object, {
+      const isFromTemplateOrRule = by === "template" || isRuled;
+      const object = isFromTemplateOrRule ? id : threshold.holder;
+      problems.set(object, {
         object,
         why:
           `${limit === 1 ? "One failure on a node keeps" : `${limit} failures on a node, however long ago, keep`} it away from there for ever: ` +
@@ -72,7 +77,7 @@ export const resourceRules = {
         otherwise: `Or declare "failure-timeout" where "migration-threshold" is declared.`,
       });
     }
-    return [...found.values()];
+    return [...problems.values()];
   },
 
   "barred-node": (evidence) => {
@@ -80,7 +85,7 @@ export const resourceRules = {
     return servicesIn(evidence).flatMap(({ id }) => {
       const value = metaOf(placement, id, "migration-threshold", now)?.value;
       const limit = value === undefined ? infinity : parseScore(value);
-      if (limit <= 0 || forgets(evidence, id)) return [];
+      if (limit <= 0 || hasFailureTimeout(evidence, id)) return [];
       const barred = placement.nodes.filter(
         (node) => failCount(placement, node, id) >= limit,
       );
@@ -98,50 +103,55 @@ export const resourceRules = {
   },
 
   "no-monitor": (evidence) =>
-    servicesIn(evidence).flatMap((found): Remark[] => {
-      if (noticedByCheckAfter(evidence, found) !== undefined) return [];
-      const { id, operations } = found;
-      const monitors = operations.filter(isMonitor);
+    servicesIn(evidence).flatMap((primitive): Remark[] => {
+      if (noticedByCheckAfter(evidence, primitive) !== undefined) return [];
+      const { id, operations } = primitive;
+      const monitors = operations.filter(isRecurringMonitor);
       const active = monitors.filter(
         ({ attributes }) => !isFalse(attributes.enabled),
       );
-      const add = (role: string): Pick<Remark, "command"> => {
-        // pcs adds no second one of a role, though the first does nothing: that one is changed.
-        const idle = operations.find(
-          (one) =>
-            one.name === "monitor" &&
-            !one.isForeign &&
-            !active.includes(one) &&
-            isOf(one, role !== ""),
+      // Returns the command that gives the resource a working monitor. `role` is "" or " role=Promoted".
+      const addMonitorCommand = (role: string): Pick<Remark, "command"> => {
+        // pcs refuses to add a second monitor for a role, even if the first one is inactive. Update that monitor
+        // instead.
+        const inactiveMonitor = operations.find(
+          (operation) =>
+            operation.name === "monitor" &&
+            !operation.isForeign &&
+            !active.includes(operation) &&
+            monitorsRole(operation, role !== ""),
         );
-        if (!idle)
+        if (!inactiveMonitor)
           return {
-            command: `pcs resource op add ${id} monitor interval=${freeInterval(monitors)}${role}`,
+            command: `pcs resource op add ${id} monitor interval=${unusedInterval(monitors)}${role}`,
           };
-        const attributes = { ...idle.attributes };
+        const attributes = { ...inactiveMonitor.attributes };
         for (const name of ["enabled", "role"] as const)
           delete attributes[name];
-        const { timeout, role: own } = idle.attributes;
-        const interval = freeInterval(monitors.filter((one) => one !== idle));
+        const { timeout, role: existingRole } = inactiveMonitor.attributes;
+        const interval = unusedInterval(
+          monitors.filter((monitor) => monitor !== inactiveMonitor),
+        );
         return commandFor(
-          found,
-          { ...idle, attributes },
+          primitive,
+          { ...inactiveMonitor, attributes },
           `op monitor interval=${interval}` +
             (timeout === undefined ? "" : ` timeout=${timeout}`) +
-            (role || (own === undefined ? "" : ` role=${own}`)),
+            (role ||
+              (existingRole === undefined ? "" : ` role=${existingRole}`)),
         );
       };
       const promotable = isPromotable(evidence, id);
       const checksPromoted =
-        promotable && active.some((one) => isOf(one, true));
-      if (!active.some((one) => isOf(one, false)))
+        promotable && active.some((monitor) => monitorsRole(monitor, true));
+      if (!active.some((monitor) => monitorsRole(monitor, false)))
         return [
           {
             object: id,
             why: checksPromoted
               ? "Nobody notices when an unpromoted instance fails: its monitor is for the promoted one only."
-              : `Nobody notices when it fails: ${whyUnchecked(monitors, active)}.`,
-            ...add(""),
+              : `Nobody notices when it fails: ${explainMissingMonitor(monitors, active)}.`,
+            ...addMonitorCommand(""),
           },
         ];
       return promotable && !checksPromoted
@@ -149,43 +159,44 @@ export const resourceRules = {
             {
               object: id,
               why: "Nobody notices when its promoted instance fails: its monitor is for the others only.",
-              ...add(" role=Promoted"),
+              ...addMonitorCommand(" role=Promoted"),
             },
           ]
         : [];
     }),
 
   "slow-monitor": (evidence) =>
-    servicesIn(evidence).flatMap((one): Remark[] => {
-      // The times of a health check are judged as those of the service that it checks.
-      if (isHealthCheck(one)) return [];
-      const byCheck = noticedByCheckAfter(evidence, one);
-      if (byCheck !== undefined) return slowHealthCheck(evidence, one, byCheck);
+    servicesIn(evidence).flatMap((service): Remark[] => {
+      // A health check resource is evaluated together with the service that it checks.
+      if (isHealthCheck(service)) return [];
+      const checkDetectionMs = noticedByCheckAfter(evidence, service);
+      if (checkDetectionMs !== undefined)
+        return findSlowHealthCheck(evidence, service, checkDetectionMs);
       const timeout = defaultTimeout(evidence) ?? "20s";
-      const found = {
-        ...one,
-        operations: one.operations.map((operation) => ({
+      const primitive = {
+        ...service,
+        operations: service.operations.map((operation) => ({
           ...operation,
           attributes: { timeout, ...operation.attributes },
         })),
       };
       const { longestOutage } = evidence;
-      const isQuick = isQuickAgent(found);
-      const monitor = slowestMonitor(found);
+      const isQuick = isQuickAgent(primitive);
+      const monitor = slowestMonitor(primitive);
       if (!monitor) return [];
-      const latest = longestOutage ?? latestNotice;
-      const isInTime = noticedAfter(monitor) <= latest;
+      const limitMs = longestOutage ?? defaultDetectionLimitMs;
+      const isInTime = monitorDetectionMs(monitor) <= limitMs;
       if (longestOutage === undefined && (!isQuick || isInTime))
-        return hangsLong(monitor, isQuick)
+        return hasExcessiveTimeout(monitor, isQuick)
           ? [
               {
-                object: found.id,
+                object: primitive.id,
                 why:
                   `Its monitor comes every ${monitor.interval}, but one that hangs is noticed after ${timeoutOf(monitor)} ` +
                   `only, and none comes meanwhile.`,
                 ...(isQuick &&
                   commandFor(
-                    found,
+                    primitive,
                     monitor,
                     `op monitor interval=${monitor.interval} timeout=60s`,
                   )),
@@ -198,75 +209,95 @@ export const resourceRules = {
       if (isInTime) return [];
       const { interval } = monitor;
       const why =
-        `A failure may stay unnoticed for ${seconds(noticedAfter(monitor))}: its monitor comes every ${interval}, and has a ` +
+        `A failure may stay unnoticed for ${formatSeconds(monitorDetectionMs(monitor))}: its monitor comes every ${interval}, and has a ` +
         `timeout of ${timeoutOf(monitor)}.` +
         (longestOutage === undefined
           ? ""
-          : ` The longest outage that is promised is ${seconds(longestOutage)}.`);
-      // How long another agent needs for its answer, only a person knows.
+          : ` The longest outage that is promised is ${formatSeconds(longestOutage)}.`);
+      // Only the user knows how long the monitor of any other agent needs, so no command is suggested.
       if (!isQuick)
         return [
           {
-            object: found.id,
+            object: primitive.id,
             why,
-            otherwise: `Declare in "operations" a monitor whose interval and timeout are at most ${seconds(latest)} together, if the agent answers in time.`,
+            otherwise: `Declare in "operations" a monitor whose interval and timeout are at most ${formatSeconds(limitMs)} together, if the agent answers in time.`,
           },
         ];
       return [
         {
-          object: found.id,
+          object: primitive.id,
           why,
-          ...commandFor(found, monitor, `op monitor ${timesWithin(latest)}`),
+          ...commandFor(
+            primitive,
+            monitor,
+            `op monitor ${suggestMonitorTimes(limitMs)}`,
+          ),
           otherwise: `Or declare "monitorInterval"; of a Primitive, "operations".`,
         },
       ];
     }),
 } satisfies Record<string, Rule>;
 
-/** Twice what pcs itself gives the slowest of them, and some more: 60 s between the looks, and 100 s for one. In milliseconds. */
-const latestNotice = 180_000;
+/**
+ * The longest acceptable time to detect a failure, unless an outage is promised. It is above the slowest defaults that
+ * pcs gives an address or a systemd unit: an interval of 60 s plus a timeout of 100 s.
+ */
+const defaultDetectionLimitMs = 180_000;
 
-/** @param time how long the health check of the service may take to notice a failure, in milliseconds */
-function slowHealthCheck(
+/**
+ * Reports a health check that takes longer than allowed to detect a failure.
+ *
+ * @param detectionMs the longest time that the service's health check takes to detect a failure
+ */
+function findSlowHealthCheck(
   { longestOutage }: Evidence,
   { id }: Primitive,
-  time: number,
+  detectionMs: number,
 ): Remark[] {
-  const latest = longestOutage ?? latestNotice;
-  if (time <= latest) return [];
+  const limitMs = longestOutage ?? defaultDetectionLimitMs;
+  if (detectionMs <= limitMs) return [];
   return [
     {
       object: id,
       why:
-        `A hang may stay unnoticed for ${seconds(time)}: its health check takes that long.` +
+        `A hang may stay unnoticed for ${formatSeconds(detectionMs)}: its health check takes that long.` +
         (longestOutage === undefined
           ? ""
-          : ` The longest outage that is promised is ${seconds(longestOutage)}.`),
-      otherwise: `Declare a "healthCheck" in which interval plus failures times timeout is at most ${seconds(latest)}.`,
+          : ` The longest outage that is promised is ${formatSeconds(longestOutage)}.`),
+      otherwise: `Declare a "healthCheck" in which interval plus failures times timeout is at most ${formatSeconds(limitMs)}.`,
     },
   ];
 }
 
-/** Whether a look takes no time, so that there is no reason to look seldom, or to wait long for the answer. */
-function isQuickAgent(found: Primitive): boolean {
-  return found.agent.startsWith("systemd:") || heldAddress(found) !== undefined;
+/**
+ * Whether the resource is a systemd unit or an IP address. Their monitors return at once, so they need neither a long
+ * interval nor a long timeout.
+ */
+function isQuickAgent(primitive: Primitive): boolean {
+  return (
+    primitive.agent.startsWith("systemd:") ||
+    heldAddress(primitive) !== undefined
+  );
 }
 
-const intervalOf = ({ interval }: Operation): number =>
+const intervalMs = ({ interval }: Operation): number =>
   parseDuration(interval) ?? 0;
 
-const isMonitor = (operation: Operation): boolean =>
-  operation.name === "monitor" && intervalOf(operation) > 0;
+const isRecurringMonitor = (operation: Operation): boolean =>
+  operation.name === "monitor" && intervalMs(operation) > 0;
 
-/** Whether a monitor checks the promoted instance, or the other running ones. One for the role Stopped checks neither. */
-const isOf = (
+/**
+ * Whether a monitor checks the promoted instance (if `promoted` is true) or the other running instances (if it is
+ * false). A monitor for the role Stopped checks neither.
+ */
+const monitorsRole = (
   { attributes: { role = "" } }: Operation,
   promoted: boolean,
 ): boolean =>
   roleOf(role) !== "stopped" && (roleOf(role) === "promoted") === promoted;
 
-/** Says why none of these monitors checks a running resource. `enabled` are those that are not disabled. */
-function whyUnchecked(
+/** Explains why none of these monitors checks the running resource. `enabled` is the subset that is not disabled. */
+function explainMissingMonitor(
   monitors: readonly Operation[],
   enabled: readonly Operation[],
 ): string {
@@ -279,49 +310,60 @@ function whyUnchecked(
 const timeoutOf = ({ attributes }: Operation): string =>
   attributes.timeout ?? "20s";
 
-/** How long a failure may stay unnoticed, in milliseconds. */
-const noticedAfter = (monitor: Operation): number =>
-  intervalOf(monitor) + (parseDuration(timeoutOf(monitor)) ?? 0);
+/** Returns the longest time that a monitor takes to detect a failure: its interval plus its timeout. */
+const monitorDetectionMs = (monitor: Operation): number =>
+  intervalMs(monitor) + (parseDuration(timeoutOf(monitor)) ?? 0);
 
-/** Whether it may take many times as long as its interval: agents that are slow by nature advise up to twelve times that. */
-function hangsLong(monitor: Operation, isQuick: boolean): boolean {
-  const timeout = parseDuration(timeoutOf(monitor)) ?? 0;
-  return timeout > Math.max(60_000, (isQuick ? 2 : 20) * intervalOf(monitor));
+/**
+ * Whether a monitor's timeout is over a minute and also far longer than its interval: more than twice as long for a
+ * quick agent, and more than 20 times for others. Slow agents recommend timeouts of up to 12 times the interval.
+ */
+function hasExcessiveTimeout(monitor: Operation, isQuick: boolean): boolean {
+  const timeoutMs = parseDuration(timeoutOf(monitor)) ?? 0;
+  return timeoutMs > Math.max(60_000, (isQuick ? 2 : 20) * intervalMs(monitor));
 }
 
-/** The promoted instance and the others have monitors of their own. Of several, the one that comes most often counts. */
+/**
+ * Returns the enabled monitor that determines the longest time to detect a failure. The promoted and the unpromoted
+ * role each have their own monitors: the most frequent monitor of each role is taken, and the slower of those two is
+ * returned.
+ */
 function slowestMonitor({ operations }: Primitive): Operation | undefined {
   const active = operations.filter(
-    (one) => isMonitor(one) && !isFalse(one.attributes.enabled),
+    (operation) =>
+      isRecurringMonitor(operation) && !isFalse(operation.attributes.enabled),
   );
   return [false, true]
     .flatMap((promoted) =>
       active
-        .filter((one) => isOf(one, promoted))
-        .sort((a, b) => intervalOf(a) - intervalOf(b))
+        .filter((monitor) => monitorsRole(monitor, promoted))
+        .sort((a, b) => intervalMs(a) - intervalMs(b))
         .slice(0, 1),
     )
-    .sort((a, b) => noticedAfter(b) - noticedAfter(a))[0];
+    .sort((a, b) => monitorDetectionMs(b) - monitorDetectionMs(a))[0];
 }
 
-const seconds = (time: number): string => `${Math.round(time / 1000)} s`;
+const formatSeconds = (milliseconds: number): string =>
+  `${Math.round(milliseconds / 1000)} s`;
 
-/** Together half of what is allowed, and never more than 90 s. */
-function timesWithin(latest: number): string {
-  const interval = Math.max(1, Math.min(30, Math.floor(latest / 6000)));
+/** Returns a monitor interval and timeout in pcs syntax that add up to about half of the limit, and to at most 90 s. */
+function suggestMonitorTimes(limitMs: number): string {
+  const interval = Math.max(1, Math.min(30, Math.floor(limitMs / 6000)));
   return `interval=${interval}s timeout=${2 * interval}s`;
 }
 
-/** pcs refuses a second monitor of the same interval. */
-function freeInterval(monitors: readonly Operation[]): string {
-  const taken = monitors.map(intervalOf);
-  return `${[30, 29, 31, 28].find((one) => !taken.includes(one * 1000)) ?? 27}s`;
+/**
+ * Returns an interval near 30 s that none of these monitors uses. pcs rejects a second monitor with the same interval.
+ */
+function unusedInterval(monitors: readonly Operation[]): string {
+  const usedMs = monitors.map(intervalMs);
+  return `${[30, 29, 31, 28].find((candidate) => !usedMs.includes(candidate * 1000)) ?? 27}s`;
 }
 
-/** Whether its failures are forgotten after a time. */
-function forgets({ placement, now }: Evidence, id: string): boolean {
-  const found = metaOf(placement, id, "failure-timeout", now);
-  return (parseDuration(found?.value ?? "0") ?? 0) > 0;
+/** Whether the resource has a `failure-timeout`, after which Pacemaker expires its failures. */
+function hasFailureTimeout({ placement, now }: Evidence, id: string): boolean {
+  const failureTimeout = metaOf(placement, id, "failure-timeout", now);
+  return (parseDuration(failureTimeout?.value ?? "0") ?? 0) > 0;
 }
 
 function isPromotable({ placement, now }: Evidence, id: string): boolean {
@@ -334,8 +376,11 @@ function isPromotable({ placement, now }: Evidence, id: string): boolean {
     );
 }
 
-/** Whether defaults with a rule that cannot be told from here keep resources where they are: at other times, these are to go back. */
-function isStickyAtTimes(set: XmlElement, context: RuleContext): boolean {
+/**
+ * Whether a set of resource defaults sets a stickiness under a rule that cannot be evaluated here, such as one for
+ * working hours. In that case the resources are meant to move back at the other times.
+ */
+function isConditionallySticky(set: XmlElement, context: RuleContext): boolean {
   const rule = child(set, "rule");
   return (
     rule !== undefined &&

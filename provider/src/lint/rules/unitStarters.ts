@@ -1,4 +1,4 @@
-/** The rule about units that systemd starts on behalf of other units. */
+/** The lint rule that finds cluster-managed systemd units that systemd can start because of another unit. */
 import { managersIn } from "../../model/managers";
 import { fullName, instancesBehind, type Unit } from "../../model/unit";
 import {
@@ -10,12 +10,12 @@ import {
 } from "../../model/unitStarters";
 import type { Remark, Rule } from "../evidence";
 
-/** The units of one node, by each of their names. */
+/** The systemd units of one node, by primary name and by alias. */
 type Units = ReadonlyMap<string, Unit>;
 
-interface Found {
+interface UnitStart {
   readonly start: OutsideStart;
-  /** The full name of the unit that is started: the resource's, or its wrapper. */
+  /** The full name of the unit that is started: the resource's own unit, or the wrapper of that unit. */
   readonly unit: string;
 }
 
@@ -32,30 +32,31 @@ export const unitStarterRules = {
     return managersIn(cib, "")
       .filter(({ kind }) => kind !== "perhaps")
       .flatMap((manager) => {
-        const grouped = new Map<string, Found & { on: Set<string> }>();
+        const grouped = new Map<string, UnitStart & { on: Set<string> }>();
         for (const { node, units } of unitsByNode)
-          for (const found of startsOf(manager.units, units)) {
-            const key = found.start.disable ?? JSON.stringify(found);
+          for (const unitStart of findUnitStarts(manager.units, units)) {
+            const key = unitStart.start.disable ?? JSON.stringify(unitStart);
             const on = grouped.get(key)?.on ?? new Set();
-            grouped.set(key, { ...found, on: on.add(node) });
+            grouped.set(key, { ...unitStart, on: on.add(node) });
           }
-        return [...grouped.values()].map((found) =>
-          remark(manager.id, found, [...found.on].sort()),
+        return [...grouped.values()].map((unitStart) =>
+          formatProblem(manager.id, unitStart, [...unitStart.on].sort()),
         );
       });
   },
 } satisfies Record<string, Rule>;
 
-/** What starts the named units, or their wrappers. */
-function startsOf(names: readonly string[], units: Units): Found[] {
-  const own = names.flatMap((name) => units.get(name) ?? []);
-  const wrappers = own.flatMap((unit) =>
+/** Returns the ways in which other units can start the named units or their wrappers. */
+function findUnitStarts(names: readonly string[], units: Units): UnitStart[] {
+  const managedUnits = names.flatMap((name) => units.get(name) ?? []);
+  const wrappers = managedUnits.flatMap((unit) =>
     unit.startedBy
       .flatMap((name) => units.get(name) ?? [])
       .filter((other) => instancesBehind(other).includes(unit.name)),
   );
-  return [...own, ...wrappers].flatMap((unit) => {
-    // A target may uphold an enabled unit because of the unit's own [Install] section, which enabled-unit reports.
+  return [...managedUnits, ...wrappers].flatMap((unit) => {
+    // A target may uphold an enabled unit because of the unit's own [Install] section. The rule "enabled-unit" reports
+    // that case.
     const targets = unit.startLinks
       .map(({ by }) => by)
       .filter((name) => name.endsWith(".target"));
@@ -67,7 +68,11 @@ function startsOf(names: readonly string[], units: Units): Found[] {
   });
 }
 
-function remark(object: string, { start, unit }: Found, on: string[]): Remark {
+function formatProblem(
+  object: string,
+  { start, unit }: UnitStart,
+  on: string[],
+): Remark {
   return {
     object,
     why: `systemd can start it beside the cluster on ${on.join(", ")}: ${describeLink(start, unit)}.`,
