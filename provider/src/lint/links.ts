@@ -176,11 +176,11 @@ export const attractedTogether = perEvidence((evidence): string[][] => {
  * back to that node.
  */
 export function isPreferred(evidence: Evidence, topLevelId: string): boolean {
-  const { byPattern, units } = evidence.cib.memo(
+  const { byPattern, topLevelIds } = evidence.cib.memo(
     findPreferredResources,
     evidence,
   );
-  return byPattern || units.has(topLevelId);
+  return byPattern || topLevelIds.has(topLevelId);
 }
 
 /**
@@ -189,7 +189,7 @@ export function isPreferred(evidence: Evidence, topLevelId: string): boolean {
  */
 function findPreferredResources(evidence: Evidence): {
   byPattern: boolean;
-  units: ReadonlySet<string | undefined>;
+  topLevelIds: ReadonlySet<string | undefined>;
 } {
   const preferences = evidence.cib.constraints.filter((constraint) => {
     const { kind, element } = constraint;
@@ -202,7 +202,7 @@ function findPreferredResources(evidence: Evidence): {
     byPattern: preferences.some(
       ({ attributes }) => attributes["rsc-pattern"] !== undefined,
     ),
-    units: new Set(
+    topLevelIds: new Set(
       preferences
         .flatMap((constraint) => referencedIds(evidence, constraint))
         .map((id) => unitOf(evidence, id)),

@@ -28,7 +28,10 @@ export interface PlacedObject {
 export interface NodeFacts {
   readonly name: string;
   readonly id: string;
-  /** "cluster", "remote" or "container": the value of the built-in node attribute `#kind` in rules. */
+  /**
+   * The value of the built-in node attribute `#kind` in rules: "cluster" or "remote". Guest nodes are "remote" here,
+   * although Pacemaker calls them "container".
+   */
   readonly kind: string;
   /** The permanent and transient node attributes. A transient attribute overrides a permanent one of the same name. */
   readonly attributes: ReadonlyMap<string, NodeAttribute>;

@@ -1,4 +1,5 @@
 /** Parses and formats Pacemaker scores, and orders attribute sets by score. */
+
 /** The number that Pacemaker uses for the score INFINITY. */
 export const infinity = 1_000_000;
 

@@ -1,4 +1,5 @@
 /** Parses the output of systemctl about systemd units, and converts between the forms of unit names. */
+
 /**
  * Maps each setting by which one unit starts another to the reverse property on the started unit. systemd before 249
  * lacks UpheldBy, OnFailureOf and OnSuccessOf. `systemctl show` omits properties that it does not know.

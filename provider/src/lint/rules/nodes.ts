@@ -125,18 +125,19 @@ export const nodeRules = {
     );
     const nodes = [...evidence.nodes].map(([node, snapshot]) => ({
       node,
-      look: snapshot,
+      snapshot,
       isInNetwork: createNetworkMatcher(
         snapshot.addresses.filter(
           ({ ip }) => !clusterAddresses.has(canonicalAddress(ip)),
         ),
       ),
     }));
-    return addressResources.flatMap(({ found, ip }): Remark[] => {
+    return addressResources.flatMap(({ primitive, ip }): Remark[] => {
       // If `nic` is set, the address may intentionally be the only one of its network on that interface.
-      if (found.options.nic !== undefined || isHostRoute(found, ip)) return [];
+      if (primitive.options.nic !== undefined || isHostRoute(primitive, ip))
+        return [];
       const missing = nodes.filter(
-        ({ look: snapshot, isInNetwork }) =>
+        ({ snapshot, isInNetwork }) =>
           snapshot.addresses.length > 0 &&
           !snapshot.routed.has(ip) &&
           !isInNetwork(ip),
@@ -145,7 +146,7 @@ export const nodeRules = {
       const names = missing.map(({ node }) => node).sort();
       return [
         {
-          object: found.id,
+          object: primitive.id,
           why: `${ip} is in no network of ${names.join(", ")}, so it cannot start there, or nobody reaches it there.`,
           otherwise: `Correct the address ("ip"), or give its interface and prefix ("nic", "cidrNetmask").`,
         },
@@ -154,8 +155,8 @@ export const nodeRules = {
   },
 
   "address-elsewhere": (evidence) =>
-    findAddressResources(evidence).flatMap(({ found, ip }): Remark[] => {
-      const status = evidence.status.resources.get(found.id);
+    findAddressResources(evidence).flatMap(({ primitive, ip }): Remark[] => {
+      const status = evidence.status.resources.get(primitive.id);
       if (!status || isUnderWay(status)) return [];
       const holders = [...evidence.nodes].flatMap(([node, snapshot]) =>
         evidence.cib
@@ -167,52 +168,59 @@ export const nodeRules = {
           .filter(
             ({ nic }) =>
               !/^(lo|dummy)/.test(nic) &&
-              (!isLinkLocal(ip) || nic === found.options.nic?.split(":")[0]),
+              (!isLinkLocal(ip) ||
+                nic === primitive.options.nic?.split(":")[0]),
           )
-          .map((address) => ({ node, own: address })),
+          .map((address) => ({ node, address })),
       );
       const strays = holders.filter(({ node }) => !status.nodes.includes(node));
       if (strays.length > 0)
-        return strays.map((holder) => strayAddressProblem(found.id, holder));
+        return strays.map((holder) =>
+          strayAddressProblem(primitive.id, holder),
+        );
       const isAnswered = [...evidence.nodes.values()].some(({ answering }) =>
         answering.has(ip),
       );
       return holders.length === 0 && status.nodes.length === 0 && isAnswered
-        ? [takenRemark(found.id, ip)]
+        ? [takenRemark(primitive.id, ip)]
         : [];
     }),
 
   "address-twice": (evidence) => {
     const firstHolders = new Map<string, Primitive>();
-    return findAddressResources(evidence).flatMap(({ found, ip }): Remark[] => {
-      // A link-local address needs to be unique only on its own interface.
-      const nic = isLinkLocal(ip) ? found.options.nic : undefined;
-      const key = JSON.stringify([canonicalAddress(ip), nic]);
-      const other = firstHolders.get(key);
-      firstHolders.set(key, other ?? found);
-      // Servers behind a load balancer have the balancer's address on a loopback or dummy interface, which is not a
-      // conflict.
-      const isOnLoopback = [found, other].some((primitive) =>
-        /^(lo|dummy)/.test(primitive?.options.nic ?? ""),
-      );
-      if (other === undefined || isOnLoopback) return [];
-      const isRunning = ({ id }: Primitive): boolean =>
-        (evidence.status.resources.get(id)?.nodes ?? []).length > 0;
-      const [kept, duplicate] =
-        isRunning(found) && !isRunning(other) ? [found, other] : [other, found];
-      return [
-        {
-          object: duplicate.id,
-          why: `${kept.id} has the address ${ip} too: on two nodes, clients reach now the one and now the other.`,
-          // Suggest no deletion of a running resource: stopping it would remove the address, even if the other resource
-          // uses it on the same node.
-          ...(isRunning(duplicate)
-            ? {}
-            : { command: `pcs resource delete ${duplicate.id}` }),
-          otherwise: `Or correct "ip" of one of them.`,
-        },
-      ];
-    });
+    return findAddressResources(evidence).flatMap(
+      ({ primitive, ip }): Remark[] => {
+        // A link-local address needs to be unique only on its own interface.
+        const nic = isLinkLocal(ip) ? primitive.options.nic : undefined;
+        const key = JSON.stringify([canonicalAddress(ip), nic]);
+        const firstHolder = firstHolders.get(key);
+        firstHolders.set(key, firstHolder ?? primitive);
+        // Servers behind a load balancer have the balancer's address on a loopback or dummy interface, which is not a
+        // conflict.
+        const isOnLoopback = [primitive, firstHolder].some((holder) =>
+          /^(lo|dummy)/.test(holder?.options.nic ?? ""),
+        );
+        if (firstHolder === undefined || isOnLoopback) return [];
+        const isRunning = ({ id }: Primitive): boolean =>
+          (evidence.status.resources.get(id)?.nodes ?? []).length > 0;
+        const [kept, duplicate] =
+          isRunning(primitive) && !isRunning(firstHolder)
+            ? [primitive, firstHolder]
+            : [firstHolder, primitive];
+        return [
+          {
+            object: duplicate.id,
+            why: `${kept.id} has the address ${ip} too: on two nodes, clients reach now the one and now the other.`,
+            // Do not suggest deleting a running resource: its stop would remove the address, even if the other resource
+            // uses it on the same node.
+            ...(isRunning(duplicate)
+              ? {}
+              : { command: `pcs resource delete ${duplicate.id}` }),
+            otherwise: `Or correct "ip" of one of them.`,
+          },
+        ];
+      },
+    );
   },
 
   "inet-interfaces": (evidence) =>
@@ -307,14 +315,14 @@ function stopTimeout(evidence: Evidence, { operations }: Primitive) {
 
 /** A primitive that manages an IP address, together with that address. */
 interface AddressResource {
-  readonly found: Primitive;
+  readonly primitive: Primitive;
   readonly ip: string;
 }
 
 function findAddressResources(evidence: Evidence): AddressResource[] {
   return servicesIn(evidence).flatMap((primitive) => {
     const ip = heldAddress(primitive);
-    return ip === undefined ? [] : [{ found: primitive, ip }];
+    return ip === undefined ? [] : [{ primitive, ip }];
   });
 }
 
@@ -341,7 +349,7 @@ export function takenRemark(object: string, ip: string): Remark {
 /** Returns the problem to report if a node has a cluster address although the resource does not run on that node. */
 function strayAddressProblem(
   object: string,
-  { node, own: address }: { node: string; own: NodeAddress },
+  { node, address }: { node: string; address: NodeAddress },
 ): Remark {
   return {
     object,

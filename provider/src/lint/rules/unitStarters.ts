@@ -52,7 +52,7 @@ function findUnitStarts(names: readonly string[], units: Units): UnitStart[] {
   const wrappers = managedUnits.flatMap((unit) =>
     unit.startedBy
       .flatMap((name) => units.get(name) ?? [])
-      .filter((other) => instancesBehind(other).includes(unit.name)),
+      .filter((candidate) => instancesBehind(candidate).includes(unit.name)),
   );
   return [...managedUnits, ...wrappers].flatMap((unit) => {
     // A target may uphold an enabled unit because of the unit's own [Install] section. The rule "enabled-unit" reports
@@ -61,8 +61,8 @@ function findUnitStarts(names: readonly string[], units: Units): UnitStart[] {
       .map(({ by }) => by)
       .filter((name) => name.endsWith(".target"));
     return linksAfterDisable(unit, targets).flatMap((link) => {
-      const other = units.get(link.by);
-      const start = other && outsideStart(unit, link, other);
+      const starter = units.get(link.by);
+      const start = starter && outsideStart(unit, link, starter);
       return start ? [{ start, unit: fullName(unit.name) }] : [];
     });
   });
