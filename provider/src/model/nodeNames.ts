@@ -53,7 +53,10 @@ export function nodesInRule(text: string): string[] {
   });
 }
 
-/** Returns the nodes in a fencing device's `pcmk_delay_base`, which is one delay or a list such as "node-01:5s;node-02:0s". */
+/**
+ * Returns the node names in a fencing device's `pcmk_delay_base`, which is either a single delay or a list such as
+ * "node-01:5s;node-02:0s".
+ */
 export function nodesInDelays(text = ""): string[] {
   return text
     .split(/[\s;]+/)

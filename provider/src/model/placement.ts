@@ -16,7 +16,7 @@ const notConfiguredExitCode = 6;
 /** A primitive in the CIB, or a group, clone or bundle that contains primitives. */
 export interface PlacedObject {
   readonly id: string;
-  /** "primitive", "group", "clone", "master" or "bundle". */
+  /** The name of the XML element: "primitive", "group", "clone", "master" or "bundle". */
   readonly kind: string;
   readonly element: XmlElement;
   /** The id of the group, clone or bundle that contains this object. */

@@ -5,7 +5,7 @@ import { nodesIn } from "./status";
 
 /** The state of one instance of a resource, as reported by crm_simulate. */
 export interface Instance {
-  /** "Started", "Stopped", "Promoted" ("Master" before Pacemaker 3.0), ... */
+  /** The instance's role, such as "Started", "Stopped" or "Promoted" ("Master" before Pacemaker 3.0). */
   readonly role: string;
   readonly nodes: readonly string[];
   /**

@@ -21,7 +21,7 @@ export interface NodeStatus {
 export interface ResourceStatus {
   readonly id: string;
   readonly agent: string;
-  /** "Started", "Stopped", "Starting", ... */
+  /** The resource's role, such as "Started", "Stopped" or "Starting". */
   readonly role: string;
   readonly active: boolean;
   /** Whether the resource still has a status but is no longer in the configuration. */
@@ -42,13 +42,13 @@ export interface ResourceStatus {
 
 /** A failed resource operation, as listed by crm_mon. */
 export interface FailureStatus {
-  /** Such as `smtp_service_start_0`. */
+  /** The key of the failed operation, such as `smtp_service_start_0`. */
   readonly operationKey: string;
   readonly resource: string;
-  /** Such as "start". */
+  /** The name of the failed operation, such as "start". */
   readonly task: string;
   readonly node: string;
-  /** Such as "not running" or "not installed". */
+  /** The description of the agent's exit code, such as "not running" or "not installed". */
   readonly exitStatus: string;
   /** The exit reason that the resource agent reported. It may be empty. */
   readonly exitReason: string;

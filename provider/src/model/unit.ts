@@ -29,7 +29,7 @@ export interface Unit {
   readonly name: string;
   /** The primary name and all aliases that systemd knows, each with its suffix. */
   readonly names: readonly string[];
-  /** "loaded", "not-found", "masked", "bad-setting", ... */
+  /** systemd's `LoadState`, such as "loaded", "not-found", "masked" or "bad-setting". */
   readonly loadState: string;
   readonly isEnabled: boolean;
   /**
