@@ -1,3 +1,4 @@
+/** Plans the creation, update and deletion of an ACL role, and its assignment to users and groups. */
 import { PacemakerError } from "../common/errors";
 import type { Cib } from "../model/cib";
 import { configurationOf } from "../model/settings";
@@ -13,7 +14,7 @@ import {
 } from "../pcs/commands";
 import { refuseDifferent, refuseTaken } from "./refusals";
 
-/** A role as a program declares it. */
+/** An ACL role as a program declares it. */
 export interface DeclaredRole {
   readonly id: string;
   readonly description?: string | undefined;
@@ -22,7 +23,7 @@ export interface DeclaredRole {
   readonly groups: readonly string[];
 }
 
-/** A role as the configuration has it. */
+/** An ACL role as read from the CIB, with the id of each permission. */
 export interface Role extends DeclaredRole {
   readonly permissions: readonly (AclPermission & { readonly id: string })[];
 }
@@ -30,59 +31,67 @@ export interface Role extends DeclaredRole {
 const aclsOf = (cib: Cib): XmlElement | undefined =>
   child(configurationOf(cib), "acls");
 
-/** By its Unix name, where the element is called otherwise. */
-const nameOf = ({ attributes }: XmlElement): string =>
+/** Returns the Unix name of an ACL user or group: its `name` attribute if it has one, otherwise its id. */
+const subjectName = ({ attributes }: XmlElement): string =>
   attributes.name ?? attributes.id ?? "";
 
-const rolesOf = (subject: XmlElement): string[] =>
+const assignedRoleIds = (subject: XmlElement): string[] =>
   children(subject, "role").flatMap(({ attributes }) => attributes.id ?? []);
 
-const roleElement = (cib: Cib, id: string): XmlElement | undefined =>
+const findRoleElement = (cib: Cib, id: string): XmlElement | undefined =>
   children(aclsOf(cib), "acl_role").find(
     ({ attributes }) => attributes.id === id,
   );
 
+/** Returns the ACL role with this id and the users and groups that have it, or undefined if the role does not exist. */
 export function roleIn(cib: Cib, id: string): Role | undefined {
   const acls = aclsOf(cib);
-  const found = roleElement(cib, id);
-  if (!found) return undefined;
-  const having = (kind: AclSubject): string[] =>
+  const element = findRoleElement(cib, id);
+  if (!element) return undefined;
+  const subjectsWithRole = (kind: AclSubject): string[] =>
     children(acls, kind)
-      .filter((one) => rolesOf(one).includes(id))
-      .map(nameOf);
+      .filter((subject) => assignedRoleIds(subject).includes(id))
+      .map(subjectName);
   return {
     id,
-    description: found.attributes.description,
-    permissions: children(found, "acl_permission").flatMap(permissionOf),
-    users: having("acl_target"),
-    groups: having("acl_group"),
+    description: element.attributes.description,
+    permissions: children(element, "acl_permission").flatMap(parsePermission),
+    users: subjectsWithRole("acl_target"),
+    groups: subjectsWithRole("acl_group"),
   };
 }
 
-/** Those by the type of an element, which pcs cannot make either, are nobody's here. */
-function permissionOf({
+/**
+ * Parses an `<acl_permission>`. Returns an empty list for a permission by `object-type`, which pcs cannot create and a
+ * program cannot declare.
+ */
+function parsePermission({
   attributes,
 }: XmlElement): (AclPermission & { readonly id: string })[] {
   const { id = "", kind, xpath, reference } = attributes;
-  const known = ["read", "write", "deny"] as const;
-  const access = known.find((one) => one === kind);
+  const accessKinds = ["read", "write", "deny"] as const;
+  const access = accessKinds.find((candidate) => candidate === kind);
   if (!access) return [];
   if (xpath !== undefined) return [{ id, access, xpath }];
   return reference !== undefined ? [{ id, access, reference }] : [];
 }
 
 export const isSamePermission = (
-  one: AclPermission,
-  other: AclPermission,
+  left: AclPermission,
+  right: AclPermission,
 ): boolean =>
-  one.access === other.access &&
-  one.xpath === other.xpath &&
-  one.reference === other.reference;
+  left.access === right.access &&
+  left.xpath === right.xpath &&
+  left.reference === right.reference;
 
-const textOf = ({ access, xpath, reference }: AclPermission): string =>
+const formatPermission = ({
+  access,
+  xpath,
+  reference,
+}: AclPermission): string =>
   `${access} ${xpath === undefined ? `id ${reference}` : `xpath ${xpath}`}`;
 
-/** The objects that permissions name and the configuration does not hold. */
+/** Returns the ids that the role's permissions refer to and that are not in the CIB. */
 export function missingForRole(
   cib: Cib,
   { permissions }: DeclaredRole,
@@ -93,13 +102,13 @@ export function missingForRole(
 }
 
 /**
- * What is to be done so that the role permits what is declared, and those have it who are declared. What others have added to it,
- * and other roles of the same users, stay.
+ * Returns the commands that create or update the role and assign it to the declared users and groups. Permissions and
+ * assignments that were added outside Pulumi are kept, and so are the users' other roles.
  *
- * @param previous what was declared before; undefined when the program declares it for the first time
- * @param adopts whether a role that is there and differs is changed then
- * @throws PacemakerError (conflict) when the id is taken by something else, a role that is there differs, or a permission is for
- *   what is not there.
+ * @param previous the previous declaration, or undefined if the role is newly declared
+ * @param adopts whether a newly declared role may be updated if it already exists and differs
+ * @throws PacemakerError (conflict) if the id is in use, an existing role differs, or a permission refers to a missing
+ *   object
  */
 export function planRole(
   cib: Cib,
@@ -108,8 +117,8 @@ export function planRole(
   adopts: boolean,
 ): PcsCommand[] {
   const { id, description } = declared;
-  const found = roleIn(cib, id);
-  if (!found) refuseTaken(cib, id);
+  const existing = roleIn(cib, id);
+  if (!existing) refuseTaken(cib, id);
   const missing = missingForRole(cib, declared);
   if (missing.length > 0)
     throw new PacemakerError(
@@ -117,64 +126,86 @@ export function planRole(
       `${id}: a permission is for ${missing.join(", ")}, which the cluster's configuration does not hold. Give the resource's ` +
         `own resourceId, so that it is created before the role, or fix the id. Nothing was changed.`,
     );
-  // Of a group, unlike of a user, the name is an id among all others.
-  const taking = declared.groups.find(
+  // The name of an ACL group becomes its id, which must be unique in the CIB. This does not apply to the name of a
+  // user.
+  const conflictingGroup = declared.groups.find(
     (name) =>
-      !subjectOf(cib, "acl_group", name) && (cib.ids.has(name) || name === id),
+      !findSubject(cib, "acl_group", name) &&
+      (cib.ids.has(name) || name === id),
   );
-  if (taking !== undefined)
+  if (conflictingGroup !== undefined)
     throw new PacemakerError(
       "conflict",
-      `${id}: the group ${taking} cannot have the role: the configuration uses its name as an id already, for ` +
-        `${taking === id ? "this role" : `a <${cib.ids.get(taking)}>`}. Give the role to its users, or rename that. ` +
+      `${id}: the group ${conflictingGroup} cannot have the role: the configuration uses its name as an id already, for ` +
+        `${conflictingGroup === id ? "this role" : `a <${cib.ids.get(conflictingGroup)}>`}. Give the role to its users, or rename that. ` +
         `Nothing was changed.`,
     );
-  if (found && !previous && !adopts)
-    refuseDifferent(id, roleDifferences(found, declared));
-  const lacking = declared.permissions.filter(
-    (one) => !found?.permissions.some((other) => isSamePermission(one, other)),
+  if (existing && !previous && !adopts)
+    refuseDifferent(id, roleDifferences(existing, declared));
+  const permissionsToAdd = declared.permissions.filter(
+    (permission) =>
+      !existing?.permissions.some((other) =>
+        isSamePermission(permission, other),
+      ),
   );
-  const newWords =
-    description !== undefined && description !== found?.description
+  const newDescription =
+    description !== undefined && description !== existing?.description
       ? description
       : undefined;
-  // An empty one is none to pcs and to Pacemaker.
-  const noWords =
-    description === undefined && previous?.description !== undefined && found
+  // Clear a description by writing an empty string, which pcs and Pacemaker treat as no description.
+  const clearedDescription =
+    description === undefined && previous?.description !== undefined && existing
       ? ""
       : undefined;
   return [
-    ...(!found || lacking.length > 0 || (newWords ?? noWords) !== undefined
-      ? [writeAclRole(id, newWords ?? noWords, withIds(cib, id, lacking))]
+    ...(!existing ||
+    permissionsToAdd.length > 0 ||
+    (newDescription ?? clearedDescription) !== undefined
+      ? [
+          writeAclRole(
+            id,
+            newDescription ?? clearedDescription,
+            withPermissionIds(cib, id, permissionsToAdd),
+          ),
+        ]
       : []),
     ...(previous?.permissions ?? [])
       .filter(
-        (one) =>
-          !declared.permissions.some((other) => isSamePermission(one, other)),
+        (permission) =>
+          !declared.permissions.some((other) =>
+            isSamePermission(permission, other),
+          ),
       )
       .flatMap(
-        (one) =>
-          found?.permissions.find((other) => isSamePermission(one, other)) ??
-          [],
+        (permission) =>
+          existing?.permissions.find((other) =>
+            isSamePermission(permission, other),
+          ) ?? [],
       )
-      .map((one) =>
-        deleteByXPath(`//acls/acl_role/acl_permission[@id="${one.id}"]`),
+      .map((permission) =>
+        deleteByXPath(`//acls/acl_role/acl_permission[@id="${permission.id}"]`),
       ),
     ...(["acl_target", "acl_group"] as const).flatMap((kind) => {
-      const [wanted, were] = [declared, previous].map((one) =>
-        kind === "acl_target" ? one?.users : one?.groups,
+      const [declaredNames, previousNames] = [declared, previous].map((role) =>
+        kind === "acl_target" ? role?.users : role?.groups,
       );
-      const leaving = (were ?? []).filter((name) => !wanted?.includes(name));
+      const removedNames = (previousNames ?? []).filter(
+        (name) => !declaredNames?.includes(name),
+      );
       return [
-        ...(wanted ?? []).flatMap((name) => give(cib, kind, name, id)),
-        ...leaving.flatMap((name) => take(cib, kind, name, id)),
+        ...(declaredNames ?? []).flatMap((name) =>
+          planRoleAssignment(cib, kind, name, id),
+        ),
+        ...removedNames.flatMap((name) =>
+          planRoleUnassignment(cib, kind, name, id),
+        ),
       ];
     }),
   ];
 }
 
-/** Ids as pcs makes them. */
-function withIds(
+/** Gives each permission an unused id in the format that pcs uses, such as `ROLE-read`. */
+function withPermissionIds(
   cib: Cib,
   role: string,
   permissions: readonly AclPermission[],
@@ -187,105 +218,127 @@ function withIds(
   });
 }
 
-const subjectOf = (cib: Cib, kind: AclSubject, name: string) =>
-  children(aclsOf(cib), kind).find((one) => nameOf(one) === name);
+const findSubject = (cib: Cib, kind: AclSubject, name: string) =>
+  children(aclsOf(cib), kind).find((subject) => subjectName(subject) === name);
 
-function give(
+function planRoleAssignment(
   cib: Cib,
   kind: AclSubject,
   name: string,
   role: string,
 ): PcsCommand[] {
-  const found = subjectOf(cib, kind, name);
-  if (found && rolesOf(found).includes(role)) return [];
-  return [giveAclRole(kind, found?.attributes.id ?? name, role)];
+  const subject = findSubject(cib, kind, name);
+  if (subject && assignedRoleIds(subject).includes(role)) return [];
+  return [giveAclRole(kind, subject?.attributes.id ?? name, role)];
 }
 
-/** A user without any role is bound by nothing but refused everything: it goes with its last one, as pcs has it. */
-function take(
+/**
+ * Returns the commands that take a role from a user or group. As in pcs, the user or group is deleted with its last
+ * role, because without a role it is denied everything.
+ */
+function planRoleUnassignment(
   cib: Cib,
   kind: AclSubject,
   name: string,
   role: string,
 ): PcsCommand[] {
-  const found = subjectOf(cib, kind, name);
-  const roles = found ? rolesOf(found) : [];
+  const element = findSubject(cib, kind, name);
+  const roles = element ? assignedRoleIds(element) : [];
   if (!roles.includes(role)) return [];
-  const subject = `//acls/${kind}[@id="${found!.attributes.id}"`;
-  // Another role may come, or go, in the same transaction.
+  const xpathPrefix = `//acls/${kind}[@id="${element!.attributes.id}"`;
+  // The XPath checks for remaining roles when it runs, because the same transaction may assign or remove another role.
   return [
-    deleteByXPath(`${subject}]/role[@id="${role}"]`),
-    deleteByXPath(`${subject} and not(role)]`),
+    deleteByXPath(`${xpathPrefix}]/role[@id="${role}"]`),
+    deleteByXPath(`${xpathPrefix} and not(role)]`),
   ];
 }
 
 /**
- * Takes the role away, and from all who have it: the configuration would not be legal otherwise. Where others have permitted
- * something by it, or given it to somebody, that is `kept`, and only what was declared goes.
+ * Plans deleting the role together with its assignments, which would otherwise make the CIB invalid. If permissions or
+ * assignments were added outside Pulumi, only the declared parts are removed, and `kept` describes the rest.
  */
 export function removeRole(
   cib: Cib,
   declared: DeclaredRole,
 ): { commands: PcsCommand[]; kept: readonly string[] } {
   const { id } = declared;
-  const found = roleIn(cib, id);
-  if (!found) return { commands: [], kept: [] };
-  const kept = othersIn(cib, found, declared);
-  const nothing = { id, permissions: [], users: [], groups: [] };
+  const existing = roleIn(cib, id);
+  if (!existing) return { commands: [], kept: [] };
+  const kept = describeUndeclaredParts(cib, existing, declared);
+  const emptyRole = { id, permissions: [], users: [], groups: [] };
   if (kept.length > 0)
-    return { commands: planRole(cib, nothing, declared, false), kept };
+    return { commands: planRole(cib, emptyRole, declared, false), kept };
   return {
     commands: [
-      ...found.users.flatMap((name) => take(cib, "acl_target", name, id)),
-      ...found.groups.flatMap((name) => take(cib, "acl_group", name, id)),
+      ...existing.users.flatMap((name) =>
+        planRoleUnassignment(cib, "acl_target", name, id),
+      ),
+      ...existing.groups.flatMap((name) =>
+        planRoleUnassignment(cib, "acl_group", name, id),
+      ),
       deleteByXPath(`//acls/acl_role[@id="${id}"]`),
     ],
     kept,
   };
 }
 
-/** What was never declared of a role, in words: permissions by the ids that pcs shows. */
-function othersIn(cib: Cib, found: Role, declared: DeclaredRole): string[] {
-  const ours = found.permissions.filter((one) =>
-    declared.permissions.some((other) => isSamePermission(one, other)),
+/**
+ * Describes the permissions, users and groups of a role that the program did not declare. Permissions are listed by the
+ * ids that pcs shows.
+ */
+function describeUndeclaredParts(
+  cib: Cib,
+  existing: Role,
+  declared: DeclaredRole,
+): string[] {
+  const declaredPermissions = existing.permissions.filter((permission) =>
+    declared.permissions.some((other) => isSamePermission(permission, other)),
   );
   return [
-    ...children(roleElement(cib, found.id), "acl_permission")
+    ...children(findRoleElement(cib, existing.id), "acl_permission")
       .map(({ attributes }) => attributes.id)
-      .filter((one) => !ours.some(({ id }) => id === one))
-      .map((one) => `the permission ${one}`),
-    ...found.users
+      .filter(
+        (permissionId) =>
+          !declaredPermissions.some(({ id }) => id === permissionId),
+      )
+      .map((permissionId) => `the permission ${permissionId}`),
+    ...existing.users
       .filter((name) => !declared.users.includes(name))
       .map((name) => `the user ${name}`),
-    ...found.groups
+    ...existing.groups
       .filter((name) => !declared.groups.includes(name))
       .map((name) => `the group ${name}`),
   ];
 }
 
-function roleDifferences(found: Role, declared: DeclaredRole): string[] {
+/** Returns one line of text for each declared part of the role that is missing or different in the CIB. */
+function roleDifferences(existing: Role, declared: DeclaredRole): string[] {
   const { description, permissions } = declared;
-  const names = (
-    words: string,
-    there: readonly string[],
-    own: readonly string[],
+  const describeMissingSubjects = (
+    label: string,
+    existingNames: readonly string[],
+    declaredNames: readonly string[],
   ) =>
-    own
-      .filter((name) => !there.includes(name))
-      .map((name) => `the ${words} ${name} does not have it`);
+    declaredNames
+      .filter((name) => !existingNames.includes(name))
+      .map((name) => `the ${label} ${name} does not have it`);
   return [
-    ...(description !== undefined && description !== found.description
+    ...(description !== undefined && description !== existing.description
       ? [
-          `its description is ${found.description ?? "none"}, declared is ${description}`,
+          `its description is ${existing.description ?? "none"}, declared is ${description}`,
         ]
       : []),
     ...permissions
       .filter(
-        (one) =>
-          !found.permissions.some((other) => isSamePermission(one, other)),
+        (permission) =>
+          !existing.permissions.some((other) =>
+            isSamePermission(permission, other),
+          ),
       )
-      .map((one) => `it has no permission ${textOf(one)}`),
-    ...names("user", found.users, declared.users),
-    ...names("group", found.groups, declared.groups),
+      .map(
+        (permission) => `it has no permission ${formatPermission(permission)}`,
+      ),
+    ...describeMissingSubjects("user", existing.users, declared.users),
+    ...describeMissingSubjects("group", existing.groups, declared.groups),
   ];
 }

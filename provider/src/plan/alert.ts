@@ -1,3 +1,4 @@
+/** Plans the creation, update and deletion of an alert and its recipients. */
 import { holdsSecret } from "../model/secrets";
 import type { Cib } from "../model/cib";
 import { configurationOf, readSet, type SettingSet } from "../model/settings";
@@ -16,69 +17,73 @@ import { refuseDifferent, refuseTaken } from "./refusals";
 
 type Values = Readonly<Record<string, string>>;
 
-/** What an alert and each recipient of it have. */
-interface Part {
+/** The settings that an alert and its recipients have in common. */
+interface AlertSettings {
   readonly description?: string | undefined;
   readonly options: Values;
   readonly meta: Values;
 }
 
-export interface DeclaredRecipient extends Part {
+export interface DeclaredRecipient extends AlertSettings {
   readonly value: string;
 }
 
 /** An alert as a program declares it. */
-export interface DeclaredAlert extends Part {
+export interface DeclaredAlert extends AlertSettings {
   readonly id: string;
   readonly path: string;
   readonly recipients: readonly DeclaredRecipient[];
 }
 
-const sets = ["instance_attributes", "meta_attributes"] as const;
+const attributeSetNames = ["instance_attributes", "meta_attributes"] as const;
 
-const alertElement = (cib: Cib, id: string): XmlElement | undefined =>
+const findAlertElement = (cib: Cib, id: string): XmlElement | undefined =>
   children(child(configurationOf(cib), "alerts"), "alert").find(
     ({ attributes }) => attributes.id === id,
   );
 
-/** The set that holds at all times, and is ours to write. */
-function plainSet(
+/**
+ * Returns the element's first attribute set of this kind that has no rule. This is the only set that the provider
+ * writes.
+ */
+function findSetWithoutRule(
   element: XmlElement | undefined,
-  kind: (typeof sets)[number],
+  kind: (typeof attributeSetNames)[number],
 ): SettingSet | undefined {
   return children(element, kind)
     .map(readSet)
     .find(({ isRuled }) => !isRuled);
 }
 
-const partOf = (element: XmlElement): Part => ({
+const readSettings = (element: XmlElement): AlertSettings => ({
   description: element.attributes.description,
-  options: plainSet(element, "instance_attributes")?.values ?? {},
-  meta: plainSet(element, "meta_attributes")?.values ?? {},
+  options: findSetWithoutRule(element, "instance_attributes")?.values ?? {},
+  meta: findSetWithoutRule(element, "meta_attributes")?.values ?? {},
 });
 
-/** An alert of the configuration by its id. */
+/** Returns the alert with this id from the CIB, or undefined if it does not exist. */
 export function alertIn(cib: Cib, id: string): DeclaredAlert | undefined {
-  const found = alertElement(cib, id);
+  const element = findAlertElement(cib, id);
   return (
-    found && {
-      ...partOf(found),
+    element && {
+      ...readSettings(element),
       id,
-      path: found.attributes.path ?? "",
-      recipients: children(found, "recipient").map((one) => ({
-        ...partOf(one),
-        value: one.attributes.value ?? "",
+      path: element.attributes.path ?? "",
+      recipients: children(element, "recipient").map((recipient) => ({
+        ...readSettings(recipient),
+        value: recipient.attributes.value ?? "",
       })),
     }
   );
 }
 
 /**
- * What is to be done so that the alert is as declared. Recipients, options and filters that others have added to it stay.
+ * Returns the commands that create or update the alert. Recipients, options and filters that were added outside Pulumi
+ * are kept.
  *
- * @param previous what was declared before; undefined when the program declares it for the first time
- * @param adopts whether an alert that is there and differs is changed then
- * @throws PacemakerError (conflict) when the id is taken by something else, or an alert that is there differs.
+ * @param previous the previous declaration, or undefined if the alert is newly declared
+ * @param adopts whether a newly declared alert may be updated if it already exists and differs
+ * @throws PacemakerError (conflict) if the id is in use, or an existing alert differs
  */
 export function planAlert(
   cib: Cib,
@@ -87,78 +92,94 @@ export function planAlert(
   adopts: boolean,
 ): PcsCommand[] {
   const { id, path } = declared;
-  const element = alertElement(cib, id);
+  const element = findAlertElement(cib, id);
   if (!element) refuseTaken(cib, id);
-  const found = alertIn(cib, id);
-  if (found && !previous && !adopts)
-    refuseDifferent(id, alertDifferences(found, declared));
+  const existing = alertIn(cib, id);
+  if (existing && !previous && !adopts)
+    refuseDifferent(id, alertDifferences(existing, declared));
   const ids = new Map(cib.ids);
-  const newId = (wanted: string): string => {
-    const free = freeId({ ...cib, ids }, wanted);
-    ids.set(free, "");
-    return free;
+  const allocateId = (preferredId: string): string => {
+    const unusedId = freeId({ ...cib, ids }, preferredId);
+    ids.set(unusedId, "");
+    return unusedId;
   };
-  const recipientOf = (value: string) =>
+  const findRecipient = (value: string) =>
     children(element, "recipient").find(
       ({ attributes }) => attributes.value === value,
     );
-  const own = write(element, id, declared, previous, newId);
-  const parts = declared.recipients.map((one) => {
-    const there = recipientOf(one.value);
-    const recipientId = there?.attributes.id ?? newId(`${id}-recipient`);
-    const before = previous?.recipients.find(
-      ({ value }) => value === one.value,
+  const alertPlan = planSettings(element, id, declared, previous, allocateId);
+  const recipientPlans = declared.recipients.map((recipient) => {
+    const existingRecipient = findRecipient(recipient.value);
+    const recipientId =
+      existingRecipient?.attributes.id ?? allocateId(`${id}-recipient`);
+    const previousRecipient = previous?.recipients.find(
+      ({ value }) => value === recipient.value,
     );
     return {
-      ...write(there, recipientId, one, before, newId),
-      attributes: { value: one.value },
-      isNew: !there,
+      ...planSettings(
+        existingRecipient,
+        recipientId,
+        recipient,
+        previousRecipient,
+        allocateId,
+      ),
+      attributes: { value: recipient.value },
+      isNew: !existingRecipient,
     };
   });
-  const leaving = (previous?.recipients ?? [])
+  const removedRecipientIds = (previous?.recipients ?? [])
     .filter(
-      ({ value }) => !declared.recipients.some((one) => one.value === value),
+      ({ value }) =>
+        !declared.recipients.some((recipient) => recipient.value === value),
     )
-    .flatMap(({ value }) => recipientOf(value)?.attributes.id ?? []);
+    .flatMap(({ value }) => findRecipient(value)?.attributes.id ?? []);
   const isChanged =
-    !found || found.path !== path || own.isChanged || parts.some(differs);
+    !existing ||
+    existing.path !== path ||
+    alertPlan.isChanged ||
+    recipientPlans.some(needsWrite);
   return [
     ...(isChanged
       ? [
           writeAlert(
-            { ...own.part, attributes: { path } },
-            parts.filter(differs).map(({ part, attributes }) => ({
+            { ...alertPlan.part, attributes: { path } },
+            recipientPlans.filter(needsWrite).map(({ part, attributes }) => ({
               ...part,
               attributes,
             })),
           ),
         ]
       : []),
-    ...[own, ...parts].flatMap(({ removals }) => removals),
-    ...leaving.map((one) =>
-      deleteByXPath(`//alerts/alert/recipient[@id="${one}"]`),
+    ...[alertPlan, ...recipientPlans].flatMap(({ removals }) => removals),
+    ...removedRecipientIds.map((recipientId) =>
+      deleteByXPath(`//alerts/alert/recipient[@id="${recipientId}"]`),
     ),
   ];
 }
 
-const differs = (one: { isNew: boolean; isChanged: boolean }): boolean =>
-  one.isNew || one.isChanged;
+const needsWrite = (recipientPlan: {
+  isNew: boolean;
+  isChanged: boolean;
+}): boolean => recipientPlan.isNew || recipientPlan.isChanged;
 
-/** What is to be written of one part, and what is to be taken out. */
-function write(
+/**
+ * Plans the description, options and meta attributes of an alert or a recipient. Returns the values to write, and the
+ * commands that remove values which are no longer declared.
+ */
+function planSettings(
   element: XmlElement | undefined,
   id: string,
-  declared: Part,
-  previous: Part | undefined,
-  newId: (wanted: string) => string,
+  declared: AlertSettings,
+  previous: AlertSettings | undefined,
+  allocateId: (preferredId: string) => string,
 ): {
   part: Omit<WrittenPart, "attributes">;
   isChanged: boolean;
   removals: PcsCommand[];
 } {
   const removals: PcsCommand[] = [];
-  const written = sets.flatMap((kind): WrittenSet[] => {
-    const set = plainSet(element, kind);
+  const setsToWrite = attributeSetNames.flatMap((kind): WrittenSet[] => {
+    const set = findSetWithoutRule(element, kind);
     const name = kind === "meta_attributes" ? "meta" : "options";
     const changes = assign(
       set?.values ?? {},
@@ -167,116 +188,156 @@ function write(
       name === "meta" ? sameValue : sameText,
     );
     if (Object.keys(changes).length === 0) return [];
-    // One that holds at certain times only may have the usual id.
-    const setId = set?.id ?? newId(`${id}-${kind}`);
+    // A set with a rule may already have the usual id, so a new set gets an unused one.
+    const setId = set?.id ?? allocateId(`${id}-${kind}`);
     const pairs = Object.entries(changes).flatMap(([key, value]) => {
       const pairId = set?.ids[key];
       if (value !== "")
-        return [{ id: pairId ?? newId(`${setId}-${key}`), name: key, value }];
+        return [
+          { id: pairId ?? allocateId(`${setId}-${key}`), name: key, value },
+        ];
       removals.push(deleteByXPath(`//alerts//nvpair[@id="${pairId}"]`));
       return [];
     });
     return pairs.length > 0 ? [{ kind, id: setId, pairs }] : [];
   });
-  const there = element?.attributes.description;
-  // An empty one is none.
+  const existingDescription = element?.attributes.description;
+  // An empty string clears the description, and undefined leaves it unchanged.
   const description =
-    declared.description !== undefined && declared.description !== there
+    declared.description !== undefined &&
+    declared.description !== existingDescription
       ? declared.description
       : declared.description === undefined &&
           previous?.description !== undefined &&
-          there !== undefined
+          existingDescription !== undefined
         ? ""
         : undefined;
   return {
-    part: { id, description, sets: written },
-    isChanged: written.length > 0 || description !== undefined,
+    part: { id, description, sets: setsToWrite },
+    isChanged: setsToWrite.length > 0 || description !== undefined,
     removals,
   };
 }
 
-/** Takes out what was declared, and the alert itself where nothing that others have put into it, `kept`, is left. */
+/**
+ * Plans deleting the alert. If recipients, attributes or a filter were added outside Pulumi, only the declared parts
+ * are removed, and `kept` describes the rest.
+ */
 export function removeAlert(
   cib: Cib,
   declared: DeclaredAlert,
 ): { commands: PcsCommand[]; kept: readonly string[] } {
   const { id } = declared;
-  const element = alertElement(cib, id);
+  const element = findAlertElement(cib, id);
   if (!element) return { commands: [], kept: [] };
-  const kept = othersIn(element, declared);
+  const kept = describeUndeclaredParts(element, declared);
   if (kept.length === 0)
     return { commands: [deleteByXPath(`//alerts/alert[@id="${id}"]`)], kept };
   const { path = "" } = element.attributes;
-  const nothing = { id, path, options: {}, meta: {}, recipients: [] };
-  return { commands: planAlert(cib, nothing, declared, false), kept };
+  const emptyAlert = { id, path, options: {}, meta: {}, recipients: [] };
+  return { commands: planAlert(cib, emptyAlert, declared, false), kept };
 }
 
-/** What was never declared of an alert, in words. */
-/** An address may hold a token, as a webhook's does: then something else names the recipient. */
-const nameOf = (value: string, otherwise: string): string =>
-  holdsSecret(value) ? otherwise : value;
+/**
+ * Returns a recipient's value for a message, or `fallback` if the value may contain a secret, such as a webhook token.
+ */
+const recipientLabel = (value: string, fallback: string): string =>
+  holdsSecret(value) ? fallback : value;
 
-function othersIn(element: XmlElement, declared: DeclaredAlert): string[] {
-  const named = (kind: (typeof sets)[number], words: string, own: Values) =>
+/** Describes the recipients, options, meta attributes and filter of an alert that the program did not declare. */
+function describeUndeclaredParts(
+  element: XmlElement,
+  declared: DeclaredAlert,
+): string[] {
+  const describeUndeclared = (
+    kind: (typeof attributeSetNames)[number],
+    label: string,
+    declaredValues: Values,
+  ) =>
     children(element, kind)
       .map(readSet)
       .flatMap(({ isRuled, values }) =>
-        Object.keys(values).filter((name) => isRuled || !(name in own)),
+        Object.keys(values).filter(
+          (name) => isRuled || !(name in declaredValues),
+        ),
       )
-      .map((name) => `the ${words} ${name}`);
+      .map((name) => `the ${label} ${name}`);
   return [
     ...children(element, "recipient")
       .map(({ attributes: { id = "", value = "" } }) => ({ id, value }))
-      .filter((one) =>
-        declared.recipients.every(({ value }) => value !== one.value),
+      .filter((recipient) =>
+        declared.recipients.every(({ value }) => value !== recipient.value),
       )
-      .map(({ id, value }) => `the recipient ${nameOf(value, id)}`),
-    ...named("instance_attributes", "option", declared.options),
-    ...named("meta_attributes", "meta attribute", declared.meta),
+      .map(({ id, value }) => `the recipient ${recipientLabel(value, id)}`),
+    ...describeUndeclared("instance_attributes", "option", declared.options),
+    ...describeUndeclared("meta_attributes", "meta attribute", declared.meta),
     ...(child(element, "select") ? ["a filter"] : []),
   ];
 }
 
+/** Returns one line of text for each declared part of the alert that is missing or different in the CIB. */
 function alertDifferences(
-  found: DeclaredAlert,
+  existing: DeclaredAlert,
   declared: DeclaredAlert,
 ): string[] {
   return [
-    ...(found.path === declared.path
+    ...(existing.path === declared.path
       ? []
-      : [`its path is ${found.path}, declared is ${declared.path}`]),
-    ...differences("its", found, declared),
-    ...declared.recipients.flatMap((one, index) => {
-      const there = found.recipients.find(({ value }) => value === one.value);
-      const name = nameOf(one.value, `${index + 1} of the program`);
-      return there
-        ? differences(`the recipient ${name}'s`, there, one)
+      : [`its path is ${existing.path}, declared is ${declared.path}`]),
+    ...settingsDifferences("its", existing, declared),
+    ...declared.recipients.flatMap((recipient, index) => {
+      const existingRecipient = existing.recipients.find(
+        ({ value }) => value === recipient.value,
+      );
+      const name = recipientLabel(
+        recipient.value,
+        `${index + 1} of the program`,
+      );
+      return existingRecipient
+        ? settingsDifferences(
+            `the recipient ${name}'s`,
+            existingRecipient,
+            recipient,
+          )
         : [`it has no recipient ${name}`];
     }),
   ];
 }
 
-/** Values of options are not shown: an agent's may be a password. */
-function differences(whose: string, found: Part, declared: Part): string[] {
-  const named = (there: Values, wanted: Values, isMeta: boolean) =>
-    Object.entries(wanted)
+/**
+ * Describes how the settings of an alert or a recipient differ from the declaration. Option values are not shown,
+ * because they may be passwords.
+ *
+ * @param possessive the start of each line, such as "its"
+ */
+function settingsDifferences(
+  possessive: string,
+  existing: AlertSettings,
+  declared: AlertSettings,
+): string[] {
+  const valueDifferences = (
+    existingValues: Values,
+    declaredValues: Values,
+    isMeta: boolean,
+  ) =>
+    Object.entries(declaredValues)
       .filter(
         ([name, value]) =>
-          !(isMeta ? sameValue : sameText)(name, there[name], value),
+          !(isMeta ? sameValue : sameText)(name, existingValues[name], value),
       )
       .map(([name, value]) =>
         isMeta
-          ? `${whose} ${name} is ${there[name] ?? "not set"}, declared is ${value}`
-          : `${whose} option ${name} is ${name in there ? "another one" : "not set"}`,
+          ? `${possessive} ${name} is ${existingValues[name] ?? "not set"}, declared is ${value}`
+          : `${possessive} option ${name} is ${name in existingValues ? "another one" : "not set"}`,
       );
   return [
     ...(declared.description === undefined ||
-    declared.description === found.description
+    declared.description === existing.description
       ? []
       : [
-          `${whose} description is ${found.description ?? "none"}, declared is ${declared.description}`,
+          `${possessive} description is ${existing.description ?? "none"}, declared is ${declared.description}`,
         ]),
-    ...named(found.options, declared.options, false),
-    ...named(found.meta, declared.meta, true),
+    ...valueDifferences(existing.options, declared.options, false),
+    ...valueDifferences(existing.meta, declared.meta, true),
   ];
 }

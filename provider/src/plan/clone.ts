@@ -1,4 +1,4 @@
-/** A clone as it is declared against the one that is there. */
+/** Plans the creation, update and deletion of a clone. */
 import { PacemakerError } from "../common/errors";
 import { contentOf, tagOf, type Cib } from "../model/cib";
 import { stagedMark, unstage } from "../model/staging";
@@ -22,97 +22,115 @@ import { assign } from "./primitive";
 /** A clone as a program declares it. */
 export interface DeclaredClone {
   readonly id: string;
-  /** The primitive or the group of which it makes instances. */
+  /** The id of the primitive or group that is cloned. */
   readonly content: string;
   readonly meta: Readonly<Record<string, string>>;
 }
 
 /**
- * What is to be done so that the clone is as declared, and what waits for it, and for nothing else, starts.
+ * Returns the commands that create or update the clone, and that start the resources which were held stopped for this
+ * clone alone.
  *
- * @param previous what was declared before; undefined when the program declares it for the first time, and then one
- *   that exists is taken over only if it is the same
- * @param awaited what the program puts on it or its content, and that is not there yet
- * @param isOwn whether the program declares a constraint: of these, none goes on naming the content, see plan/constraint.ts
- * @throws PacemakerError (conflict) when the id or the content is taken by something else
+ * @param previous the previous declaration, or undefined if the clone is newly declared. In that case an existing clone
+ *   is adopted only if it matches.
+ * @param startBlockers the ids of the objects, such as constraints, that the program declares for the clone or its
+ *   content and that do not exist yet
+ * @param isDeclaredConstraint returns whether the program declares a constraint. Those constraints are changed to name
+ *   the clone instead of its content; see `cloneIdResolver` in constraint.ts.
+ * @throws PacemakerError (conflict) if the id is in use, an existing clone differs, or the content cannot be cloned
  */
 export function planClone(
   cib: Cib,
   declared: DeclaredClone,
   previous: Pick<DeclaredClone, "meta"> | undefined,
-  awaited: readonly string[] = [],
-  isOwn: (constraint: string) => boolean = () => false,
+  startBlockers: readonly string[] = [],
+  isDeclaredConstraint: (constraint: string) => boolean = () => false,
 ): PcsCommand[] {
   const { id, content, meta } = declared;
-  const found = cib.clones.get(id);
+  const existing = cib.clones.get(id);
   refuseClone(cib, declared, previous !== undefined);
-  const changed = assign(found?.meta ?? {}, meta, previous?.meta);
-  const left = awaited.filter((one) => one !== id);
-  // What an earlier clone of the same content has left behind waits for that one.
-  const stranded = contentOf(cib, content).filter((one) => {
-    const mark = cib.primitives.get(one)?.meta[stagedMark];
+  const metaChanges = assign(existing?.meta ?? {}, meta, previous?.meta);
+  const remainingBlockers = startBlockers.filter((blocker) => blocker !== id);
+  // Primitives that are held stopped, but not for a group, may still be waiting for an earlier clone of the same
+  // content.
+  const heldPrimitives = contentOf(cib, content).filter((primitiveId) => {
+    const mark = cib.primitives.get(primitiveId)?.meta[stagedMark];
     return (
       mark !== undefined &&
       !mark.split(",").some((part) => cib.groups.has(part))
     );
   });
-  // If constraints are still missing, the content must wait for those, because the earlier clone never comes back.
-  const remarked = stranded.flatMap((one) => {
-    const primitive = cib.primitives.get(one)!;
-    const marks = primitive.meta[stagedMark]!.split(",");
-    return left.every((missing) => marks.includes(missing))
+  // If constraints are still missing, the content must wait for those instead, because the earlier clone never comes
+  // back.
+  const markUpdates = heldPrimitives.flatMap((primitiveId) => {
+    const primitive = cib.primitives.get(primitiveId)!;
+    const awaitedIds = primitive.meta[stagedMark]!.split(",");
+    return remainingBlockers.every((missing) => awaitedIds.includes(missing))
       ? []
-      : [setMarks(cib, primitive, { [stagedMark]: waitingMark(left) })];
+      : [
+          setMarks(cib, primitive, {
+            [stagedMark]: waitingMark(remainingBlockers),
+          }),
+        ];
   });
   return [
-    ...(found
-      ? setAttributes(cib, found, "meta_attributes", changed)
+    ...(existing
+      ? setAttributes(cib, existing, "meta_attributes", metaChanges)
       : [
           cloneResource(content, id),
-          ...(Object.keys(changed).length > 0 ? [setMeta(id, changed)] : []),
+          ...(Object.keys(metaChanges).length > 0
+            ? [setMeta(id, metaChanges)]
+            : []),
         ]),
-    // When pcs makes the clone, it renames the content in all constraints except tickets and those with sets.
+    // When pcs creates the clone, it updates all constraints to name the clone, except tickets and those with sets.
     ...renaming(
       cib,
-      (one) => isOwn(one) && (found !== undefined || isLeftByPcs(cib, one)),
+      (constraintId) =>
+        isDeclaredConstraint(constraintId) &&
+        (existing !== undefined || isNotRenamedByPcs(cib, constraintId)),
       content,
       id,
     ),
     ...released(cib, id),
-    ...(left.length === 0 ? unstage(stranded) : remarked),
+    ...(remainingBlockers.length === 0 ? unstage(heldPrimitives) : markUpdates),
   ];
 }
 
-function isLeftByPcs({ constraints, memo }: Cib, id: string): boolean {
-  const [found] = memo(indexById<Constraint>, constraints)([id]);
-  return found?.kind === "ticket" || !!child(found?.element, "resource_set");
+/** Whether `pcs resource clone` leaves this constraint naming the content: a ticket constraint, or one with sets. */
+function isNotRenamedByPcs({ constraints, memo }: Cib, id: string): boolean {
+  const [constraint] = memo(indexById<Constraint>, constraints)([id]);
+  return (
+    constraint?.kind === "ticket" ||
+    !!child(constraint?.element, "resource_set")
+  );
 }
 
 /**
- * Takes the clone away, and leaves what it was of as it stands.
+ * Returns the commands that delete the clone and keep the primitive or group inside it.
  *
- * @param isOwn whether the program still declares a constraint: it is on the content then
+ * @param isDeclaredConstraint returns whether the program still declares a constraint. Such a constraint is changed to
+ *   name the content; other constraints on the clone are deleted.
  */
 export function planNoClone(
   cib: Cib,
   id: string,
-  isOwn: (constraint: string) => boolean = () => false,
+  isDeclaredConstraint: (constraint: string) => boolean = () => false,
 ): PcsCommand[] {
-  const found = cib.clones.get(id);
-  return found
+  const existing = cib.clones.get(id);
+  return existing
     ? [
         ...leaveTags(cib, id),
-        ...renaming(cib, isOwn, id, found.content),
+        ...renaming(cib, isDeclaredConstraint, id, existing.content),
         ...forget(id),
-        ...takeOutOfClone(cib, found),
+        ...takeOutOfClone(cib, existing),
       ]
     : [];
 }
 
-/** Has constraints name something else. */
+/** Returns the commands that replace the resource id `from` with `to` in the constraints that `isSelected` accepts. */
 export function renaming(
   { constraints, memo }: Pick<Cib, "constraints" | "memo">,
-  isMeant: (constraint: string) => boolean,
+  isSelected: (constraint: string) => boolean,
   from: string,
   to: string,
 ): PcsCommand[] {
@@ -120,16 +138,16 @@ export function renaming(
     indexByValue,
     constraints,
   )([from])
-    .filter(({ id }) => isMeant(id))
+    .filter(({ id }) => isSelected(id))
     .flatMap(({ id, element }) => {
-      const text = renderXml(
+      const xml = renderXml(
         renamed(element, (name) => (name === from ? to : name)),
       );
-      return text === renderXml(element) ? [] : [replaceConstraint(id, text)];
+      return xml === renderXml(element) ? [] : [replaceConstraint(id, xml)];
     });
 }
 
-/** Finds constraints by the value of any attribute in them. */
+/** Indexes constraints by the value of every attribute, including those of nested elements. */
 function indexByValue(
   constraints: Cib["constraints"],
 ): Lookup<Cib["constraints"][number]> {
@@ -140,78 +158,86 @@ function indexByValue(
   );
 }
 
-/** What holds of a clone that does not say it. */
-const usual: Readonly<Record<string, string>> = {
+/** Pacemaker's defaults for these meta attributes of a clone. */
+const cloneMetaDefaults: Readonly<Record<string, string>> = {
   promotable: "false",
   "globally-unique": "false",
 };
 
 /**
- * Looks whether the configuration forbids the clone.
+ * Checks that the clone can be created or updated as declared.
  *
- * @param isKnown whether it was declared before, or is to be changed to what is declared
- * @param isToBeMade whether what it is of may still be about to be made
- * @throws PacemakerError (conflict) that lists why
+ * @param isManaged whether the clone was declared before or is being adopted with `adopt: "update"`, so that different
+ *   meta attributes are no conflict
+ * @param allowMissingContent whether the primitive or group to clone may still be created later in this run
+ * @throws PacemakerError (conflict) that lists every problem
  */
 export function refuseClone(
   cib: Cib,
   { id, content, meta }: DeclaredClone,
-  isKnown: boolean,
-  isToBeMade = false,
+  isManaged: boolean,
+  allowMissingContent = false,
 ): void {
-  const found = cib.clones.get(id);
-  const taken = cib.ids.get(id);
-  const object = cib.primitives.get(content) ?? cib.groups.get(content);
+  const existing = cib.clones.get(id);
+  const elementWithId = cib.ids.get(id);
+  const resource = cib.primitives.get(content) ?? cib.groups.get(content);
   const group = cib.primitives.get(content)?.group;
-  const isHeld = object?.parent && object.parent.id !== id;
-  const isFixed = (name: string) =>
-    name === "promotable" && found !== undefined && tagOf(found) === "master";
+  const hasOtherParent = resource?.parent && resource.parent.id !== id;
+  const isFixedByMasterTag = (name: string) =>
+    name === "promotable" &&
+    existing !== undefined &&
+    tagOf(existing) === "master";
   const different = Object.entries(meta).filter(
     ([name, value]) =>
-      !sameValue(name, found?.meta[name] ?? usual[name], value),
+      !sameValue(name, existing?.meta[name] ?? cloneMetaDefaults[name], value),
   );
   const problems = [
-    ...(!found && taken !== undefined
-      ? [`the cluster's configuration uses this id already, for a <${taken}>`]
-      : []),
-    ...(found && found.content !== content
+    ...(!existing && elementWithId !== undefined
       ? [
-          `the clone ${id} holds ${found.content}, declared is ${content}: give it another resourceId`,
+          `the cluster's configuration uses this id already, for a <${elementWithId}>`,
         ]
       : []),
-    ...(!object && !isToBeMade
+    ...(existing && existing.content !== content
+      ? [
+          `the clone ${id} holds ${existing.content}, declared is ${content}: give it another resourceId`,
+        ]
+      : []),
+    ...(!resource && !allowMissingContent
       ? [
           `${content} is no resource and no group of the cluster's configuration`,
         ]
       : []),
-    ...(isHeld ? [parentProblem(object) ?? ""] : []),
+    ...(hasOtherParent ? [parentProblem(resource) ?? ""] : []),
     ...(group !== undefined
       ? [`${content} is a member of the group ${group}: clone the group`]
       : []),
     ...different
-      .filter(([name]) => isFixed(name))
+      .filter(([name]) => isFixedByMasterTag(name))
       .map(
         () =>
           `it is a <master>, as old configurations have it, which is always promotable: declare promotable as true`,
       ),
-    ...(found && !isKnown
+    ...(existing && !isManaged
       ? different
-          .filter(([name]) => !isFixed(name))
+          .filter(([name]) => !isFixedByMasterTag(name))
           .map(
             ([name, value]) =>
-              `its ${name} is ${found.meta[name] ?? "not set"}, declared is ${value} (adopt: "update" changes it)`,
+              `its ${name} is ${existing.meta[name] ?? "not set"}, declared is ${value} (adopt: "update" changes it)`,
           )
       : []),
-    // What makes it another kind of clone is not taken over by silence.
-    ...(found && !isKnown
+    // A promotable or globally unique clone behaves differently, so it is only adopted if the program declares that
+    // setting.
+    ...(existing && !isManaged
       ? ["promotable", "globally-unique"]
           .filter(
             (name) =>
               !(name in meta) &&
-              found.meta[name] !== undefined &&
-              !sameValue(name, found.meta[name], "false"),
+              existing.meta[name] !== undefined &&
+              !sameValue(name, existing.meta[name], "false"),
           )
-          .map((name) => `its ${name} is ${found.meta[name]}, declared is none`)
+          .map(
+            (name) => `its ${name} is ${existing.meta[name]}, declared is none`,
+          )
       : []),
   ];
   if (problems.length > 0)

@@ -1,3 +1,4 @@
+/** Plans changes to cluster properties. */
 import { PacemakerError } from "../common/errors";
 import type { Cib } from "../model/cib";
 import {
@@ -31,44 +32,48 @@ export interface PropertiesPlan extends ValueChanges {
 }
 
 /**
- * What is to be done so that the cluster's properties are as declared.
+ * Plans the changes that set the declared cluster properties, and restore those that are no longer declared.
  *
- * @param owned what of them is ours already
- * @param elsewhere the names that another resource of the program declares
- * @throws PacemakerError (conflict) where somebody else has set one otherwise, or has set it under a rule.
+ * @param owned the properties that this resource already manages
+ * @param declaredElsewhere the names that another resource of the program declares, which are not removed or restored
+ * @throws PacemakerError (conflict) if a declared property was set outside Pulumi to a different value or under a rule
  */
 export function planProperties(
   cib: Cib,
   declared: DeclaredValues,
   owned?: Owned,
-  elsewhere?: ReadonlySet<string>,
+  declaredElsewhere?: ReadonlySet<string>,
 ): PropertiesPlan {
   const sets = propertySets(cib);
-  refuseRuled(cib, sets, declared);
-  const found = valuesOf(sets);
-  const plan = assignOwned(found, declared, owned, elsewhere);
+  assertNotSetUnderRule(cib, sets, declared);
+  const existing = valuesOf(sets);
+  const plan = assignOwned(existing, declared, owned, declaredElsewhere);
   if (knowsNewNames(cib.text))
-    refuseOtherName(cib, found, declared, plan.changes, owned);
-  return { ...plan, commands: write(cib, sets, declared.what, plan.changes) };
+    assertNoAliasConflict(cib, existing, declared, plan.changes, owned);
+  return {
+    ...plan,
+    commands: writePropertyCommands(cib, sets, declared.what, plan.changes),
+  };
 }
 
 /**
- * Refuses a property that has another value under its other name. A declared old name would have no effect. A declared new name
- * would override somebody else's value, which needs `adopt` like any other change of it.
+ * Checks properties that Pacemaker knows under both an old and a new name, and throws if the other name has a different
+ * value. A declared old name would have no effect. A declared new name would override a value that was set outside
+ * Pulumi, which requires `adopt` like any other such change.
  */
-function refuseOtherName(
+function assertNoAliasConflict(
   cib: Cib,
-  found: Readonly<Record<string, string>>,
+  existing: Readonly<Record<string, string>>,
   { what, values, adopts }: DeclaredValues,
   changes: Readonly<Record<string, string>>,
   owned: Owned | undefined,
 ): void {
   const after = Object.fromEntries(
-    Object.entries({ ...found, ...changes }).filter(
+    Object.entries({ ...existing, ...changes }).filter(
       ([, value]) => value !== "",
     ),
   );
-  const effectiveBefore = withoutOverridden(found, cib.text);
+  const effectiveBefore = withoutOverridden(existing, cib.text);
   const effectiveAfter = withoutOverridden(after, cib.text);
   for (const [name, value] of Object.entries(values)) {
     const differs = (other: ReturnType<typeof findProperty>): boolean =>
@@ -82,7 +87,7 @@ function refuseOtherName(
       );
     const current = findProperty(effectiveBefore, name);
     const isOwned = propertyNames(name).some(
-      (one) => one in (owned?.values ?? {}),
+      (alias) => alias in (owned?.values ?? {}),
     );
     if (differs(current) && !isOwned && !adopts)
       throw new PacemakerError(
@@ -93,8 +98,10 @@ function refuseOtherName(
   }
 }
 
-/** A value that holds at certain times only would be hidden by ours, or hide it. */
-function refuseRuled(
+/**
+ * Throws if a declared property is also in a set with a rule, because one of the two values would override the other.
+ */
+function assertNotSetUnderRule(
   cib: Cib,
   sets: readonly SettingSet[],
   { what, values }: DeclaredValues,
@@ -102,8 +109,8 @@ function refuseRuled(
   const names = Object.keys(values).flatMap((name) =>
     knowsNewNames(cib.text) ? propertyNames(name) : [name],
   );
-  for (const { id, isRuled, values: given } of sets) {
-    const name = names.find((one) => one in given);
+  for (const { id, isRuled, values: setValues } of sets) {
+    const name = names.find((candidate) => candidate in setValues);
     if (isRuled && name !== undefined)
       throw new PacemakerError(
         "conflict",
@@ -114,40 +121,50 @@ function refuseRuled(
   }
 }
 
-function write(
+/**
+ * Returns the commands that write property changes. If the CIB has several property sets, or its only set has a rule,
+ * they edit `cib-bootstrap-options` as XML, because that set takes precedence.
+ *
+ * @throws PacemakerError (conflict) if that set is needed, but is missing or has a rule
+ */
+function writePropertyCommands(
   cib: Cib,
   sets: readonly SettingSet[],
-  what: string,
+  label: string,
   changes: Readonly<Record<string, string>>,
 ): PcsCommand[] {
   if (Object.keys(changes).length === 0) return [];
-  const [only, ...others] = sets;
-  // pcs writes into the set that comes first in the text, whichever that is.
-  if (others.length === 0 && !only?.isRuled) return [setProperties(changes)];
-  const first = sets.find(({ id }) => id === firstPropertySet);
-  if (!first || first.isRuled)
+  const [firstSet, ...otherSets] = sets;
+  // pcs writes to the first set in the XML regardless of precedence, so it is only safe with at most one set, without a
+  // rule.
+  if (otherSets.length === 0 && !firstSet?.isRuled)
+    return [setProperties(changes)];
+  const bootstrapSet = sets.find(({ id }) => id === firstPropertySet);
+  if (!bootstrapSet || bootstrapSet.isRuled)
     throw new PacemakerError(
       "conflict",
-      `${what}: the cluster's properties stand in several sets (${sets.map(({ id }) => id).join(", ")}), and there is no ` +
+      `${label}: the cluster's properties stand in several sets (${sets.map(({ id }) => id).join(", ")}), and there is no ` +
         `${firstPropertySet} without a rule, which would count before them. Make one ("pcs property set" on a cluster ` +
         `without further sets does), and run this again. Nothing was changed.`,
     );
-  const wanted = Object.entries(changes).filter(([, value]) => value !== "");
-  const gone = Object.keys(changes).filter((name) => changes[name] === "");
+  const toSet = Object.entries(changes).filter(([, value]) => value !== "");
+  const toRemove = Object.keys(changes).filter((name) => changes[name] === "");
   return [
-    ...gone.map((name) =>
+    ...toRemove.map((name) =>
       deleteByXPath(
-        `//cluster_property_set[@id="${first.id}"]/nvpair[@name="${name}"]`,
+        `//cluster_property_set[@id="${bootstrapSet.id}"]/nvpair[@name="${name}"]`,
       ),
     ),
-    ...(wanted.length > 0
+    ...(toSet.length > 0
       ? [
           modifySet(
             "crm_config",
             "cluster_property_set",
-            first.id,
-            wanted.map(([name, value]) => ({
-              id: first.ids[name] ?? freeId(cib, `${first.id}-${name}`),
+            bootstrapSet.id,
+            toSet.map(([name, value]) => ({
+              id:
+                bootstrapSet.ids[name] ??
+                freeId(cib, `${bootstrapSet.id}-${name}`),
               name,
               value,
             })),
@@ -157,8 +174,9 @@ function write(
   ];
 }
 
-function freeId(cib: Cib, wanted: string): string {
-  let id = wanted;
-  for (let count = 1; cib.ids.has(id); count += 1) id = `${wanted}-${count}`;
+function freeId(cib: Cib, preferredId: string): string {
+  let id = preferredId;
+  for (let count = 1; cib.ids.has(id); count += 1)
+    id = `${preferredId}-${count}`;
   return id;
 }

@@ -1,6 +1,6 @@
 /**
- * A constraint as it is declared against the one that is there. It is written as XML: each version of pcs takes scores, roles
- * and rules in another spelling, and none changes a constraint where it stands.
+ * Plans changes to location, colocation, order and ticket constraints. They are written as XML, because pcs versions
+ * spell scores, roles and rules differently, and no version can update a constraint in place.
  */
 import { PacemakerError } from "../common/errors";
 import type { Cib, Constraint } from "../model/cib";
@@ -34,34 +34,40 @@ type Values = Readonly<Record<string, string>>;
 export interface DeclaredConstraint {
   readonly kind: Constraint["kind"];
   readonly id: string;
-  /** Its attributes, by Pacemaker's names, the id not among them. */
+  /** The XML attributes of the constraint, by their names in the CIB, without `id`. */
   readonly attributes: Values;
-  /** What it is about where it names no single resource. */
+  /** The resource sets, if the constraint uses sets instead of naming resources in its attributes. */
   readonly sets?: readonly DeclaredSet[];
-  /** Of a location constraint: in pcs's language, and the rule's own attributes. */
+  /** The rule of a location constraint: its expression in pcs syntax, and the attributes of the `<rule>` element. */
   readonly rule?: { readonly text: string; readonly attributes: Values };
 }
 
+/** A resource set of a constraint, as a program declares it. */
 export interface DeclaredSet {
   readonly resources: readonly string[];
   readonly attributes: Values;
 }
 
-/** What was declared before, as far as it tells what is ours to take away. */
+/** The previous declaration of a constraint. It determines which attributes, rules and sets an update may remove. */
 export type PreviousConstraint = Omit<DeclaredConstraint, "kind" | "id">;
 
-/** Nothing was declared before, and what is there shall be changed all the same. */
+/** The previous declaration to pass when adopting a constraint: nothing was declared, but differences are updated. */
 export const constraintTakenOver: PreviousConstraint = { attributes: {} };
 
-/** What says what a constraint is about, and by what it holds: what is not declared of these is not somebody else's. */
-const subjects: Readonly<Record<Constraint["kind"], readonly string[]>> = {
+/**
+ * The attributes that define what a constraint applies to, and a location constraint's node and score. Unlike other
+ * attributes, these are removed if they are not declared, even if the program never set them.
+ */
+const definingAttributes: Readonly<
+  Record<Constraint["kind"], readonly string[]>
+> = {
   location: ["rsc", "rsc-pattern", "node", "score"],
   colocation: ["rsc", "with-rsc"],
   order: ["first", "then"],
   ticket: ["ticket", "rsc"],
 };
 
-/** What an attribute means that is left out. */
+/** Pacemaker's defaults for the attributes of each kind of constraint. */
 export const usual: Readonly<Record<Constraint["kind"], Values>> = {
   location: { role: "Started", "resource-discovery": "always" },
   colocation: {
@@ -78,14 +84,24 @@ export const usual: Readonly<Record<Constraint["kind"], Values>> = {
   ticket: { "rsc-role": "Started", "loss-policy": "stop" },
 };
 
-/** The same beside what else it says: some of them follow another one. */
-export function usualBeside(kind: Constraint["kind"], given: Values): Values {
-  const { "first-action": first, "rsc-role": role = "", score } = given;
-  const isSerialized = given.kind?.toLowerCase() === "serialize";
+/**
+ * Returns the defaults for a constraint that has these attributes. Some defaults depend on other attributes: for
+ * example, `then-action` defaults to `first-action`.
+ */
+export function usualBeside(
+  kind: Constraint["kind"],
+  attributes: Values,
+): Values {
+  const {
+    "first-action": firstAction,
+    "rsc-role": role = "",
+    score,
+  } = attributes;
+  const isSerialized = attributes.kind?.toLowerCase() === "serialize";
   if (kind === "order")
     return {
       ...usual.order,
-      ...(first === undefined ? {} : { "then-action": first }),
+      ...(firstAction === undefined ? {} : { "then-action": firstAction }),
       ...(score !== undefined && parseScore(score) === 0
         ? { kind: "Optional" }
         : {}),
@@ -96,6 +112,7 @@ export function usualBeside(kind: Constraint["kind"], given: Values): Values {
     : usual[kind];
 }
 
+/** Pacemaker's defaults for the attributes of a `<resource_set>`. */
 export const usualOfSet: Values = {
   sequential: "true",
   "require-all": "true",
@@ -104,41 +121,50 @@ export const usualOfSet: Values = {
 };
 
 /**
- * What is to be done so that the constraint is as declared, and what waits for it, and for nothing else, starts. Nothing that
- * was never declared is touched.
+ * Returns the commands that create or update the constraint, and that start the resources which were held stopped for
+ * this constraint alone. Attributes that were never declared are kept, except those in `definingAttributes`.
  *
- * @param previous what was declared before; undefined when the program declares it for the first time, and then one
- *   that exists is taken over only if it is the same
- * @param movesOn whether the program makes another one of a constraint that says the same now, by its id
- * @throws PacemakerError (conflict) when the id is taken by something else, or a resource is not there
+ * @param previous the previous declaration, or undefined if the constraint is newly declared. In that case an existing
+ *   constraint is adopted only if it matches.
+ * @param isAboutToChange returns whether the program will change or delete the constraint with this id, so that it does
+ *   not count as a duplicate
+ * @throws PacemakerError (conflict) if the id is in use, an existing constraint differs or is a duplicate, or a
+ *   referenced resource is missing
  */
 export function planConstraint(
   cib: Cib,
   declared: DeclaredConstraint,
   previous?: PreviousConstraint,
-  movesOn: (id: string) => boolean = () => false,
+  isAboutToChange: (id: string) => boolean = () => false,
 ): PcsCommand[] {
   const { id } = declared;
-  const [there] = cib.memo(indexById<Constraint>, cib.constraints)([id]);
-  const found = there && asDeclared(cib, there, previous ?? declared, declared);
-  refuse(cib, declared, found, previous !== undefined, movesOn);
-  const wanted = elementOf(cib, declared, previous, found);
-  const text = renderXml(renamed(wanted, holderIn(cib)));
+  const [stored] = cib.memo(indexById<Constraint>, cib.constraints)([id]);
+  const existing =
+    stored && withDeclaredIds(cib, stored, previous ?? declared, declared);
+  assertNoConstraintConflict(
+    cib,
+    declared,
+    existing,
+    previous !== undefined,
+    isAboutToChange,
+  );
+  const desired = buildConstraintElement(cib, declared, previous, existing);
+  const xml = renderXml(renamed(desired, cloneIdResolver(cib)));
   return [
-    ...(!there
-      ? [addConstraint(text)]
-      : text === renderXml(there.element)
+    ...(!stored
+      ? [addConstraint(xml)]
+      : xml === renderXml(stored.element)
         ? []
-        : [replaceConstraint(id, text)]),
+        : [replaceConstraint(id, xml)]),
     ...released(cib, id),
   ];
 }
 
 /**
- * What a constraint names for an object: where a clone holds that, the clone. Pacemaker knows the content by itself only once it has run, and
- * a group in a clone never.
+ * Returns a function that maps a resource id to the id that a constraint must use: that of its clone, if it has one.
+ * Pacemaker resolves the id of a cloned primitive only after it has run, and never resolves the id of a cloned group.
  */
-const holderIn =
+const cloneIdResolver =
   ({ clones, memo }: Cib) =>
   (id: string): string =>
     memo(clonesByContent, clones).get(id) ?? id;
@@ -146,66 +172,77 @@ const holderIn =
 const clonesByContent = (clones: Cib["clones"]): Map<string, string> =>
   new Map([...clones.values()].map(({ content, id }) => [content, id]));
 
-/** The constraint as the program names things. */
-function asDeclared(
+/**
+ * Returns the constraint with each clone id replaced by the id of the cloned resource, if the declarations use that id.
+ */
+function withDeclaredIds(
   cib: Cib,
-  found: Constraint,
-  ...declared: readonly PreviousConstraint[]
+  constraint: Constraint,
+  ...declarations: readonly PreviousConstraint[]
 ): Constraint {
-  const names = new Map(
-    declared.flatMap(namedBy).map((id) => [holderIn(cib)(id), id]),
+  const declaredIds = new Map(
+    declarations.flatMap(namedBy).map((id) => [cloneIdResolver(cib)(id), id]),
   );
-  return withNames(found, (id) => names.get(id) ?? id);
+  return mapResourceIds(constraint, (id) => declaredIds.get(id) ?? id);
 }
 
-/** The same for the state. One that names what a clone holds is shown with the clone's name: it differs then, and is mended. */
+/**
+ * Returns the constraint with the resource ids that a refresh should record, which are normally the declared ones. If
+ * the CIB wrongly names a cloned resource instead of its clone, the clone's id is recorded. That causes a diff, so the
+ * next update repairs the constraint.
+ */
 export function asSeen(
   cib: Cib,
-  found: Constraint,
+  constraint: Constraint,
   declared: PreviousConstraint,
 ): Constraint {
-  const right = withNames(found, holderIn(cib));
-  return renderXml(right.element) === renderXml(found.element)
-    ? asDeclared(cib, found, declared)
-    : right;
+  const corrected = mapResourceIds(constraint, cloneIdResolver(cib));
+  return renderXml(corrected.element) === renderXml(constraint.element)
+    ? withDeclaredIds(cib, constraint, declared)
+    : corrected;
 }
 
-function withNames(
-  found: Constraint,
-  nameOf: (id: string) => string,
+function mapResourceIds(
+  constraint: Constraint,
+  mapId: (id: string) => string,
 ): Constraint {
-  const element = renamed(found.element, nameOf);
-  return { ...found, element, attributes: element.attributes };
+  const element = renamed(constraint.element, mapId);
+  return { ...constraint, element, attributes: element.attributes };
 }
 
-/** Takes the constraint away. */
+/** Returns the command that deletes the constraint, or no command if it does not exist. */
 export function planNoConstraint(
   cib: Cib,
   kind: Constraint["kind"],
   id: string,
 ): PcsCommand[] {
-  return cib.constraints.some((one) => one.id === id && one.kind === kind)
+  return cib.constraints.some(
+    (constraint) => constraint.id === id && constraint.kind === kind,
+  )
     ? [deleteByXPath(`//constraints/*[@id="${id}"]`)]
     : [];
 }
 
-/** The resources, groups, clones and tags that it names. */
+/** Returns the ids of the resources, groups, clones and tags that a declared constraint refers to. */
 export function namedBy({ attributes, sets = [] }: PreviousConstraint) {
-  const named = [
+  const ids = [
     ...["rsc", "with-rsc", "first", "then"].flatMap(
       (name) => attributes[name] ?? [],
     ),
     ...sets.flatMap(({ resources }) => resources),
   ];
-  return [...new Set(named)];
+  return [...new Set(ids)];
 }
 
-/** Those of them that the configuration does not hold. */
+/** Returns the ids that a declared constraint refers to and that are not in the CIB. */
 export function missingFor(cib: Cib, declared: PreviousConstraint): string[] {
   return namedBy(declared).filter((id) => !cib.ids.has(id));
 }
 
-/** Where it has resources stop in the opposite order of their starts: each two of them, the one that starts first leading. */
+/**
+ * Returns the pairs of resources that the constraint stops in the reverse of their start order. In each pair, `first`
+ * starts first and stops last. Only a mandatory, symmetrical order of start or promote actions has such pairs.
+ */
 export function stopOrders({
   kind,
   attributes,
@@ -219,18 +256,22 @@ export function stopOrders({
     ...[values["first-action"], values["then-action"]],
     ...sets.map((set) => set.attributes.action ?? "start"),
   ];
-  const isForStops =
+  const ordersStops =
     kind === "order" &&
     values.kind === "Mandatory" &&
     parseBoolean(values.symmetrical!) === true &&
     actions.every((action) => action === "start" || action === "promote");
-  if (!isForStops) return [];
-  return sets.flatMap((set, at) => {
-    const later = sets.slice(at + 1).flatMap(({ resources }) => resources);
-    return set.resources.flatMap((first, place) => {
-      const isInTurn = parseBoolean(set.attributes.sequential ?? "true");
-      const beside = isInTurn ? set.resources.slice(place + 1) : [];
-      return [...beside, ...later].map((then): [string, string] => [
+  if (!ordersStops) return [];
+  return sets.flatMap((set, setIndex) => {
+    const inLaterSets = sets
+      .slice(setIndex + 1)
+      .flatMap(({ resources }) => resources);
+    return set.resources.flatMap((first, memberIndex) => {
+      const isSequential = parseBoolean(set.attributes.sequential ?? "true");
+      const laterInSet = isSequential
+        ? set.resources.slice(memberIndex + 1)
+        : [];
+      return [...laterInSet, ...inLaterSets].map((then): [string, string] => [
         first,
         then,
       ]);
@@ -238,34 +279,41 @@ export function stopOrders({
   });
 }
 
-function refuse(
+/**
+ * Throws a conflict error if the id is in use by another element, a newly declared constraint differs from the existing
+ * one or duplicates another constraint, or a referenced resource is missing.
+ */
+function assertNoConstraintConflict(
   cib: Cib,
   declared: DeclaredConstraint,
-  found: Constraint | undefined,
-  isKnown: boolean,
-  movesOn: (id: string) => boolean,
+  existing: Constraint | undefined,
+  isManaged: boolean,
+  isAboutToChange: (id: string) => boolean,
 ): void {
   const { id, kind } = declared;
-  if (found?.kind !== kind) refuseTaken(cib, id);
-  if (found && !isKnown)
-    refuseDifferent(id, constraintDifferences(found, declared));
-  const twin =
-    found || isKnown
+  if (existing?.kind !== kind) refuseTaken(cib, id);
+  if (existing && !isManaged)
+    refuseDifferent(id, constraintDifferences(existing, declared));
+  const duplicate =
+    existing || isManaged
       ? undefined
       : cib.constraints.find(
-          (one) =>
-            one.kind === kind &&
-            // An operator's ban or move is to end one day, and what is declared is to stay.
-            !temporary(one) &&
-            !movesOn(one.id) &&
-            constraintDifferences(asDeclared(cib, one, declared), declared)
-              .length === 0,
+          (constraint) =>
+            constraint.kind === kind &&
+            // An operator's `pcs resource ban` or `move` is no duplicate: it is temporary, and the declared constraint
+            // is not.
+            !temporary(constraint) &&
+            !isAboutToChange(constraint.id) &&
+            constraintDifferences(
+              withDeclaredIds(cib, constraint, declared),
+              declared,
+            ).length === 0,
         );
-  if (twin)
+  if (duplicate)
     throw new PacemakerError(
       "conflict",
-      `${id}: the constraint ${twin.id} in the cluster says the same already. Set resourceId to "${twin.id}" to take it ` +
-        `over, or delete it ("pcs constraint delete ${twin.id}"). Nothing was changed.`,
+      `${id}: the constraint ${duplicate.id} in the cluster says the same already. Set resourceId to "${duplicate.id}" to take it ` +
+        `over, or delete it ("pcs constraint delete ${duplicate.id}"). Nothing was changed.`,
     );
   const missing = missingFor(cib, declared);
   if (missing.length > 0)
@@ -275,80 +323,88 @@ function refuse(
     );
 }
 
-/** The differences between what is there and what is declared, in words; what is not declared, and not usual, is one. */
+/**
+ * Returns one line of text for each difference between a constraint in the CIB and its declaration. An undeclared
+ * attribute counts as a difference unless it has its default value.
+ */
 export function constraintDifferences(
   { element, kind }: Constraint,
   declared: DeclaredConstraint,
 ): string[] {
   const { rule, sets } = declared;
-  const implied = usualBeside(kind, element.attributes);
-  const foundRule = child(element, "rule");
-  const foundSets = children(element, "resource_set");
-  const others = element.children.filter(
-    (one) =>
-      one !== foundRule &&
-      (one.name !== "resource_set" || "id-ref" in one.attributes),
+  const defaults = usualBeside(kind, element.attributes);
+  const existingRule = child(element, "rule");
+  const existingSets = children(element, "resource_set");
+  const unsupportedChildren = element.children.filter(
+    (element) =>
+      element !== existingRule &&
+      (element.name !== "resource_set" || "id-ref" in element.attributes),
   );
-  const spell = (spelled: string | undefined) =>
-    spelled === undefined ? "none" : `"${spelled}"`;
+  const quoteOrNone = (ruleText: string | undefined) =>
+    ruleText === undefined ? "none" : `"${ruleText}"`;
   const isSameRule =
-    rule && foundRule ? saysRule(foundRule, rule.text) : rule === foundRule;
+    rule && existingRule
+      ? ruleMatchesText(existingRule, rule.text)
+      : rule === existingRule;
   const isSameSets =
-    (sets ?? []).length === foundSets.length &&
-    (sets ?? []).every((set, index) => isSameSet(foundSets[index]!, set));
+    (sets ?? []).length === existingSets.length &&
+    (sets ?? []).every((set, index) => isSameSet(existingSets[index]!, set));
   return [
-    ...compare(
-      // An order's score is an old way to say its kind.
+    ...attributeDifferences(
+      // On an order constraint, `score` is the deprecated way to express `kind`, so only the implied `kind` is
+      // compared.
       kind === "order" && "score" in element.attributes
-        ? { ...implied, ...without(element.attributes, ["score"]) }
+        ? { ...defaults, ...omitAttributes(element.attributes, ["score"]) }
         : element.attributes,
       declared.attributes,
-      implied,
+      defaults,
       usualBeside(kind, declared.attributes),
     ),
     ...(isSameRule
       ? []
       : [
-          `its rule is ${spell(foundRule && spellRule(foundRule))}, declared is ${spell(rule?.text)}`,
+          `its rule is ${quoteOrNone(existingRule && spellRule(existingRule))}, declared is ${quoteOrNone(rule?.text)}`,
         ]),
-    ...(rule && foundRule
-      ? compare(foundRule.attributes, rule.attributes, {
-          "boolean-op": foundRule.attributes["boolean-op"] ?? "and",
+    ...(rule && existingRule
+      ? attributeDifferences(existingRule.attributes, rule.attributes, {
+          "boolean-op": existingRule.attributes["boolean-op"] ?? "and",
           role: "Started",
         }).map((line) => `rule: ${line}`)
       : []),
     ...(isSameSets
       ? []
       : [
-          `its sets are ${foundSets.length > 0 ? foundSets.map(spellSet).join("; ") : "none"}, declared are ` +
-            `${sets ? sets.map(spellDeclared).join("; ") : "none"}`,
+          `its sets are ${existingSets.length > 0 ? existingSets.map(formatSetElement).join("; ") : "none"}, declared are ` +
+            `${sets ? sets.map(formatSet).join("; ") : "none"}`,
         ]),
-    ...others.map(
+    ...unsupportedChildren.map(
       ({ name }) => `it holds a further <${name}>, which cannot be declared`,
     ),
   ];
 }
 
-function without(values: Values, names: readonly string[]): Values {
+function omitAttributes(values: Values, names: readonly string[]): Values {
   return Object.fromEntries(
     Object.entries(values).filter(([name]) => !names.includes(name)),
   );
 }
 
-function compare(
-  found: Values,
+/** Returns one line of text for each attribute that differs, after applying the defaults to both sides. */
+function attributeDifferences(
+  existing: Values,
   declared: Values,
-  implied: Values,
-  impliedByDeclared = implied,
+  existingDefaults: Values,
+  declaredDefaults = existingDefaults,
 ): string[] {
-  const names = new Set([...Object.keys(declared), ...Object.keys(found)]);
+  const names = new Set([...Object.keys(declared), ...Object.keys(existing)]);
   names.delete("id");
   return [...names].flatMap((name) => {
-    const actual = found[name] ?? implied[name];
-    const wanted = declared[name] ?? impliedByDeclared[name];
-    if (wanted !== undefined && sameAttribute(name, actual, wanted)) return [];
+    const actual = existing[name] ?? existingDefaults[name];
+    const desired = declared[name] ?? declaredDefaults[name];
+    if (desired !== undefined && sameAttribute(name, actual, desired))
+      return [];
     return [
-      `its ${name} is ${actual ?? "not set"}, declared is ${wanted ?? "none"}`,
+      `its ${name} is ${actual ?? "not set"}, declared is ${desired ?? "none"}`,
     ];
   });
 }
@@ -356,25 +412,26 @@ function compare(
 /** Whether two spellings of an attribute of a constraint mean the same. */
 export function sameAttribute(
   name: string,
-  found: string | undefined,
+  actual: string | undefined,
   declared: string,
 ): boolean {
-  if (found === undefined) return false;
-  if (found === declared) return true;
-  if (name === "score") return parseScore(found) === parseScore(declared);
-  if (name.endsWith("role")) return roleOf(found) === roleOf(declared);
+  if (actual === undefined) return false;
+  if (actual === declared) return true;
+  if (name === "score") return parseScore(actual) === parseScore(declared);
+  if (name.endsWith("role")) return roleOf(actual) === roleOf(declared);
   if (["symmetrical", "sequential", "require-all", "influence"].includes(name))
-    return parseBoolean(found) === parseBoolean(declared);
+    return parseBoolean(actual) === parseBoolean(declared);
   return (
     ["kind", "action", "first-action", "then-action"].includes(name) &&
-    found.toLowerCase() === declared.toLowerCase()
+    actual.toLowerCase() === declared.toLowerCase()
   );
 }
 
-function isSameSet(found: XmlElement, declared: DeclaredSet): boolean {
+function isSameSet(existing: XmlElement, declared: DeclaredSet): boolean {
   return (
-    membersOf(found).join() === declared.resources.join() &&
-    compare(found.attributes, declared.attributes, usualOfSet).length === 0
+    membersOf(existing).join() === declared.resources.join() &&
+    attributeDifferences(existing.attributes, declared.attributes, usualOfSet)
+      .length === 0
   );
 }
 
@@ -384,139 +441,174 @@ function membersOf(set: XmlElement): string[] {
   );
 }
 
-function spellSet(set: XmlElement): string {
+function formatSetElement(set: XmlElement): string {
   const attributes: Record<string, string> = { ...set.attributes };
   delete attributes.id;
-  return spellDeclared({ resources: membersOf(set), attributes });
+  return formatSet({ resources: membersOf(set), attributes });
 }
 
-function spellDeclared({ resources, attributes }: DeclaredSet): string {
+function formatSet({ resources, attributes }: DeclaredSet): string {
   return [
     ...resources,
     ...Object.entries(attributes).map(([name, value]) => `${name}=${value}`),
   ].join(" ");
 }
 
-/** The constraint as it shall stand in the configuration: what is declared, and what others have put beside it. */
-function elementOf(
+/** Builds the XML element to write: the declared constraint, merged with undeclared parts of the existing one. */
+function buildConstraintElement(
   cib: Cib,
   declared: DeclaredConstraint,
   previous: PreviousConstraint | undefined,
-  found: Constraint | undefined,
+  existing: Constraint | undefined,
 ): XmlElement {
   const { id, kind, rule, sets } = declared;
-  const own = new Set(
-    [...(found ? descendants(found.element) : [])].map(
+  const ownIds = new Set(
+    [...(existing ? descendants(existing.element) : [])].map(
       ({ attributes }) => attributes.id,
     ),
   );
-  let others: Map<string, string> | undefined;
-  const free = (wanted: string): string => {
-    // Most constraints need no new id, and the copy is as large as the CIB.
-    others ??= new Map([...cib.ids].filter(([one]) => !own.has(one)));
-    const one = freeId({ ...cib, ids: others }, wanted);
-    others.set(one, "");
-    return one;
+  let usedIds: Map<string, string> | undefined;
+  const allocateId = (preferredId: string): string => {
+    // Copy the id map lazily: most constraints need no new id, and the map has an entry for every id in the CIB.
+    usedIds ??= new Map([...cib.ids].filter(([usedId]) => !ownIds.has(usedId)));
+    const newId = freeId({ ...cib, ids: usedIds }, preferredId);
+    usedIds.set(newId, "");
+    return newId;
   };
-  const words = wordsFor(cib);
-  const unsaid = subjects[kind].filter(
+  const spellForSchema = wordsFor(cib);
+  const undeclaredDefining = definingAttributes[kind].filter(
     (name) => !(name in declared.attributes),
   );
-  const attributes = merged(
-    found?.element.attributes ?? { id },
+  const attributes = mergeAttributes(
+    existing?.element.attributes ?? { id },
     declared.attributes,
     Object.fromEntries([
       ...Object.entries(previous?.attributes ?? {}),
-      ...unsaid.map((name) => [name, ""] as const),
+      ...undeclaredDefining.map((name) => [name, ""] as const),
     ]),
-    words,
-    (outcome) => usualBeside(kind, outcome),
+    spellForSchema,
+    (mergedAttributes) => usualBeside(kind, mergedAttributes),
   );
   return {
     name: `rsc_${kind}`,
     attributes,
     children: [
-      ...rulesOf(rule, previous, found, id, free, words),
-      ...setsOf(sets, previous, found, id, free, words),
-      // A rule and a set that are not declared say what it is about, and are no additions to it.
-      ...(found?.element.children ?? []).filter(
+      ...buildRuleElements(
+        rule,
+        previous,
+        existing,
+        id,
+        allocateId,
+        spellForSchema,
+      ),
+      ...buildSetElements(
+        sets,
+        previous,
+        existing,
+        id,
+        allocateId,
+        spellForSchema,
+      ),
+      // Keep all other child elements. Undeclared rules and sets are not copied here, because they would change what
+      // the constraint applies to.
+      ...(existing?.element.children ?? []).filter(
         ({ name }) => !["rule", "resource_set"].includes(name),
       ),
     ],
   };
 }
 
-/** By attribute: the one that says the same in another way. The schema takes no two of them. */
-const otherWay: Values = {
+/**
+ * For each attribute, the alternative attribute that it replaces. The CIB schema does not allow both on one element.
+ */
+const exclusiveAttributes: Values = {
   score: "score-attribute",
   "score-attribute": "score",
   kind: "score",
 };
 
-/** What is declared over what is there, without what was declared before and is no more. */
-function merged(
-  found: Values,
+/**
+ * Returns the existing attributes with the declared ones applied, and without those that are no longer declared. A
+ * declared value that is equivalent to the existing value or to its default is not rewritten.
+ */
+function mergeAttributes(
+  existing: Values,
   declared: Values,
   previous: Values,
-  words: (name: string, value: string) => string,
-  impliedBy: (outcome: Values) => Values,
+  spellForSchema: (name: string, value: string) => string,
+  defaultsFor: (mergedAttributes: Values) => Values,
 ): Record<string, string> {
-  const kept = Object.entries(found).filter(
+  const kept = Object.entries(existing).filter(
     ([name]) => name in declared || !(name in previous),
   );
-  const implied = impliedBy({ ...Object.fromEntries(kept), ...declared });
+  const defaults = defaultsFor({ ...Object.fromEntries(kept), ...declared });
   const changed = Object.entries(declared).filter(
     ([name, value]) =>
-      !sameAttribute(name, found[name] ?? implied[name], value) ||
-      // One that is made says what is declared of it.
-      Object.keys(found).length <= 1,
+      !sameAttribute(name, existing[name] ?? defaults[name], value) ||
+      // A new element has only its id so far. It gets every declared attribute, even one that has the default value.
+      Object.keys(existing).length <= 1,
   );
-  const replaced = changed.map(([name]) => otherWay[name] ?? "");
+  const replaced = changed.map(([name]) => exclusiveAttributes[name] ?? "");
   return {
-    ...without(Object.fromEntries(kept), replaced),
+    ...omitAttributes(Object.fromEntries(kept), replaced),
     ...Object.fromEntries(
-      changed.map(([name, value]) => [name, words(name, value)]),
+      changed.map(([name, value]) => [name, spellForSchema(name, value)]),
     ),
   };
 }
 
-/** The declared one in the place of what it was, among those that others have put beside it. */
-function rulesOf(
+/**
+ * Returns the `<rule>` elements to write. The declared rule replaces the previously declared one, and rules that were
+ * added outside Pulumi are kept.
+ */
+function buildRuleElements(
   rule: DeclaredConstraint["rule"],
   previous: PreviousConstraint | undefined,
-  found: Constraint | undefined,
+  existing: Constraint | undefined,
   id: string,
-  free: (wanted: string) => string,
-  words: (name: string, value: string) => string,
+  allocateId: (preferredId: string) => string,
+  spellForSchema: (name: string, value: string) => string,
 ): XmlElement[] {
   if (!rule) return [];
-  // Where the change has been made already, it is what is declared now.
+  // Also look for the new text, in case an earlier attempt has already applied this change.
   const texts = [previous?.rule?.text ?? rule.text, rule.text];
-  const before = ownRule(found?.element, texts);
-  const ours = ruleOf(rule, previous, before, id, free, words);
-  // Where it was taken over to be changed, all of it is ours.
-  return before && previous?.rule
-    ? children(found?.element, "rule").map((one) =>
-        one === before ? ours : one,
+  const existingRule = findDeclaredRule(existing?.element, texts);
+  const desiredRule = buildRuleElement(
+    rule,
+    previous,
+    existingRule,
+    id,
+    allocateId,
+    spellForSchema,
+  );
+  // If no rule was declared before, as on adoption, the declared rule replaces all existing rules.
+  return existingRule && previous?.rule
+    ? children(existing?.element, "rule").map((element) =>
+        element === existingRule ? desiredRule : element,
       )
-    : [ours];
+    : [desiredRule];
 }
 
-/** Of several rules, the one that says what the first of the texts does that any says, or else the first rule. */
-function ownRule(
+/**
+ * Returns the constraint's rule that matches one of the texts, preferring earlier texts. Falls back to the first rule.
+ */
+function findDeclaredRule(
   constraint: XmlElement | undefined,
   texts: readonly string[],
 ): XmlElement | undefined {
   const rules = children(constraint, "rule");
-  const own = texts.flatMap(
-    (text) => rules.find((one) => saysRule(one, text)) ?? [],
+  const matches = texts.flatMap(
+    (text) => rules.find((rule) => ruleMatchesText(rule, text)) ?? [],
   );
-  return own[0] ?? rules[0];
+  return matches[0] ?? rules[0];
 }
 
-/** Whether a rule says what a text does. A text that was read from the cluster may be none that pcs takes. */
-function saysRule(rule: XmlElement, text: string): boolean {
-  // pcs's language has no word for a value that is a parameter's name.
+/**
+ * Whether a `<rule>` element is equivalent to a rule in pcs syntax. The text may have come from a refresh, and then it
+ * may not be valid pcs syntax.
+ */
+function ruleMatchesText(rule: XmlElement, text: string): boolean {
+  // pcs syntax cannot express `value-source`, so equal text only proves a match if all values are literals.
   const isLiteral = [...descendants(rule)].every(({ attributes }) =>
     [undefined, "literal"].includes(attributes["value-source"]),
   );
@@ -528,127 +620,153 @@ function saysRule(rule: XmlElement, text: string): boolean {
   }
 }
 
-function ruleOf(
+/**
+ * Builds the `<rule>` element for the declared rule. The existing element and its ids are reused if it is equivalent.
+ */
+function buildRuleElement(
   rule: NonNullable<DeclaredConstraint["rule"]>,
   previous: PreviousConstraint | undefined,
-  before: XmlElement | undefined,
+  existingRule: XmlElement | undefined,
   id: string,
-  free: (wanted: string) => string,
-  words: (name: string, value: string) => string,
+  allocateId: (preferredId: string) => string,
+  spellForSchema: (name: string, value: string) => string,
 ): XmlElement {
-  const wanted = parseRule(rule.text);
-  const isSame = before && saysRule(before, rule.text);
-  const base = isSame ? before : withIds(wanted, `${id}-rule`, free);
+  const parsedRule = parseRule(rule.text);
+  const isSame = existingRule && ruleMatchesText(existingRule, rule.text);
+  const base = isSame
+    ? existingRule
+    : withIds(parsedRule, `${id}-rule`, allocateId);
   return {
     ...base,
-    attributes: merged(
+    attributes: mergeAttributes(
       isSame
-        ? before.attributes
-        : { ...before?.attributes, ...base.attributes },
+        ? existingRule.attributes
+        : { ...existingRule?.attributes, ...base.attributes },
       rule.attributes,
       previous?.rule?.attributes ?? {},
-      words,
+      spellForSchema,
       () => ({}),
     ),
   };
 }
 
-/** Those declared, each in the place of the one that it was, and those that others have put among them. */
-function setsOf(
+/**
+ * Returns the `<resource_set>` elements to write. Each declared set updates the existing set that matches it. Sets and
+ * set members that were added outside Pulumi are kept in their positions.
+ */
+function buildSetElements(
   sets: readonly DeclaredSet[] = [],
   previous: PreviousConstraint | undefined,
-  found: Constraint | undefined,
+  existing: Constraint | undefined,
   id: string,
-  free: (wanted: string) => string,
-  words: (name: string, value: string) => string,
+  allocateId: (preferredId: string) => string,
+  spellForSchema: (name: string, value: string) => string,
 ): XmlElement[] {
   if (sets.length === 0) return [];
-  const there = children(found?.element, "resource_set");
-  const known = paired(there, previous?.sets ?? []);
-  // What was never declared of one that is taken over may be any of those that are there.
-  const before = paired(
-    previous?.sets ? known.filter((one) => one !== undefined) : there,
+  const existingSets = children(existing?.element, "resource_set");
+  const managedSets = paired(existingSets, previous?.sets ?? []);
+  // If no sets were declared before, as on adoption, a declared set may match any existing set.
+  const matchedSets = paired(
+    previous?.sets
+      ? managedSets.filter((set) => set !== undefined)
+      : existingSets,
     sets,
   );
-  const ours = sets.map((set, index) => {
-    const one = before[index];
-    const last = previous?.sets?.[known.indexOf(one)];
-    const added = one
-      ? membersOf(one).filter(
+  const desiredSets = sets.map((set, index) => {
+    const existingSet = matchedSets[index];
+    const previousSet = previous?.sets?.[managedSets.indexOf(existingSet)];
+    const foreignMembers = existingSet
+      ? membersOf(existingSet).filter(
           (member) =>
-            last !== undefined &&
-            !last.resources.includes(member) &&
+            previousSet !== undefined &&
+            !previousSet.resources.includes(member) &&
             !set.resources.includes(member),
         )
       : [];
     return {
       name: "resource_set",
-      attributes: merged(
-        one?.attributes ?? { id: free(`${id}_set`) },
+      attributes: mergeAttributes(
+        existingSet?.attributes ?? { id: allocateId(`${id}_set`) },
         set.attributes,
-        last?.attributes ?? {},
-        words,
-        () => (one ? usualOfSet : {}),
+        previousSet?.attributes ?? {},
+        spellForSchema,
+        () => (existingSet ? usualOfSet : {}),
       ),
-      children: among(set.resources, one ? membersOf(one) : [], added).map(
-        (member) => ({
-          name: "resource_ref",
-          attributes: { id: member },
-          children: [],
-        }),
-      ),
+      children: insertForeignIds(
+        set.resources,
+        existingSet ? membersOf(existingSet) : [],
+        foreignMembers,
+      ).map((member) => ({
+        name: "resource_ref",
+        attributes: { id: member },
+        children: [],
+      })),
     };
   });
-  // Where it was taken over to be changed, all of it is ours.
-  const foreign = previous?.sets
-    ? there.filter((one) => !known.includes(one))
+  // If no sets were declared before, as on adoption, the declared sets replace all existing sets.
+  const foreignSets = previous?.sets
+    ? existingSets.filter((set) => !managedSets.includes(set))
     : [];
   const keyOf = ({ attributes }: XmlElement) =>
     attributes.id ?? attributes["id-ref"]!;
-  const all = new Map([...ours, ...foreign].map((one) => [keyOf(one), one]));
-  return among(ours.map(keyOf), there.map(keyOf), foreign.map(keyOf)).map(
-    (one) => all.get(one)!,
+  const setsById = new Map(
+    [...desiredSets, ...foreignSets].map((set) => [keyOf(set), set]),
   );
+  return insertForeignIds(
+    desiredSets.map(keyOf),
+    existingSets.map(keyOf),
+    foreignSets.map(keyOf),
+  ).map((setId) => setsById.get(setId)!);
 }
 
-/** What is declared, and each of those that others have put there behind the one that it stands behind already. */
-function among(
+/**
+ * Returns the declared ids with the `foreign` ids inserted. Each foreign id goes right after the nearest id that
+ * precedes it in `existing` and is kept, or at the front if there is none.
+ */
+function insertForeignIds(
   declared: readonly string[],
-  there: readonly string[],
-  others: readonly string[],
+  existing: readonly string[],
+  foreign: readonly string[],
 ): string[] {
-  const all = [...declared];
-  for (const one of there.filter((each) => others.includes(each))) {
-    const before = there
-      .slice(0, there.indexOf(one))
-      .filter((each) => all.includes(each));
-    all.splice(all.indexOf(before.at(-1) ?? "") + 1, 0, one);
+  const result = [...declared];
+  for (const foreignId of existing.filter((id) => foreign.includes(id))) {
+    const predecessors = existing
+      .slice(0, existing.indexOf(foreignId))
+      .filter((id) => result.includes(id));
+    result.splice(result.indexOf(predecessors.at(-1) ?? "") + 1, 0, foreignId);
   }
-  return all;
+  return result;
 }
 
-/** For each declared set, the one in the configuration: the same, or else the first that is none of the others. */
+/**
+ * Returns the existing `<resource_set>` for each declared set: an equal set if there is one, otherwise the first set
+ * that is still unmatched, otherwise undefined.
+ */
 export function paired(
-  there: readonly XmlElement[],
+  existingSets: readonly XmlElement[],
   sets: readonly DeclaredSet[],
 ): (XmlElement | undefined)[] {
-  const open = [...there];
-  const take = (one: XmlElement | undefined) => {
-    if (one) open.splice(open.indexOf(one), 1);
-    return one;
+  const unmatched = [...existingSets];
+  const take = (element: XmlElement | undefined) => {
+    if (element) unmatched.splice(unmatched.indexOf(element), 1);
+    return element;
   };
-  const same = sets.map((set) => take(open.find((one) => isSameSet(one, set))));
-  return same.map((one) => one ?? take(open[0]));
+  const exactMatches = sets.map((set) =>
+    take(unmatched.find((element) => isSameSet(element, set))),
+  );
+  return exactMatches.map((element) => element ?? take(unmatched[0]));
 }
 
-/** What is there of a declared constraint: as it was declared where it means the same, else as it is. */
+/**
+ * Reads the declared parts of a constraint from the CIB for a refresh. An equivalent value keeps its declared spelling.
+ */
 export function readConstraint(
   { element, kind }: Constraint,
   declared: DeclaredConstraint,
 ): PreviousConstraint {
-  const rule = declared.rule && ownRule(element, [declared.rule.text]);
+  const rule = declared.rule && findDeclaredRule(element, [declared.rule.text]);
   const sets = children(element, "resource_set");
-  const there = paired(sets, declared.sets ?? []);
+  const matchedSets = paired(sets, declared.sets ?? []);
   return {
     attributes: readValues(
       element.attributes,
@@ -658,7 +776,7 @@ export function readConstraint(
     ...(declared.rule && rule
       ? {
           rule: {
-            text: saysRule(rule, declared.rule.text)
+            text: ruleMatchesText(rule, declared.rule.text)
               ? declared.rule.text
               : spellRule(rule),
             attributes: readValues(rule.attributes, declared.rule.attributes, {
@@ -670,16 +788,16 @@ export function readConstraint(
     ...(declared.sets
       ? {
           sets: declared.sets.flatMap((set, index) => {
-            const one = there[index];
-            if (!one) return [];
+            const existingSet = matchedSets[index];
+            if (!existingSet) return [];
             return [
               {
-                // What others have put beside is theirs.
-                resources: membersOf(one).filter((member) =>
+                // Ignore members that were added outside Pulumi, so that they cause no diff.
+                resources: membersOf(existingSet).filter((member) =>
                   set.resources.includes(member),
                 ),
                 attributes: readValues(
-                  one.attributes,
+                  existingSet.attributes,
                   set.attributes,
                   usualOfSet,
                 ),
@@ -691,14 +809,18 @@ export function readConstraint(
   };
 }
 
+/**
+ * Returns the actual value, or else the default, of each declared attribute. An equivalent value keeps its declared
+ * spelling.
+ */
 function readValues(
-  found: Values,
+  existing: Values,
   declared: Values,
-  implied: Values,
+  defaults: Values,
 ): Record<string, string> {
   return Object.fromEntries(
     Object.entries(declared).flatMap(([name, value]) => {
-      const actual = found[name] ?? implied[name];
+      const actual = existing[name] ?? defaults[name];
       if (actual === undefined) return [];
       return [[name, sameAttribute(name, actual, value) ? value : actual]];
     }),

@@ -1,3 +1,4 @@
+/** Plans the creation, update and deletion of a set of resource defaults or operation defaults. */
 import type { Cib } from "../model/cib";
 import { sameSpelling, spellRule } from "../model/ruleText";
 import { parseScore } from "../model/score";
@@ -19,6 +20,7 @@ type Values = Readonly<Record<string, string>>;
 
 /** A set of defaults as a program declares it. */
 export interface DeclaredDefaults {
+  /** Whether the set holds defaults for resources (`rsc_defaults`) or for operations (`op_defaults`). */
   readonly of: DefaultsOf;
   readonly id: string;
   readonly values: Values;
@@ -26,43 +28,45 @@ export interface DeclaredDefaults {
   readonly score?: string | undefined;
 }
 
-/** What was declared before, and the rule that came of it, as pcs spells it. */
+/** The previous declaration of a set of defaults, with the outputs that were recorded for it. */
 export interface PreviousDefaults extends Pick<
   DeclaredDefaults,
   "values" | "rule" | "score"
 > {
+  /** The rule as it was read back from the CIB after the last update, in pcs syntax. */
   readonly spelledRule?: string | undefined;
-  /** What stood there before the program declared it. */
+  /** The original values from before the program declared them. */
   readonly before?: Values | undefined;
 }
 
 const sections = { resources: "rsc_defaults", operations: "op_defaults" };
 
-/** A set of defaults of the cluster, by its id. */
+/** Returns the set of resource or operation defaults with this id, or undefined if it does not exist. */
 export function defaultsIn(
   cib: Cib,
   of: DefaultsOf,
   id: string,
 ): SettingSet | undefined {
-  const found = children(
+  const element = children(
     child(configurationOf(cib), sections[of]),
     "meta_attributes",
   ).find(({ attributes }) => attributes.id === id);
-  return found && readSet(found);
+  return element && readSet(element);
 }
 
-/** Its rule, as pcs spells it. */
+/** Returns the rule of a set of defaults in pcs syntax, or undefined if it has none. */
 export function ruleOf({ element }: SettingSet): string | undefined {
   const rule = child(element, "rule");
   return rule && spellRule(rule);
 }
 
 /**
- * What is to be done so that the set of defaults is as declared. Others' sets, and others' values in it, are not touched.
+ * Returns the commands that create or update the set of defaults. Other sets, and values in this set that were never
+ * declared, are not touched.
  *
- * @param previous what was declared before; undefined when the program declares it for the first time
- * @param adopts whether a set that is there and differs is changed then
- * @throws PacemakerError (conflict) when the id is taken by something else, or a set that is there differs.
+ * @param previous the previous declaration, or undefined if the set is newly declared
+ * @param adopts whether a newly declared set may be updated if it already exists and differs
+ * @throws PacemakerError (conflict) if the id is in use, or an existing set differs
  */
 export function planDefaults(
   cib: Cib,
@@ -71,17 +75,17 @@ export function planDefaults(
   adopts: boolean,
 ): PcsCommand[] {
   const { of, id, values } = declared;
-  const found = defaultsIn(cib, of, id);
-  if (!found) {
+  const existing = defaultsIn(cib, of, id);
+  if (!existing) {
     refuseTaken(cib, id);
     return [createDefaults(declared)];
   }
   if (!previous && !adopts)
-    refuseDifferent(id, setDifferences(found, declared));
-  const changed = {
-    ...assign(found.values, values),
-    ...restored(
-      found,
+    refuseDifferent(id, defaultsDifferences(existing, declared));
+  const changes = {
+    ...assign(existing.values, values),
+    ...restoreOriginalValues(
+      existing,
       Object.fromEntries(
         Object.entries(previous?.values ?? {}).filter(
           ([name]) => !(name in values),
@@ -90,16 +94,16 @@ export function planDefaults(
       previous?.before,
     ),
   };
-  if (!isSameRule(found, declared, previous)) {
-    // pcs, and nobody else, knows its rules' language; it does not change one.
-    const whole = { ...found.values, ...changed };
+  if (!isSameRule(existing, declared, previous)) {
+    // Only pcs can parse these rules, and it cannot change the rule of an existing set, so delete and recreate the set.
+    const mergedValues = { ...existing.values, ...changes };
     return [
       deleteDefaults(of, id),
       createDefaults({
         ...declared,
-        score: declared.score ?? scoreToKeep(found, previous),
+        score: declared.score ?? scoreToKeep(existing, previous),
         values: Object.fromEntries(
-          Object.entries(whole).filter(([, value]) => value !== ""),
+          Object.entries(mergedValues).filter(([, value]) => value !== ""),
         ),
       }),
     ];
@@ -107,44 +111,49 @@ export function planDefaults(
   const score =
     declared.score ?? (previous?.score === undefined ? undefined : "0");
   return [
-    ...(Object.keys(changed).length > 0 ? [setDefaults(of, id, changed)] : []),
-    ...(score !== undefined && !hasScore(found, score)
+    ...(Object.keys(changes).length > 0 ? [setDefaults(of, id, changes)] : []),
+    ...(score !== undefined && !hasScore(existing, score)
       ? [setScore(sections[of], "meta_attributes", id, score)]
       : []),
   ];
 }
 
-/** What was there before the program declared it, for each value that is declared. */
+/** Returns the original value of each declared name, to be restored when the name is no longer declared. */
 export function beforeDefaults(
   cib: Cib,
   { of, id, values }: Pick<DeclaredDefaults, "of" | "id" | "values">,
   previous: PreviousDefaults | undefined,
 ): Values {
-  const found = defaultsIn(cib, of, id)?.values ?? {};
+  const existingValues = defaultsIn(cib, of, id)?.values ?? {};
   return Object.fromEntries(
     Object.keys(values).flatMap((name) => {
-      const isOurs = previous !== undefined && name in previous.values;
-      const value = isOurs ? previous.before?.[name] : found[name];
+      const wasDeclared = previous !== undefined && name in previous.values;
+      const value = wasDeclared
+        ? previous.before?.[name]
+        : existingValues[name];
       return value === undefined ? [] : [[name, value] as const];
     }),
   );
 }
 
-/** Of values that are not declared any more, what is to be set instead, "" for nothing; what somebody else has changed since stays. */
-function restored(
-  found: SettingSet,
-  gone: Values,
-  before: Values = {},
+/**
+ * Returns the changes that restore the original values of names that are no longer declared. An empty string removes
+ * the name. A value that was changed outside Pulumi is left alone.
+ */
+function restoreOriginalValues(
+  existing: SettingSet,
+  noLongerDeclared: Values,
+  originals: Values = {},
 ): Record<string, string> {
   return Object.fromEntries(
-    Object.entries(gone)
-      .filter(([name, value]) => sameValue(name, found.values[name], value))
-      .map(([name]) => [name, before[name] ?? ""] as const)
-      .filter(([name, value]) => found.values[name] !== value),
+    Object.entries(noLongerDeclared)
+      .filter(([name, value]) => sameValue(name, existing.values[name], value))
+      .map(([name]) => [name, originals[name] ?? ""] as const)
+      .filter(([name, value]) => existing.values[name] !== value),
   );
 }
 
-/** What an operator has given the set. */
+/** Returns the set's current score if an operator set it, or undefined if the program declared the score before. */
 function scoreToKeep(
   { element }: SettingSet,
   previous: PreviousDefaults | undefined,
@@ -156,12 +165,16 @@ function hasScore({ element }: SettingSet, score: string): boolean {
   return parseScore(element.attributes.score) === parseScore(score);
 }
 
+/**
+ * Whether the set already has the declared rule. pcs may spell a rule differently than the program does, so an
+ * unchanged declaration also matches if the CIB still has the spelling that was recorded after the last update.
+ */
 function isSameRule(
-  found: SettingSet,
+  existing: SettingSet,
   { rule }: DeclaredDefaults,
   previous: PreviousDefaults | undefined,
 ): boolean {
-  const actual = ruleOf(found);
+  const actual = ruleOf(existing);
   if (sameSpelling(actual, rule)) return true;
   return (
     previous?.rule === rule &&
@@ -170,31 +183,35 @@ function isSameRule(
   );
 }
 
-function setDifferences(
-  found: SettingSet,
+/** Returns one line of text for each difference between an existing set of defaults and its declaration. */
+function defaultsDifferences(
+  existing: SettingSet,
   declared: DeclaredDefaults,
 ): string[] {
   const { values, rule, score } = declared;
-  const actual = ruleOf(found);
+  const actual = ruleOf(existing);
   return [
     ...Object.entries(values)
-      .filter(([name, value]) => !sameValue(name, found.values[name], value))
+      .filter(([name, value]) => !sameValue(name, existing.values[name], value))
       .map(
         ([name, value]) =>
-          `its ${name} is ${found.values[name] ?? "not set"}, declared is ${value}`,
+          `its ${name} is ${existing.values[name] ?? "not set"}, declared is ${value}`,
       ),
     ...(sameSpelling(actual, rule)
       ? []
       : [`its rule is ${actual ?? "none"}, declared is ${rule ?? "none"}`]),
-    ...(score === undefined || hasScore(found, score)
+    ...(score === undefined || hasScore(existing, score)
       ? []
       : [
-          `its score is ${found.element.attributes.score ?? "0"}, declared is ${score}`,
+          `its score is ${existing.element.attributes.score ?? "0"}, declared is ${score}`,
         ]),
   ];
 }
 
-/** Takes out what was declared, and the set itself where no value of others, `kept`, or from before, stands in it. */
+/**
+ * Plans removing the declared values and restoring the original ones. The set itself is deleted if no value remains;
+ * otherwise `kept` lists the remaining names.
+ */
 export function removeDefaults(
   cib: Cib,
   {
@@ -205,13 +222,16 @@ export function removeDefaults(
   }: Pick<DeclaredDefaults, "of" | "id" | "values"> &
     Pick<PreviousDefaults, "before">,
 ): { commands: PcsCommand[]; kept: readonly string[] } {
-  const found = defaultsIn(cib, of, id);
-  if (!found) return { commands: [], kept: [] };
-  const ours = restored(found, values, before);
-  const kept = Object.keys(found.values).filter((name) => ours[name] !== "");
+  const existing = defaultsIn(cib, of, id);
+  if (!existing) return { commands: [], kept: [] };
+  const changes = restoreOriginalValues(existing, values, before);
+  const kept = Object.keys(existing.values).filter(
+    (name) => changes[name] !== "",
+  );
   if (kept.length === 0) return { commands: [deleteDefaults(of, id)], kept };
   return {
-    commands: Object.keys(ours).length > 0 ? [setDefaults(of, id, ours)] : [],
+    commands:
+      Object.keys(changes).length > 0 ? [setDefaults(of, id, changes)] : [],
     kept,
   };
 }

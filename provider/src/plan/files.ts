@@ -1,3 +1,4 @@
+/** Plans which files to replace or rebuild on a node. */
 import {
   buildDifferences,
   differences,
@@ -7,58 +8,65 @@ import {
   type WantedFile,
 } from "../model/files";
 
-/** What shall be on a node. */
+/** The desired files of a node, with the commands that build and check them. */
 export interface WantedFiles {
   readonly files: readonly WantedFile[];
   readonly builds: readonly Build[];
   readonly checks?: readonly FileCheck[];
 }
 
-/** What is to be done on a node. */
+/** The file changes that a node needs. */
 export interface FilesPlan {
-  /** The paths to replace. */
+  /** The paths of the files to replace, including the outputs of `builds`. */
   readonly paths: readonly string[];
-  /** What is to be built again. */
+  /** The build commands to run again, because their input or output file differs. */
   readonly builds: readonly Build[];
-  /** A rollout was broken off after it had replaced files: what reads them is still to be told. */
+  /**
+   * Whether an earlier rollout was interrupted after it replaced files, so that their service has yet to be notified.
+   */
   readonly isUnfinished: boolean;
-  /** By path: what is not as it shall be, in words without a content. */
+  /** By path, a description of how the file differs from the desired one. It never includes file content. */
   readonly differences: Readonly<Record<string, string>>;
 }
 
-/** Compares what shall be with what is. */
+/** Compares the desired files with those found on a node, and returns the changes that the node needs. */
 export function planFiles(
   { files, builds }: WantedFiles,
-  seen: SeenFiles,
+  actualFiles: SeenFiles,
 ): FilesPlan {
-  const found = [
+  const differingFiles = [
     ...files.map(
-      (file) => [file.path, differences(file, seen[file.path])] as const,
+      (file) => [file.path, differences(file, actualFiles[file.path])] as const,
     ),
     ...builds.map(
-      (build) => [build.makes, buildDifferences(build, seen)] as const,
+      (build) => [build.makes, buildDifferences(build, actualFiles)] as const,
     ),
-  ].filter(([, differing]) => differing.length > 0);
-  const changed = new Set(found.map(([path]) => path));
-  const again = builds.filter(
-    ({ makes, from }) => changed.has(makes) || changed.has(from),
+  ].filter(([, descriptions]) => descriptions.length > 0);
+  const changedPaths = new Set(differingFiles.map(([path]) => path));
+  const staleBuilds = builds.filter(
+    ({ makes, from }) => changedPaths.has(makes) || changedPaths.has(from),
   );
   return {
-    paths: [...new Set([...changed, ...again.map(({ makes }) => makes)])],
-    builds: again,
-    isUnfinished: Object.values(seen).some((file) => file.isUnfinished),
+    paths: [
+      ...new Set([...changedPaths, ...staleBuilds.map(({ makes }) => makes)]),
+    ],
+    builds: staleBuilds,
+    isUnfinished: Object.values(actualFiles).some((file) => file.isUnfinished),
     differences: Object.fromEntries(
-      found.map(([path, differing]) => [path, differing.join(", ")]),
+      differingFiles.map(([path, descriptions]) => [
+        path,
+        descriptions.join(", "),
+      ]),
     ),
   };
 }
 
-/** Whether there is nothing to do. */
+/** Whether the node needs no work: it has no file to replace, and no interrupted rollout to finish. */
 export function isDone({ paths, isUnfinished }: FilesPlan): boolean {
   return paths.length === 0 && !isUnfinished;
 }
 
-/** The commands that check the files which the plan replaces. */
+/** Returns the check commands, as argument lists, that cover at least one file that the plan replaces. */
 export function checksFor(
   { checks = [] }: WantedFiles,
   plan: FilesPlan,

@@ -1,3 +1,4 @@
+/** Plans the creation and update of a resource group: its members, their order and its meta attributes. */
 import { PacemakerError } from "../common/errors";
 import type { Cib, Group } from "../model/cib";
 import { parentProblem } from "../model/unsupported";
@@ -17,22 +18,24 @@ export interface DeclaredGroup {
   readonly id: string;
   readonly members: readonly string[];
   readonly meta: Readonly<Record<string, string>>;
-  /** How it stands by. Default: as a group. */
+  /** "hot" for hot standby (see hotStandby.ts). By default, the members form an ordinary group. */
   readonly standby?: "hot";
-  /** What its members wait for before they start, such as constraints that are still to be made. */
+  /** The ids of the objects, such as constraints, that must exist before the members start. */
   readonly awaits?: readonly string[];
-  /** The clone of ours that it may be part of. */
+  /** The id of the clone that the program declares for this group, if any. */
   readonly clone?: string;
-  /** Members that may be taken out of the group that holds them, though nothing there says so. */
+  /** Members that may be taken from the group that holds them now, even if their `pulumi-moves-to` mark is missing. */
   readonly expected?: readonly string[];
 }
 
 /**
- * What is to be done so that the group holds its members in order, and the staged ones among them start.
+ * Returns the commands that put the members into the group in the declared order, set its meta attributes, and start
+ * the members that were held stopped for the group.
  *
- * @param previous what was declared before; undefined when the program declares it for the first time, and then one
- *   that exists is taken over only if it is the same
- * @throws PacemakerError (conflict) when the id or a member is taken by something else
+ * @param previous the previous declaration, or undefined if the group is newly declared. In that case an existing group
+ *   is adopted only if it matches.
+ * @throws PacemakerError (conflict) if the id is in use, an existing group differs, or a member belongs to another
+ *   group, a clone or a bundle
  */
 export function planGroup(
   cib: Cib,
@@ -40,55 +43,69 @@ export function planGroup(
   previous?: Pick<DeclaredGroup, "meta" | "members">,
 ): PcsCommand[] {
   const { id, members } = declared;
-  const found = cib.groups.get(id);
-  refuse(cib, declared, found, previous !== undefined);
-  const meta = assign(found?.meta ?? {}, declared.meta, previous?.meta);
+  const existing = cib.groups.get(id);
+  assertNoGroupConflict(cib, declared, existing, previous !== undefined);
+  const meta = assign(existing?.meta ?? {}, declared.meta, previous?.meta);
   return [
-    ...(found ? arrange(found, members) : [addToGroup(id, members)]),
-    ...(found
-      ? setAttributes(cib, found, "meta_attributes", meta)
+    ...(existing
+      ? planMemberOrder(existing, members)
+      : [addToGroup(id, members)]),
+    ...(existing
+      ? setAttributes(cib, existing, "meta_attributes", meta)
       : Object.keys(meta).length > 0
         ? [setMeta(id, meta)]
         : []),
-    ...arriveOrWait(
+    ...planMemberStarts(
       cib,
       [
         ...members,
-        ...waitingForeign(cib, declared, found, previous?.members ?? []),
+        ...heldForeignMembers(cib, declared, existing, previous?.members ?? []),
       ],
       declared.awaits,
     ),
   ];
 }
 
-/** Members that would start wait on, for what is put on them or their group from outside. */
-function arriveOrWait(
+/**
+ * Returns the commands that start the members that are held stopped. If objects such as constraints are still missing,
+ * those members stay stopped instead, and their `pulumi-staged` mark is set to the missing ids.
+ */
+function planMemberStarts(
   cib: Cib,
   members: readonly string[],
   awaits: readonly string[] = [],
 ): PcsCommand[] {
   if (awaits.length === 0) return arrive(cib, members);
-  const found = members.flatMap((one) => cib.primitives.get(one) ?? []);
-  const mark = waitingMark(awaits);
+  const existing = members.flatMap(
+    (member) => cib.primitives.get(member) ?? [],
+  );
+  const stagedMarkValue = waitingMark(awaits);
   return [
     ...arrive(
       cib,
-      found.filter((one) => !isStaged(one)).map((one) => one.id),
+      existing
+        .filter((primitive) => !isStaged(primitive))
+        .map((primitive) => primitive.id),
     ),
-    ...found
-      .filter((one) => isStaged(one) && one.meta[stagedMark] !== mark)
-      .map((one) => setMarks(cib, one, { [stagedMark]: mark })),
+    ...existing
+      .filter(
+        (primitive) =>
+          isStaged(primitive) && primitive.meta[stagedMark] !== stagedMarkValue,
+      )
+      .map((primitive) =>
+        setMarks(cib, primitive, { [stagedMark]: stagedMarkValue }),
+      ),
   ];
 }
 
-/** Somebody else's members that had to stop with one of ours. */
-function waitingForeign(
+/** Returns the undeclared members of the group that were held stopped because a declared member had to stop. */
+function heldForeignMembers(
   cib: Cib,
   { id, members }: DeclaredGroup,
-  found: Group | undefined,
+  existing: Group | undefined,
   previous: readonly string[],
 ): string[] {
-  return (found?.members ?? []).filter(
+  return (existing?.members ?? []).filter(
     (member) =>
       !members.includes(member) &&
       !previous.includes(member) &&
@@ -96,8 +113,8 @@ function waitingForeign(
   );
 }
 
-/** Whether a resource was declared to be taken over by this group. */
-function isExpected(
+/** Whether a primitive is meant to move into this group, according to its marks or to the group's `expected` list. */
+function isMovingToGroup(
   cib: Cib,
   { id, expected = [] }: Pick<DeclaredGroup, "id" | "expected">,
   member: string,
@@ -110,45 +127,52 @@ function isExpected(
   );
 }
 
-function refuse(
+/** Throws a conflict error that lists every reason why the group cannot be created or updated as declared. */
+function assertNoGroupConflict(
   cib: Cib,
   { id, members, meta, clone, expected = [] }: DeclaredGroup,
-  found: Group | undefined,
-  known: boolean,
+  existing: Group | undefined,
+  isManaged: boolean,
 ): void {
-  const taken = cib.ids.get(id);
-  const parents = [found, ...members.map((one) => cib.primitives.get(one))];
+  const elementWithId = cib.ids.get(id);
+  const resources = [
+    existing,
+    ...members.map((member) => cib.primitives.get(member)),
+  ];
   const problems = [
-    ...parents.flatMap((one) => {
-      const isOurs = one?.parent && one.parent.id === clone;
-      const problem = isOurs ? undefined : parentProblem(one);
+    ...resources.flatMap((resource) => {
+      const isInDeclaredClone =
+        resource?.parent && resource.parent.id === clone;
+      const problem = isInDeclaredClone ? undefined : parentProblem(resource);
       return problem === undefined ? [] : [problem];
     }),
-    ...(!found && taken !== undefined
-      ? [`the cluster's configuration uses this id already, for a <${taken}>`]
+    ...(!existing && elementWithId !== undefined
+      ? [
+          `the cluster's configuration uses this id already, for a <${elementWithId}>`,
+        ]
       : []),
     ...members.flatMap((member) => {
       const primitive = cib.primitives.get(member);
       const group = primitive?.group;
       return group !== undefined &&
         group !== id &&
-        !isExpected(cib, { id, expected }, member)
+        !isMovingToGroup(cib, { id, expected }, member)
         ? [
             `${member} is a member of the group ${group}: take it out there first ` +
               `("pcs resource group remove ${group} ${member}")`,
           ]
         : [];
     }),
-    ...(found && !known
+    ...(existing && !isManaged
       ? [
-          ...(found.members.join() === members.join()
+          ...(existing.members.join() === members.join()
             ? []
             : [
-                `its members are ${found.members.join(", ")}, declared are ${members.join(", ")}`,
+                `its members are ${existing.members.join(", ")}, declared are ${members.join(", ")}`,
               ]),
-          ...Object.entries(assign(found.meta, meta)).map(
+          ...Object.entries(assign(existing.meta, meta)).map(
             ([name, value]) =>
-              `meta: its ${name} is ${found.meta[name] ?? "not set"}, declared is ${value}`,
+              `meta: its ${name} is ${existing.meta[name] ?? "not set"}, declared is ${value}`,
           ),
         ]
       : []),
@@ -160,23 +184,26 @@ function refuse(
     );
 }
 
-/** Moves as few members as possible. Members that are not declared stay where they are. */
-function arrange(
+/**
+ * Returns the commands that put the declared members in order, moving as few as possible. Undeclared members are not
+ * moved.
+ */
+function planMemberOrder(
   { id, members: current }: Group,
-  wanted: readonly string[],
+  desired: readonly string[],
 ): PcsCommand[] {
-  const kept = longestInOrder(current, wanted);
-  const anchor = wanted.find((member) => kept.has(member)) ?? current[0];
-  return wanted.flatMap((member, index) => {
-    if (kept.has(member)) return [];
-    const before = wanted[index - 1];
+  const unmoved = longestInOrder(current, desired);
+  const anchor = desired.find((member) => unmoved.has(member)) ?? current[0];
+  return desired.flatMap((member, index) => {
+    if (unmoved.has(member)) return [];
+    const predecessor = desired[index - 1];
     return [
       ...(current.includes(member) ? [removeFromGroup(id, [member])] : []),
       addToGroup(
         id,
         [member],
-        before !== undefined
-          ? { after: before }
+        predecessor !== undefined
+          ? { after: predecessor }
           : anchor !== undefined
             ? { before: anchor }
             : undefined,
@@ -185,7 +212,7 @@ function arrange(
   });
 }
 
-/** The members to take over from other groups, by group: they were declared to move here. */
+/** Returns the members that this group is to take from other groups, by the id of the group that holds them now. */
 export function arrivals(
   cib: Cib,
   { id, members, expected = [] }: DeclaredGroup,
@@ -194,14 +221,15 @@ export function arrivals(
   for (const group of cib.groups.values()) {
     const arriving = group.members.filter(
       (member) =>
-        members.includes(member) && isExpected(cib, { id, expected }, member),
+        members.includes(member) &&
+        isMovingToGroup(cib, { id, expected }, member),
     );
     if (group.id !== id && arriving.length > 0) groups.set(group.id, arriving);
   }
   return groups;
 }
 
-/** The members that were declared and no longer are, in the group's order. */
+/** Returns the members that are still in the group but are no longer declared, in the group's order. */
 export function departures(
   cib: Cib,
   { id, members }: DeclaredGroup,
@@ -212,15 +240,15 @@ export function departures(
   );
 }
 
-/** The largest set of members whose order is the same in both lists. */
+/** Returns the largest set of members that have the same relative order in both lists. */
 export function longestInOrder(
   current: readonly string[],
-  wanted: readonly string[],
+  desired: readonly string[],
 ): Set<string> {
-  const common = wanted.filter((member) => current.includes(member));
-  const best: string[][] = [];
+  const common = desired.filter((member) => current.includes(member));
+  const chains: string[][] = [];
   for (const [index, member] of common.entries()) {
-    const before = best
+    const longestPrefix = chains
       .slice(0, index)
       .filter(
         (chain) => current.indexOf(chain.at(-1)!) < current.indexOf(member),
@@ -229,10 +257,10 @@ export function longestInOrder(
         (longest, chain) => (chain.length > longest.length ? chain : longest),
         [],
       );
-    best.push([...before, member]);
+    chains.push([...longestPrefix, member]);
   }
   return new Set(
-    best.reduce<string[]>(
+    chains.reduce<string[]>(
       (longest, chain) => (chain.length > longest.length ? chain : longest),
       [],
     ),

@@ -1,6 +1,7 @@
 /**
- * What stands by hot: the service on every node, in a clone, and the addresses where it is healthy. The way from a group to
- * that and back is one change of the configuration, by which nothing that serves is stopped.
+ * Plans hot standby, in which the service runs on every node as a clone, and constraints keep the floating IP addresses
+ * on a node where it is healthy. Switching between a group (cold standby) and hot standby is a single CIB change that
+ * does not stop the active service.
  */
 import { PacemakerError } from "../common/errors";
 import type { Cib, Clone, Constraint, Group } from "../model/cib";
@@ -26,36 +27,41 @@ import { renaming } from "./clone";
 import { planGroup, type DeclaredGroup } from "./group";
 import { assign } from "./primitive";
 
-/** What was declared before of a group, as far as it tells what is ours to take away. */
+/** The previous declaration of a group. It determines which members and meta attributes an update may remove. */
 export type PreviousGroup = Pick<DeclaredGroup, "members" | "meta" | "standby">;
 
 /**
- * What is to be done so that the members stand by as declared: as a group, or hot.
+ * Returns the commands that arrange the members as declared: as a group, or in hot standby. This includes switching
+ * from one mode to the other.
  *
- * @param isOwn whether the program still declares a constraint: none goes with the clone then
+ * @param isDeclaredConstraint returns whether the program still declares a constraint, which then survives the deletion
+ *   of the clone
  */
 export function planMembers(
   cib: Cib,
   declared: DeclaredGroup,
   previous: PreviousGroup | undefined,
-  isOwn?: (constraint: string) => boolean,
+  isDeclaredConstraint?: (constraint: string) => boolean,
 ): PcsCommand[] {
-  if (declared.standby === "hot") return planStandby(cib, declared, previous);
+  if (declared.standby === "hot")
+    return planHotStandby(cib, declared, previous);
   if (previous?.standby !== "hot") return planGroup(cib, declared, previous);
-  // What is declared now may have members after the service.
+  // Switch from hot to cold. Find the service in the previous member list, because the new list may have members after
+  // it.
   const { service, clone } = partsOf(previous, cib);
-  refuseDisabled(declared, clone);
-  const apart = takeApart(cib, previous.members, isOwn);
-  const found = cib.primitives.get(service);
+  assertNotDisabled(declared, clone);
+  const teardown = takeApart(cib, previous.members, isDeclaredConstraint);
+  const servicePrimitive = cib.primitives.get(service);
   return [
-    ...apart.commands,
-    ...planGroup(apart.cib, declared, { members: [], meta: {} }),
-    // What it runs on the addresses' node goes on.
-    ...(clone && found && declared.members.includes(service)
+    ...teardown.commands,
+    ...planGroup(teardown.cib, declared, { members: [], meta: {} }),
+    // Have Pacemaker stop only the extra instances, so that the service keeps running on the node that has the
+    // addresses.
+    ...(clone && servicePrimitive && declared.members.includes(service)
       ? [
           setMarks(
-            apart.cib,
-            apart.cib.primitives.get(service)!,
+            teardown.cib,
+            teardown.cib.primitives.get(service)!,
             narrowingMeta(declared.id),
           ),
         ]
@@ -63,7 +69,10 @@ export function planMembers(
   ];
 }
 
-/** The members in their roles: the service comes last. */
+/**
+ * Splits hot standby members into the service, which is the last member, and the addresses. Also returns the service's
+ * clone, if it exists.
+ */
 export function partsOf(
   { members }: Pick<DeclaredGroup, "members">,
   cib: Cib,
@@ -80,63 +89,80 @@ export function partsOf(
   };
 }
 
-/** The clone's meta attributes. Nothing else that runs on all nodes waits for more than its own node's instance. */
+/**
+ * Returns the meta attributes of the service's clone. `interleave` defaults to true, so that an ordering with another
+ * clone only waits for the instance on the same node.
+ */
 function cloneMeta({ meta }: Pick<DeclaredGroup, "meta">) {
   return { interleave: "true", ...meta };
 }
 
-function planStandby(
+/**
+ * Returns the commands that set up or update hot standby: dissolve the group if there is one, clone the service, and
+ * bind the addresses to the clone with colocation and order constraints.
+ */
+function planHotStandby(
   cib: Cib,
   declared: DeclaredGroup,
   previous: PreviousGroup | undefined,
 ): PcsCommand[] {
   const { service, addresses, clone } = partsOf(declared, cib);
   const group = cib.groups.get(declared.id);
-  const known = previous?.standby === "hot" ? previous : undefined;
-  refuse(cib, declared, previous, group);
-  const gone = group
+  const previousHot = previous?.standby === "hot" ? previous : undefined;
+  assertHotStandbyPossible(cib, declared, previous, group);
+  const groupRemoval = group
     ? [...leaveTags(cib, group.id), ...dissolve(cib, group)]
     : [];
-  const wanted = cloneMeta(declared);
-  const between = bindingsBetween(
+  const desiredMeta = cloneMeta(declared);
+  const existingBindings = bindingsBetween(
     cib,
-    [...new Set([...addresses, ...(known?.members ?? [])])],
+    [...new Set([...addresses, ...(previousHot?.members ?? [])])],
     cloneOf(service),
   );
   const bindings = bindingsOf(addresses, cloneOf(service));
-  const kept = between.filter((one) =>
-    bindings.some((binding) => isBinding(one, binding)),
+  const kept = existingBindings.filter((constraint) =>
+    bindings.some((binding) => isBinding(constraint, binding)),
   );
   const missing = bindings.filter(
-    (binding) => !kept.some((one) => isBinding(one, binding)),
+    (binding) => !kept.some((constraint) => isBinding(constraint, binding)),
   );
-  // One that says something else under an id of ours was ours, before somebody changed it.
-  const wrong = between.filter(
-    (one) =>
-      !kept.includes(one) &&
-      (missing.some(({ id }) => id === one.id) ||
-        known?.members.slice(0, -1).some((member) => isGone(one, member))),
+  // Delete a constraint that has one of our ids but was edited outside Pulumi, and any that binds an address which is
+  // no longer declared.
+  const stale = existingBindings.filter(
+    (constraint) =>
+      !kept.includes(constraint) &&
+      (missing.some(({ id }) => id === constraint.id) ||
+        previousHot?.members
+          .slice(0, -1)
+          .some((member) => bindsRemovedAddress(constraint, member))),
   );
-  function isGone({ attributes }: (typeof between)[number], member: string) {
+  function bindsRemovedAddress(
+    { attributes }: (typeof existingBindings)[number],
+    member: string,
+  ) {
     return (
       !addresses.includes(member) &&
       [attributes.rsc, attributes.then, attributes["with-rsc"]].includes(member)
     );
   }
   return [
-    ...gone,
+    ...groupRemoval,
     ...(clone
       ? setAttributes(
           ...[cib, clone, "meta_attributes" as const],
-          assign(clone.meta, wanted, known && cloneMeta(known)),
+          assign(
+            clone.meta,
+            desiredMeta,
+            previousHot && cloneMeta(previousHot),
+          ),
         )
       : [
           cloneResource(service, cloneOf(service)),
-          setMeta(cloneOf(service), wanted),
+          setMeta(cloneOf(service), desiredMeta),
         ]),
-    ...[...wrong, ...boundBefore(cib, known, service)]
-      // What binds the addresses to each other stays.
-      .filter((one) => !kept.includes(one))
+    ...[...stale, ...previousServiceBindings(cib, previousHot, service)]
+      // Keep the constraints that bind the addresses to each other.
+      .filter((constraint) => !kept.includes(constraint))
       .map(({ id }) => deleteByXPath(`//constraints/*[@id="${id}"]`)),
     ...missing.map(({ name, id, attributes }) =>
       createConstraint(name, { id, ...attributes }),
@@ -145,8 +171,11 @@ function planStandby(
   ];
 }
 
-/** What binds the addresses to the service before, where that is another one: they would stop when it is deleted. */
-function boundBefore(
+/**
+ * If the service has changed, returns the constraints that were created for the previous service and its addresses.
+ * They must be deleted, or the addresses would stop when the previous service is deleted.
+ */
+function previousServiceBindings(
   cib: Cib,
   previous: PreviousGroup | undefined,
   service: string,
@@ -156,33 +185,37 @@ function boundBefore(
   if (parts.service === service) return [];
   const clone = cloneOf(parts.service);
   const bindings = bindingsOf(parts.addresses, clone);
-  return bindingsBetween(cib, parts.addresses, clone).filter((one) =>
-    bindings.some((binding) => isBinding(one, binding)),
+  return bindingsBetween(cib, parts.addresses, clone).filter((constraint) =>
+    bindings.some((binding) => isBinding(constraint, binding)),
   );
 }
 
 /**
- * Takes the clone away, and what bound the addresses to it.
+ * Plans deleting the service's clone and the constraints that bind the addresses to it. Returns the commands, and the
+ * CIB model as it will be afterwards.
  *
- * @param isOwn whether the program still declares a constraint: it is on the service then
+ * @param isDeclaredConstraint returns whether the program still declares a constraint. Such a constraint is changed to
+ *   name the service instead of the clone.
  */
 export function takeApart(
   cib: Cib,
   members: readonly string[],
-  isOwn: (constraint: string) => boolean = () => false,
+  isDeclaredConstraint: (constraint: string) => boolean = () => false,
 ): { readonly commands: PcsCommand[]; readonly cib: Cib } {
   const { service, addresses, clone } = partsOf({ members }, cib);
   const bindings = bindingsBetween(cib, addresses, cloneOf(service));
   const primitives = new Map(cib.primitives);
-  const found = primitives.get(service);
-  if (found && clone) {
-    const alone = { ...found };
-    delete alone.parent;
-    primitives.set(service, { ...alone, isAlone: true });
+  const servicePrimitive = primitives.get(service);
+  if (servicePrimitive && clone) {
+    const uncloned = { ...servicePrimitive };
+    delete uncloned.parent;
+    primitives.set(service, { ...uncloned, isAlone: true });
   }
   const clones = new Map(cib.clones);
   clones.delete(cloneOf(service));
-  const constraints = cib.constraints.filter((one) => !bindings.includes(one));
+  const constraints = cib.constraints.filter(
+    (constraint) => !bindings.includes(constraint),
+  );
   return {
     commands: [
       ...bindings.map(({ id }) =>
@@ -191,7 +224,12 @@ export function takeApart(
       ...(clone && clone.content === service
         ? [
             ...leaveTags(cib, clone.id),
-            ...renaming({ ...cib, constraints }, isOwn, clone.id, service),
+            ...renaming(
+              { ...cib, constraints },
+              isDeclaredConstraint,
+              clone.id,
+              service,
+            ),
             ...forget(clone.id),
             ...takeOutOfClone(cib, clone),
           ]
@@ -206,19 +244,24 @@ export function takeApart(
   };
 }
 
-function refuseDisabled(
+/**
+ * Throws if an operator has disabled the group or clone. Switching the standby mode deletes that object, so its
+ * `target-role=Stopped` would be lost.
+ */
+function assertNotDisabled(
   { id }: DeclaredGroup,
-  found: Group | Clone | undefined,
+  resource: Group | Clone | undefined,
 ): void {
-  if (found && isDisabled(found))
+  if (resource && isDisabled(resource))
     throw new PacemakerError(
       "conflict",
-      `${id} cannot change how it stands by: ${found.id} is disabled by an operator (target-role=Stopped), and goes with ` +
-        `the change. "pcs resource enable ${found.id}" ends it; then run this again. Nothing was changed.`,
+      `${id} cannot change how it stands by: ${resource.id} is disabled by an operator (target-role=Stopped), and goes with ` +
+        `the change. "pcs resource enable ${resource.id}" ends it; then run this again. Nothing was changed.`,
     );
 }
 
-function refuse(
+/** Throws a conflict error that lists every reason why the members cannot run in hot standby. */
+function assertHotStandbyPossible(
   cib: Cib,
   declared: DeclaredGroup,
   previous: PreviousGroup | undefined,
@@ -226,36 +269,36 @@ function refuse(
 ): void {
   const { id, members, meta } = declared;
   const { service, addresses, clone } = partsOf(declared, cib);
-  const taken = cib.ids.get(cloneOf(service));
-  refuseDisabled(declared, group);
-  const foreign = (group?.members ?? []).filter(
+  const elementWithCloneId = cib.ids.get(cloneOf(service));
+  assertNotDisabled(declared, group);
+  const undeclaredMembers = (group?.members ?? []).filter(
     (member) => !members.includes(member),
   );
-  // Pulumi deletes what has been removed from the program only after this change.
-  const isLeaving =
-    foreign.length > 0 &&
-    foreign.every((member) => previous?.members.includes(member));
+  // Pulumi deletes resources that were removed from the program only after this update, so they are still in the group.
+  const wereAllDeclaredBefore =
+    undeclaredMembers.length > 0 &&
+    undeclaredMembers.every((member) => previous?.members.includes(member));
   const agentOf = (member: string) => cib.primitives.get(member)?.agent ?? "";
   const problems = [
     ...(addresses.length === 0 || service === ""
       ? [`it takes one address at least, and then the service`]
       : []),
     ...addresses
-      .filter((member) => !["", address].includes(agentOf(member)))
+      .filter((member) => !["", floatingIpAgent].includes(agentOf(member)))
       .map(
         (member) =>
           `${member} is ${agentOf(member)}: hot, there can be addresses (FloatingIp) beside the service and nothing else, ` +
           `since what else there is would have to run on every node too. Leave it out of members, or set standby to "cold"`,
       ),
-    ...(agentOf(service) === address
+    ...(agentOf(service) === floatingIpAgent
       ? [`its last member ${service} is an address, and must be the service`]
       : []),
-    ...(foreign.length > 0
+    ...(undeclaredMembers.length > 0
       ? [
-          `the group ${id} holds ${foreign.join(", ")} as well, which cannot stand by hot: ` +
-            (isLeaving
+          `the group ${id} holds ${undeclaredMembers.join(", ")} as well, which cannot stand by hot: ` +
+            (wereAllDeclaredBefore
               ? `run "pulumi up" with standby "cold" first, which takes it out, and set "hot" then`
-              : `take it out there first ("pcs resource group remove ${id} ${foreign.join(" ")}"), or declare it and remove it`),
+              : `take it out there first ("pcs resource group remove ${id} ${undeclaredMembers.join(" ")}"), or declare it and remove it`),
         ]
       : []),
     ...(group && !previous
@@ -263,9 +306,9 @@ function refuse(
           `${id} is a group, declared is standby "hot": set adopt to "update" to change that`,
         ]
       : []),
-    ...(!clone && taken !== undefined
+    ...(!clone && elementWithCloneId !== undefined
       ? [
-          `the cluster's configuration uses the id ${cloneOf(service)} already, for a <${taken}>`,
+          `the cluster's configuration uses the id ${cloneOf(service)} already, for a <${elementWithCloneId}>`,
         ]
       : []),
     ...(clone && clone.content !== service
@@ -278,16 +321,16 @@ function refuse(
         ]
       : []),
     ...members.flatMap((member) => {
-      const found = cib.primitives.get(member);
-      const isOurs =
-        member === service && found?.parent?.id === cloneOf(service);
-      const problem = isOurs ? undefined : parentProblem(found);
+      const primitive = cib.primitives.get(member);
+      const isInServiceClone =
+        member === service && primitive?.parent?.id === cloneOf(service);
+      const problem = isInServiceClone ? undefined : parentProblem(primitive);
       return [
         ...(problem === undefined ? [] : [problem]),
-        ...(found?.group !== undefined && found.group !== id
+        ...(primitive?.group !== undefined && primitive.group !== id
           ? [
-              `${member} is a member of the group ${found.group}: take it out there first ` +
-                `("pcs resource group remove ${found.group} ${member}")`,
+              `${member} is a member of the group ${primitive.group}: take it out there first ` +
+                `("pcs resource group remove ${primitive.group} ${member}")`,
             ]
           : []),
       ];
@@ -306,4 +349,4 @@ function refuse(
     );
 }
 
-const address = "ocf:heartbeat:IPaddr2";
+const floatingIpAgent = "ocf:heartbeat:IPaddr2";

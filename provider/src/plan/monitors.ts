@@ -1,4 +1,4 @@
-/** Decides which recurring monitor in the CIB each declared monitor stands for. A resource has one monitor per role. */
+/** Matches declared monitors to the recurring monitor operations in the CIB. A resource has one monitor per role. */
 import { PacemakerError } from "../common/errors";
 import type { Operation, Primitive } from "../model/cib";
 import { parseDuration } from "../model/duration";
@@ -11,13 +11,15 @@ const monitorRoles = ["Started", "Stopped", "Promoted", "Unpromoted"];
 
 /** Returns the current spelling of a monitor's role, or undefined if it is not a role. No role means "Started". */
 export function monitorRole(role = "Started"): string | undefined {
-  return monitorRoles.find((one) => roleOf(one) === roleOf(role));
+  return monitorRoles.find((candidate) => roleOf(candidate) === roleOf(role));
 }
 
-export function sameRole(one = "Started", other = "Started"): boolean {
-  return roleOf(one) === roleOf(other);
+/** Whether two role names mean the same, such as "Master" and "Promoted". No role means "Started". */
+export function sameRole(left = "Started", right = "Started"): boolean {
+  return roleOf(left) === roleOf(right);
 }
 
+/** Returns the primitive's monitor operations that have an interval above zero, which excludes probes. */
 export function recurringMonitors({ operations }: Primitive): Operation[] {
   return operations.filter(
     ({ name, interval }) =>
@@ -25,7 +27,7 @@ export function recurringMonitors({ operations }: Primitive): Operation[] {
   );
 }
 
-/** Returns the first recurring monitor for a role. */
+/** Returns the primitive's first recurring monitor for a role. The default role is "Started". */
 export function monitorOf(
   primitive: Primitive,
   role?: string,
@@ -36,30 +38,32 @@ export function monitorOf(
 }
 
 /**
- * Returns the monitor in the CIB for each role, or undefined where there is none. A monitor without a role also checks the
- * unpromoted instances of a clone, so it and an "Unpromoted" monitor stand in for each other unless both are asked for.
+ * Returns the monitor in the CIB for each role, or undefined for a role that has none. A monitor without a role also
+ * checks the unpromoted instances of a clone, so it and an "Unpromoted" monitor can substitute for each other, unless
+ * `roles` includes both.
  */
 export function monitorsFor(
   primitive: Primitive,
   roles: readonly (string | undefined)[],
 ): (Operation | undefined)[] {
-  const exact = roles.map((role) => monitorOf(primitive, role));
+  const exactMatches = roles.map((role) => monitorOf(primitive, role));
   return roles.map((role, index) => {
-    if (exact[index]) return exact[index];
-    const other = sameRole(role, "Started")
+    if (exactMatches[index]) return exactMatches[index];
+    const substitute = sameRole(role, "Started")
       ? monitorOf(primitive, "Unpromoted")
       : sameRole(role, "Unpromoted")
         ? monitorOf(primitive, "Started")
         : undefined;
-    return exact.includes(other) ? undefined : other;
+    return exactMatches.includes(substitute) ? undefined : substitute;
   });
 }
 
 /**
- * Refuses a single monitor without a role for a resource that only has monitors per role: it does not say which one is meant.
+ * Rejects a declared monitor without a role if the primitive only has per-role monitors in the CIB, because it is
+ * ambiguous which of them is meant.
  *
- * @param except the monitor whose role the program is removing
- * @throws PacemakerError (conflict), with the list to declare instead
+ * @param except the monitor whose role the program is removing; it does not count as a per-role monitor
+ * @throws PacemakerError (conflict) that shows the list of monitors to declare instead
  */
 export function refuseMonitorWithoutRole(
   primitive: Primitive,
@@ -73,9 +77,13 @@ export function refuseMonitorWithoutRole(
     return monitor ? [{ role, monitor }] : [];
   });
   if (perRole.every(({ monitor }) => monitor === except)) return;
-  // Each monitor keeps its own interval, because no two may have the same one.
+  // In the suggested list, each monitor keeps its current interval, because no two monitors may share an interval.
   const entries = perRole.map(({ role, monitor }) =>
-    asCode({ role, ...declared, interval: withUnit(monitor.interval) }),
+    formatObjectLiteral({
+      role,
+      ...declared,
+      interval: formatAsSeconds(monitor.interval),
+    }),
   );
   throw new PacemakerError(
     "conflict",
@@ -85,10 +93,11 @@ export function refuseMonitorWithoutRole(
   );
 }
 
-const withUnit = (interval: string): string =>
+const formatAsSeconds = (interval: string): string =>
   `${(parseDuration(interval) ?? 0) / 1000}s`;
 
-function asCode(values: Values): string {
+/** Formats values as a TypeScript object literal that the user can paste into a program. */
+function formatObjectLiteral(values: Values): string {
   const pairs = Object.entries(values).map(
     ([name, value]) =>
       `${/^\w+$/.test(name) ? name : JSON.stringify(name)}: ${JSON.stringify(value)}`,
@@ -96,16 +105,16 @@ function asCode(values: Values): string {
   return `{ ${pairs.join(", ")} }`;
 }
 
-/** Returns the first interval, from pcs's default of 60 s upwards, that is not among the given ones. */
+/** Returns the first interval that is not in `used`, counting up in seconds from pcs's default of 60 s. */
 export function unusedInterval(used: readonly string[]): string {
-  const taken = new Set(used.map((interval) => parseDuration(interval)));
+  const usedMs = new Set(used.map((interval) => parseDuration(interval)));
   let seconds = 60;
-  while (taken.has(seconds * 1000)) seconds += 1;
+  while (usedMs.has(seconds * 1000)) seconds += 1;
   return `${seconds}s`;
 }
 
 /**
- * Gives an interval to each monitor that declares none.
+ * Returns the monitors, with a distinct default interval added to each monitor that declares none.
  *
  * @param used the intervals of the resource's other monitors
  */
@@ -113,28 +122,35 @@ export function withIntervals(
   monitors: readonly Values[],
   used: readonly string[] = [],
 ): Values[] {
-  const taken = [...used, ...monitors.flatMap((one) => one.interval ?? [])];
+  const usedIntervals = [
+    ...used,
+    ...monitors.flatMap((monitor) => monitor.interval ?? []),
+  ];
   return monitors.map((monitor) => {
     if (monitor.interval !== undefined) return monitor;
-    const interval = unusedInterval(taken);
-    taken.push(interval);
+    const interval = unusedInterval(usedIntervals);
+    usedIntervals.push(interval);
     return { interval, ...monitor };
   });
 }
 
 /**
- * Refuses a declared interval that another monitor of the resource has. Pacemaker identifies an operation by its name and
- * interval, and ignores the second one.
+ * Checks that no other monitor of the resource has the declared interval. Pacemaker identifies an operation by its name
+ * and interval, and ignores a duplicate.
  *
- * @param others the intervals of the monitors that stay as they are
- * @throws PacemakerError (conflict)
+ * @param otherIntervals the intervals of the monitors that are not being changed
+ * @throws PacemakerError (conflict) if the interval is in use
  */
 export function refuseSharedInterval(
   { id }: Primitive,
   interval: string,
-  others: readonly string[],
+  otherIntervals: readonly string[],
 ): void {
-  if (others.some((one) => parseDuration(one) === parseDuration(interval)))
+  if (
+    otherIntervals.some(
+      (other) => parseDuration(other) === parseDuration(interval),
+    )
+  )
     throw new PacemakerError(
       "conflict",
       `${id} would have two monitors with the interval ${interval}, and Pacemaker runs only one of them. Declare another ` +

@@ -1,3 +1,4 @@
+/** Plans changes to a node's attributes, its utilization, and its standby and maintenance modes. */
 import { PacemakerError } from "../common/errors";
 import type { Cib } from "../model/cib";
 import { nodeNames } from "../model/nodeNames";
@@ -22,24 +23,25 @@ import { assignOwned, nothingOwned, type Owned } from "./values";
 
 type Values = Readonly<Record<string, string>>;
 
-/** What a program declares of a node. */
+/** The settings that a program declares for a node. */
 export interface DeclaredNode {
-  /** What a person knows it by, for errors. */
+  /** The name of the Pulumi resource, for error messages. */
   readonly what: string;
   readonly node: string;
   readonly attributes: Values;
   readonly utilization: Values;
-  /** By "standby" and "maintenance", where the program says it. */
+  /** Whether the node is in standby and in maintenance. A mode that is omitted here is not managed. */
   readonly modes: Readonly<Partial<Record<Mode, boolean>>>;
+  /** Whether a value that an operator or another tool has set may be overwritten (`adopt: "update"`). */
   readonly adopts: boolean;
-  /** The attributes whose values no message may show. */
+  /** Returns whether the value of this attribute is a secret, which messages must not show. */
   readonly isSecret?: (name: string) => boolean;
 }
 
 export const modes = ["standby", "maintenance"] as const;
 export type Mode = (typeof modes)[number];
 
-/** What of it is ours. */
+/** The node attributes and utilization values that a Pulumi resource manages, as recorded in its state. */
 export interface OwnedNode {
   readonly attributes: Owned;
   readonly utilization: Owned;
@@ -47,29 +49,36 @@ export interface OwnedNode {
 
 export interface NodePlan {
   readonly commands: readonly PcsCommand[];
+  /** The original values of the declared names, to be restored when they are no longer declared. */
   readonly before: {
     readonly attributes: Values;
     readonly utilization: Values;
   };
-  /** The names that somebody else has changed since, and that stay. */
+  /** The names that are no longer declared, but are not restored because their values were changed outside Pulumi. */
   readonly left: readonly string[];
 }
 
-/** What a mode that is not said amounts to, as an attribute. */
-const off = "off";
+/** The effective value of the `standby` or `maintenance` attribute if it is not set. */
+const modeOff = "off";
 
+/** Converts the declared modes to node attributes with the value "on" or "off". */
 export function modeValues(
-  given: Readonly<Partial<Record<Mode, boolean>>>,
+  declaredModes: Readonly<Partial<Record<Mode, boolean>>>,
 ): Values {
   return Object.fromEntries(
     modes.flatMap((mode) =>
-      given[mode] === undefined ? [] : [[mode, given[mode] ? "on" : off]],
+      declaredModes[mode] === undefined
+        ? []
+        : [[mode, declaredModes[mode] ? "on" : modeOff]],
     ),
   );
 }
 
-/** A remote or guest node has no entry in `<nodes>` until something is set for it. */
-function settingsOf(cib: Cib, node: string): NodeSettings | undefined {
+/**
+ * Returns a node's attribute sets, or undefined if there is no such node. A remote or guest node has no entry in
+ * `<nodes>` until something is set for it, so it gets empty settings.
+ */
+function findNodeSettings(cib: Cib, node: string): NodeSettings | undefined {
   return (
     nodeSettings(cib, node) ??
     (nodeNames(cib).includes(node)
@@ -78,73 +87,85 @@ function settingsOf(cib: Cib, node: string): NodeSettings | undefined {
   );
 }
 
-/** A node's attributes, its modes among them, as they hold at all times. */
+/**
+ * Returns a node's attributes, including `standby` and `maintenance`, or undefined if there is no such node. Sets with
+ * a rule are ignored.
+ */
 export function attributesOf(cib: Cib, node: string): Values | undefined {
-  const found = settingsOf(cib, node);
-  return found && { ...noModes, ...valuesOf(found.attributes) };
+  const settings = findNodeSettings(cib, node);
+  return (
+    settings && { ...defaultModeAttributes, ...valuesOf(settings.attributes) }
+  );
 }
 
-const noModes = modeValues({ standby: false, maintenance: false });
+const defaultModeAttributes = modeValues({
+  standby: false,
+  maintenance: false,
+});
 
 export function utilizationOfNode(cib: Cib, node: string): Values | undefined {
-  const found = settingsOf(cib, node);
-  return found && valuesOf(found.utilization);
+  const settings = findNodeSettings(cib, node);
+  return settings && valuesOf(settings.utilization);
 }
 
 /**
- * What is to be done so that the node is as declared. What was never declared is not touched.
+ * Plans the changes to a node's attributes, modes and utilization. Names that were never declared are not touched.
  *
- * @throws PacemakerError (conflict) where there is no such node, or somebody else has set something otherwise.
+ * @param declaredElsewhere the names that another resource of the program declares, which are not removed or restored
+ * @throws PacemakerError (conflict) if the node does not exist, or a declared name was set outside Pulumi to a
+ *   different value or under a rule
  */
 export function planNode(
   cib: Cib,
   declared: DeclaredNode,
   owned: OwnedNode = { attributes: nothingOwned, utilization: nothingOwned },
-  elsewhere: Partial<Record<keyof OwnedNode, ReadonlySet<string>>> = {},
+  declaredElsewhere: Partial<Record<keyof OwnedNode, ReadonlySet<string>>> = {},
 ): NodePlan {
   const { what, node, adopts } = declared;
-  const found = settingsOf(cib, node);
-  if (!found)
+  const settings = findNodeSettings(cib, node);
+  if (!settings)
     throw new PacemakerError(
       "conflict",
       `${what}: the cluster has no node ${node}: it has ${nodeNames(cib).join(", ")}. Correct "node". Nothing was changed.`,
     );
-  const wanted = { ...declared.attributes, ...modeValues(declared.modes) };
-  refuseRuled(what, node, found.attributes, wanted);
-  const actual = valuesOf(found.attributes);
+  const desired = { ...declared.attributes, ...modeValues(declared.modes) };
+  assertNotSetUnderRule(what, node, settings.attributes, desired);
+  const actual = valuesOf(settings.attributes);
   const attributes = assignOwned(
     actual,
     {
-      ...{ what: `${what} (${node})`, values: wanted, adopts },
-      ...{ unset: noModes, isText: true },
+      ...{ what: `${what} (${node})`, values: desired, adopts },
+      ...{ unset: defaultModeAttributes, comparesAsText: true },
       ...(declared.isSecret ? { isSecret: declared.isSecret } : {}),
     },
     owned.attributes,
-    elsewhere.attributes,
+    declaredElsewhere.attributes,
   );
   const utilization = assignOwned(
-    valuesOf(found.utilization),
+    valuesOf(settings.utilization),
     {
       what: `${what} (${node}, utilization)`,
       values: declared.utilization,
       adopts,
-      isText: true,
+      comparesAsText: true,
     },
     owned.utilization,
-    elsewhere.utilization,
+    declaredElsewhere.utilization,
   );
   const isMode = (name: string) => (modes as readonly string[]).includes(name);
   const commands = [
     ...Object.entries(attributes.changes).flatMap(([name, value]) => {
-      const holding = found.attributes.filter((set) => name in set.values);
-      if (holding.length > 1 && name in actual)
-        return [changeAmong(holding, name, value)];
-      // "pcs node unstandby" takes it away too.
-      const given = isMode(name) && value === off ? "" : value;
-      if (given === "" && !(name in actual)) return [];
-      return given !== "" && declared.isSecret?.(name)
-        ? [setHidden(cib, found, name, given)]
-        : [setNodeAttribute(node, name, given)];
+      const setsWithName = settings.attributes.filter(
+        (set) => name in set.values,
+      );
+      if (setsWithName.length > 1 && name in actual)
+        return [changeInEffectiveSet(setsWithName, name, value)];
+      // Turn a mode off by removing its attribute, as `pcs node unstandby` does.
+      const valueToWrite = isMode(name) && value === modeOff ? "" : value;
+      if (valueToWrite === "" && !(name in actual)) return [];
+      return valueToWrite !== "" && declared.isSecret?.(name)
+        ? [setSecretAttribute(cib, settings, name, valueToWrite)]
+        : [setNodeAttribute(node, name, valueToWrite)];
     }),
     ...setNodeUtilization(node, utilization.changes),
   ];
@@ -159,15 +180,20 @@ export function planNode(
   };
 }
 
-/** pcs would hand the value to another program as an argument, which everybody on the node can read. */
-function setHidden(
+/**
+ * Returns a command that writes a secret node attribute as XML. pcs would pass the value to another program as an
+ * argument, which every user on the node can read.
+ */
+function setSecretAttribute(
   cib: Cib,
   { id, attributes }: NodeSettings,
   name: string,
   value: string,
 ): PcsCommand {
-  const plain = attributes.filter(({ isRuled }) => !isRuled);
-  const set = plain.find((one) => name in one.values) ?? plain[0];
+  const setsWithoutRule = attributes.filter(({ isRuled }) => !isRuled);
+  const set =
+    setsWithoutRule.find((candidate) => name in candidate.values) ??
+    setsWithoutRule[0];
   const setId = set?.id ?? freeId(cib, `nodes-${id}`);
   const pairId = set?.ids[name] ?? freeId(cib, `${setId}-${name}`);
   const pair = { id: pairId, name, value };
@@ -177,32 +203,37 @@ function setHidden(
   );
 }
 
-/** Of several sets that hold the name, where pcs does not know which is meant, the one that counts has the value. */
-function changeAmong(
-  holding: readonly SettingSet[],
+/**
+ * Returns the command that changes or removes an attribute that several sets contain. pcs cannot choose among the sets,
+ * so this edits the nvpair in the set that takes precedence.
+ */
+function changeInEffectiveSet(
+  setsWithName: readonly SettingSet[],
   name: string,
   value: string,
 ): PcsCommand {
-  const id = holding.find(({ isRuled }) => !isRuled)!.ids[name]!;
+  const id = setsWithName.find(({ isRuled }) => !isRuled)!.ids[name]!;
   return value === ""
     ? deleteByXPath(`//nodes/node/instance_attributes/nvpair[@id="${id}"]`)
     : changePair(id, value);
 }
 
-/** A value that holds at certain times only would be hidden by ours, or hide it. */
-function refuseRuled(
-  what: string,
+/**
+ * Throws if a declared attribute is also in a set with a rule, because one of the two values would override the other.
+ */
+function assertNotSetUnderRule(
+  label: string,
   node: string,
   sets: readonly SettingSet[],
   values: Values,
 ): void {
-  const name = Object.keys(values).find((one) =>
-    sets.some((set) => set.isRuled && one in set.values),
+  const name = Object.keys(values).find((candidate) =>
+    sets.some((set) => set.isRuled && candidate in set.values),
   );
   if (name !== undefined)
     throw new PacemakerError(
       "conflict",
-      `${what}: ${name} of ${node} is set under a rule by somebody else, and one would hide the other. Do not declare it, or take ` +
+      `${label}: ${name} of ${node} is set under a rule by somebody else, and one would hide the other. Do not declare it, or take ` +
         `that set out of the node. Nothing was changed.`,
     );
 }

@@ -1,3 +1,4 @@
+/** Plans changes to the operations (monitor, start, stop, ...) of a primitive, and reads them back for a refresh. */
 import { PacemakerError } from "../common/errors";
 import type { Cib, Operation, Primitive } from "../model/cib";
 import { sameDuration } from "../model/duration";
@@ -27,13 +28,13 @@ export { monitorOf };
 
 type Values = Readonly<Record<string, string>>;
 
-/** As a program gives them. */
-type Given = Readonly<Record<string, string | number | boolean>>;
+/** The attributes of an operation as a program passes them, before they are converted to strings. */
+type InputValues = Readonly<Record<string, string | number | boolean>>;
 
 /** The attributes of one operation, or a list with one monitor per role. */
 type OneOrList<Attributes> = Attributes | readonly Attributes[];
 
-/** By name, such as `monitor`: what is declared of a resource's operations. */
+/** The declared operations of a resource, by operation name, such as `monitor`. */
 export type Operations = Readonly<Record<string, OneOrList<Values>>>;
 
 function isList<Attributes>(
@@ -48,172 +49,197 @@ function entriesOf<Attributes>(
   return isList(declared) ? declared : declared === undefined ? [] : [declared];
 }
 
-/** Returns the operations to create a resource with. pcs would give the same default interval to all monitors of a list. */
+/**
+ * Returns the operations to create a resource with. Monitors in a list get distinct intervals, because pcs would give
+ * them all the same default.
+ */
 export function operationsToCreate(declared: Operations): Operations {
   return Object.fromEntries(
-    Object.entries(declared).map(([name, one]) => [
+    Object.entries(declared).map(([name, entries]) => [
       name,
-      isList(one) ? withIntervals(one) : one,
+      isList(entries) ? withIntervals(entries) : entries,
     ]),
   );
 }
 
-/** How long the operations may take before they count as failed. Each default is the agent's own. */
+/** How long each operation may take before it counts as failed. The defaults depend on the resource agent. */
 export interface Timeouts {
   start?: string | undefined;
   stop?: string | undefined;
   monitor?: string | undefined;
 }
 
-/** The operations that an interval and timeouts stand for. */
+/** Converts the `monitorInterval` and `timeouts` inputs to operations. */
 export function operationsFor(
   monitorInterval: string,
   timeouts: Timeouts | undefined,
 ): Operations {
-  const { monitor, ...others } = timeouts ?? {};
+  const { monitor, ...startAndStop } = timeouts ?? {};
   return {
     monitor: {
       interval: monitorInterval,
       ...(monitor === undefined ? {} : { timeout: monitor }),
     },
     ...Object.fromEntries(
-      Object.entries(others).flatMap(([name, timeout]) =>
+      Object.entries(startAndStop).flatMap(([name, timeout]) =>
         timeout === undefined ? [] : [[name, { timeout }] as const],
       ),
     ),
   };
 }
 
-/** What agents say of themselves, and pcs writes when it creates them. A monitor's has none, and Pacemaker's own holds. */
+/**
+ * The start and stop timeouts that these agents advertise, and that pcs writes when it creates a resource. The monitor
+ * has no entry, so Pacemaker's default timeout applies to it.
+ */
 const agentTimeouts: readonly [agent: RegExp, timeouts: Values][] = [
   [/^systemd:/, { start: "100s", stop: "100s" }],
   [/^ocf:heartbeat:IPaddr2$/, { start: "20s", stop: "20s" }],
 ];
 
-/** Pacemaker's own. */
+/** Pacemaker's default timeout for operations. */
 const defaultTimeout = "20s";
 
-/** How long an operation may take where a program says nothing of it. */
+/** Returns the timeout that an operation of this agent has if the program declares none. */
 export function usualTimeout(agent: string, operation: string): string {
   const [, timeouts = {}] =
     agentTimeouts.find(([pattern]) => pattern.test(agent)) ?? [];
   return timeouts[operation] ?? defaultTimeout;
 }
 
-/** What pcs gives a monitor, and what everything else has. */
+/** Returns the interval of an operation that declares none: pcs's default for a monitor, and zero for all others. */
 const defaultInterval = (name: string): string =>
   name === "monitor" ? "60s" : "0s";
 
-/** Returns the operation in the CIB for each declared entry of one name. */
-function matching(
-  found: Primitive,
+/** Returns the matching operation in the CIB, or undefined, for each declared entry of the operation `name`. */
+function matchOperations(
+  primitive: Primitive,
   name: string,
-  declared: OneOrList<Given> | undefined,
+  declared: OneOrList<InputValues> | undefined,
 ): (Operation | undefined)[] {
   const roles = entriesOf(declared).map(({ role }) =>
     role === undefined ? undefined : String(role),
   );
-  // A single monitor without a role never stands for one that has a role.
+  // A single declared monitor without a role never matches a monitor in the CIB that has a role.
   return name === "monitor" && (isList(declared) || roles[0] !== undefined)
-    ? monitorsFor(found, roles)
-    : roles.map(() => operationOf(found, name));
+    ? monitorsFor(primitive, roles)
+    : roles.map(() => operationOf(primitive, name));
 }
 
 /**
- * The differences that matter between what is there and what is declared, in words.
+ * Returns one line of text for each declared operation attribute that has a different value in the CIB.
  *
- * @throws PacemakerError (conflict) if a monitor needs a role
+ * @throws PacemakerError (conflict) if a monitor is declared without a role, but the CIB only has per-role monitors
  */
 export function operationDifferences(
-  found: Primitive,
+  primitive: Primitive,
   declared: Operations,
 ): string[] {
-  return Object.entries(declared).flatMap(([name, given]) => {
-    if (name === "monitor" && !isList(given))
-      refuseMonitorWithoutRole(found, given);
-    const operations = matching(found, name, given);
-    return entriesOf(given).flatMap((values, index) => {
+  return Object.entries(declared).flatMap(([name, entries]) => {
+    if (name === "monitor" && !isList(entries))
+      refuseMonitorWithoutRole(primitive, entries);
+    const operations = matchOperations(primitive, name, entries);
+    return entriesOf(entries).flatMap((values, index) => {
       const operation = operations[index];
       const label =
-        isList(given) && values.role !== undefined
+        isList(entries) && values.role !== undefined
           ? `${values.role} ${name}`
           : name;
-      if (isList(given) && !operation) return [`it has no ${label}`];
+      if (isList(entries) && !operation) return [`it has no ${label}`];
       return Object.entries(values)
         .filter(
-          ([key, value]) => !sameValue(key, valueOf(operation, key), value),
+          ([key, value]) =>
+            !sameValue(key, operationAttribute(operation, key), value),
         )
         .map(
           ([key, value]) =>
-            `its ${label} ${key} is ${valueOf(operation, key) ?? "not set"}, declared is ${value}`,
+            `its ${label} ${key} is ${operationAttribute(operation, key) ?? "not set"}, declared is ${value}`,
         );
     });
   });
 }
 
 /**
- * What is to be done so that the operations are as declared; what was never declared stays.
+ * Returns the commands that make the primitive's operations match the declaration. Operations and attributes that were
+ * never declared are not touched.
  *
- * @throws PacemakerError (conflict) if a monitor needs a role, or another interval
+ * @throws PacemakerError (conflict) if a declared monitor needs a role, or has the same interval as another monitor
  */
 export function operationChanges(
   cib: Cib,
-  found: Primitive,
+  primitive: Primitive,
   declared: Operations,
   previous: Operations = {},
 ): PcsCommand[] {
   const names = new Set([...Object.keys(declared), ...Object.keys(previous)]);
   return [...names].flatMap((name) => {
-    const [now, before] = [declared[name], previous[name]];
-    if (name === "monitor") return monitorChanges(cib, found, now, before);
-    const operation = operationOf(found, name);
+    const [declaredEntries, previousEntries] = [declared[name], previous[name]];
+    if (name === "monitor")
+      return planMonitors(cib, primitive, declaredEntries, previousEntries);
+    const operation = operationOf(primitive, name);
     const values = changedValues(
-      found,
+      primitive,
       name,
       operation,
-      entriesOf(now)[0],
-      entriesOf(before)[0],
+      entriesOf(declaredEntries)[0],
+      entriesOf(previousEntries)[0],
     );
-    return isEmpty(values) ? [] : [change(cib, found, name, operation, values)];
+    return isEmpty(values)
+      ? []
+      : [writeOperationCommand(cib, primitive, name, operation, values)];
   });
 }
 
 const isEmpty = (values: Values): boolean => Object.keys(values).length === 0;
 
-/** Changes, adds and deletes recurring monitors. */
-function monitorChanges(
+/** Returns the commands that delete, update and add recurring monitors to go from `previous` to `declared`. */
+function planMonitors(
   cib: Cib,
-  found: Primitive,
+  primitive: Primitive,
   declared: OneOrList<Values> | undefined,
   previous: OneOrList<Values> | undefined,
 ): PcsCommand[] {
-  const before = matching(found, "monitor", previous);
-  const current = matching(found, "monitor", declared);
+  const previousMonitors = matchOperations(primitive, "monitor", previous);
+  const declaredMonitors = matchOperations(primitive, "monitor", declared);
   const hasList = isList(declared) || isList(previous);
   if (declared !== undefined && !isList(declared)) {
-    refuseMonitorWithoutRole(found, declared, hasList ? undefined : before[0]);
+    refuseMonitorWithoutRole(
+      primitive,
+      declared,
+      hasList ? undefined : previousMonitors[0],
+    );
     // If the role of a single monitor changes, it is still the same monitor.
-    if (!hasList) current[0] ??= before[0];
+    if (!hasList) declaredMonitors[0] ??= previousMonitors[0];
   }
-  const previousOf = (operation: Operation | undefined): Values | undefined =>
-    operation && entriesOf(previous)[before.indexOf(operation)];
-  const dropped = before.filter(
-    (one): one is Operation => one !== undefined && !current.includes(one),
+  const previousValuesOf = (
+    operation: Operation | undefined,
+  ): Values | undefined =>
+    operation && entriesOf(previous)[previousMonitors.indexOf(operation)];
+  const dropped = previousMonitors.filter(
+    (monitor): monitor is Operation =>
+      monitor !== undefined && !declaredMonitors.includes(monitor),
   );
-  // A monitor that is removed from a list is deleted. If the program declares no monitor at all, they stay.
+  // A monitor that is removed from a list is deleted. If the program declares no monitor at all, the existing monitors
+  // are kept.
   const deleted = dropped.filter(
-    (one) => hasList && declared !== undefined && !one.isForeign,
+    (monitor) => hasList && declared !== undefined && !monitor.isForeign,
   );
 
   const updates = [
     ...entriesOf(declared).flatMap((values, index) => {
-      const operation = current[index];
-      const last = previousOf(operation);
+      const operation = declaredMonitors[index];
+      const previousValues = previousValuesOf(operation);
       return operation
         ? [
             {
               operation,
-              values: changedValues(found, "monitor", operation, values, last),
+              values: changedValues(
+                primitive,
+                "monitor",
+                operation,
+                values,
+                previousValues,
+              ),
             },
           ]
         : [];
@@ -221,66 +247,71 @@ function monitorChanges(
     ...dropped
       .filter((operation) => !deleted.includes(operation))
       .map((operation) => {
-        // It keeps its role, because it would otherwise stop checking the instances in that role.
+        // A monitor that is no longer declared keeps its role, because it would otherwise stop checking the instances
+        // in that role.
         const { role } = operation.attributes;
         const kept: Values = role === undefined ? {} : { role };
         return {
           operation,
           values: changedValues(
-            found,
+            primitive,
             "monitor",
             operation,
             kept,
-            previousOf(operation),
+            previousValuesOf(operation),
           ),
         };
       }),
   ].filter(({ values }) => !isEmpty(values));
   const missing = entriesOf(declared).filter(
     (values, index) =>
-      !current[index] && (isList(declared) || !isEmpty(values)),
+      !declaredMonitors[index] && (isList(declared) || !isEmpty(values)),
   );
 
-  const retimed = updates.filter(({ values }) => "interval" in values);
-  const unchangedIntervals = recurringMonitors(found)
+  const intervalUpdates = updates.filter(({ values }) => "interval" in values);
+  const unchangedIntervals = recurringMonitors(primitive)
     .filter(
-      (one) =>
-        !deleted.includes(one) &&
-        !retimed.some(({ operation }) => operation === one),
+      (monitor) =>
+        !deleted.includes(monitor) &&
+        !intervalUpdates.some(({ operation }) => operation === monitor),
     )
     .map(({ interval }) => interval);
   const newIntervals = [
-    ...retimed.map(({ values }) => values),
+    ...intervalUpdates.map(({ values }) => values),
     ...missing,
   ].flatMap(({ interval }) => interval ?? []);
   for (const interval of newIntervals)
-    refuseSharedInterval(found, interval, unchangedIntervals);
+    refuseSharedInterval(primitive, interval, unchangedIntervals);
   return [
     ...deleted.map(({ id }) =>
       deleteByXPath(`/cib/configuration/resources//op[@id="${id}"]`),
     ),
     ...updates.map(({ operation, values }) =>
-      change(cib, found, "monitor", operation, values),
+      writeOperationCommand(cib, primitive, "monitor", operation, values),
     ),
     ...withIntervals(missing, [...unchangedIntervals, ...newIntervals]).map(
-      (values) => change(cib, found, "monitor", undefined, values),
+      (values) =>
+        writeOperationCommand(cib, primitive, "monitor", undefined, values),
     ),
   ];
 }
 
-/** What to set (a value) and what to take away (an empty value). */
+/**
+ * Returns the attributes to write to one operation. An empty string removes the attribute. A start or stop timeout that
+ * is no longer declared is reset to the agent's default, if that is known.
+ */
 function changedValues(
-  found: Primitive,
+  primitive: Primitive,
   name: string,
   operation: Operation | undefined,
   declared: Values = {},
   previous: Values = {},
 ): Record<string, string> {
   const defaults =
-    agentTimeouts.find(([agent]) => agent.test(found.agent))?.[1] ?? {};
-  const gone = Object.keys(previous)
-    // An operation without an interval is none. What the agent advises for its starts and stops is not known here, and with
-    // Pacemaker's 20 s a slow one would fail.
+    agentTimeouts.find(([agent]) => agent.test(primitive.agent))?.[1] ?? {};
+  const resets = Object.keys(previous)
+    // The interval is never removed, because every operation needs one. A start or stop timeout is kept if the agent's
+    // default is not known here, because a slow agent would fail with Pacemaker's default of 20 s.
     .filter(
       (key) =>
         !(key in declared) &&
@@ -288,54 +319,72 @@ function changedValues(
         (key !== "timeout" || name === "monitor" || name in defaults),
     )
     .map((key) => [key, key === "timeout" ? (defaults[name] ?? "") : ""]);
-  const wanted = [
+  const desired = [
     ...Object.entries(declared),
-    ...(gone as [key: string, value: string][]),
+    ...(resets as [key: string, value: string][]),
   ];
   return Object.fromEntries(
-    wanted.filter(([key, value]) => {
-      const actual = valueOf(operation, key);
+    desired.filter(([key, value]) => {
+      const actual = operationAttribute(operation, key);
       return !sameValue(key, value === "" ? (actual ?? "") : actual, value);
     }),
   );
 }
 
-function change(
+/**
+ * Returns the command that writes attributes to one operation, using pcs if that is safe and XML otherwise.
+ *
+ * @param operation the existing operation, or undefined to add a new one
+ * @param values the attributes to write; an empty string removes the attribute
+ */
+function writeOperationCommand(
   cib: Cib,
-  found: Primitive,
+  primitive: Primitive,
   name: string,
   operation: Operation | undefined,
   values: Values,
 ): PcsCommand {
-  const { id } = found;
-  const words = wordsFor(cib);
-  // Beside others, an operation keeps a timeout of its own: the others' would count otherwise.
-  const whole = Object.fromEntries(
+  const { id } = primitive;
+  const spellForSchema = wordsFor(cib);
+  // When the operation is written as XML, a removed timeout is set to Pacemaker's default instead. Otherwise the
+  // timeout of another operation of the same name would apply.
+  const xmlValues = Object.fromEntries(
     Object.entries(values).map(([key, value]) => [
       key,
       key === "timeout" && value === ""
         ? defaultTimeout
-        : words(key, key === "role" ? (monitorRole(value) ?? value) : value),
+        : spellForSchema(
+            key,
+            key === "role" ? (monitorRole(value) ?? value) : value,
+          ),
     ]),
   );
-  const { [checkLevel]: level, ...attributes } = whole;
-  const own = ownOperation(cib, found, name, operation, values.role);
-  if (own !== undefined)
+  const { [checkLevel]: level, ...attributes } = xmlValues;
+  const newOperationId = idForXmlOperation(
+    cib,
+    primitive,
+    name,
+    operation,
+    values.role,
+  );
+  if (newOperationId !== undefined)
     return addOperation(
       id,
       renderXml({
         name: "op",
         attributes: {
-          ...{ id: own, name },
+          ...{ id: newOperationId, name },
           ...withoutEmpty({
             interval: operation?.interval ?? defaultInterval(name),
             ...operation?.attributes,
             ...attributes,
           }),
         },
-        children: nestedWith(
-          (operation?.nested ?? []).map((one) => copied(cib, one, own)),
-          ...([own, level] as const),
+        children: applyCheckLevel(
+          (operation?.nested ?? []).map((element) =>
+            copyWithNewIds(cib, element, newOperationId),
+          ),
+          ...([newOperationId, level] as const),
         ),
       }),
     );
@@ -344,14 +393,15 @@ function change(
       interval: defaultInterval(name),
       ...withoutEmpty(values),
     });
-  // pcs, which names it after its interval, changes the first of several, and loses what is nested in it. What it does not
-  // name, it takes away. To it, another role is another operation, and its versions have other words for them.
-  const isOnly =
+  // `pcs resource update` is only safe for a simple operation. It derives the id from the interval, changes the first
+  // of several operations with the same name, drops nested elements, and removes attributes that are not repeated. It
+  // also treats a different role as a different operation, and pcs versions spell roles differently.
+  const canUsePcs =
     operation.nested === undefined &&
-    found.template === undefined &&
+    primitive.template === undefined &&
     !("role" in { ...operation.attributes, ...values }) &&
-    found.operations.filter((one) => one.name === name).length === 1;
-  if (!isOnly) return changeByXml(operation, whole);
+    primitive.operations.filter((other) => other.name === name).length === 1;
+  if (!canUsePcs) return updateOperationAsXml(operation, xmlValues);
   const { timeout, ...rest } = operation.attributes;
   return setOperation(
     id,
@@ -365,15 +415,23 @@ function change(
   );
 }
 
-const nestedWith = (
+/** Returns an operation's nested elements with the check level applied, or unchanged if `level` is undefined. */
+const applyCheckLevel = (
   nested: readonly XmlElement[],
-  holder: string,
+  operationId: string,
   level: string | undefined,
 ): readonly XmlElement[] =>
-  level === undefined ? nested : withCheckLevel(nested, holder, level);
+  level === undefined ? nested : withCheckLevel(nested, operationId, level);
 
-/** The same once more, in something else: with ids of its own. */
-function copied(cib: Cib, element: XmlElement, holder: string): XmlElement {
+/**
+ * Returns a deep copy of an element for use in another operation. Each id is replaced by an unused id that starts with
+ * `operationId`.
+ */
+function copyWithNewIds(
+  cib: Cib,
+  element: XmlElement,
+  operationId: string,
+): XmlElement {
   const { attributes, children } = element;
   const { id } = attributes;
   return {
@@ -381,24 +439,28 @@ function copied(cib: Cib, element: XmlElement, holder: string): XmlElement {
     attributes:
       id === undefined
         ? attributes
-        : { ...attributes, id: freeId(cib, `${holder}-${id}`) },
-    children: children.map((one) => copied(cib, one, holder)),
+        : { ...attributes, id: freeId(cib, `${operationId}-${id}`) },
+    children: children.map((child) => copyWithNewIds(cib, child, operationId)),
   };
 }
 
-function changeByXml(
+/**
+ * Returns the cibadmin command that changes an existing operation. The whole element is replaced if an attribute is
+ * removed or the check level changes.
+ */
+function updateOperationAsXml(
   { id, name, interval, attributes, nested = [] }: Operation,
   { [checkLevel]: level, ...values }: Values,
 ): PcsCommand {
   if (level === undefined && !Object.values(values).includes(""))
     return changeOperation(id, values);
-  const all = { id, name, interval, ...attributes, ...values };
+  const mergedAttributes = { id, name, interval, ...attributes, ...values };
   return replaceOperation(
     id,
     renderXml({
       name: "op",
-      attributes: withoutEmpty(all),
-      children: nestedWith(nested, id, level),
+      attributes: withoutEmpty(mergedAttributes),
+      children: applyCheckLevel(nested, id, level),
     }),
   );
 }
@@ -410,43 +472,49 @@ function withoutEmpty(values: Values): Record<string, string> {
 }
 
 /**
- * Returns the id of the operation if it has to be added as XML. That is so for a primitive with a template, which is not to be
- * changed, and for a new operation with a role, because versions of pcs spell roles differently.
+ * Returns the id for a new operation that must be added as XML, or undefined if none is needed. XML is needed to
+ * override or extend the operations of a template, which must not be changed itself. It is also needed for a new
+ * operation with a role, because pcs versions spell roles differently.
  *
- * @throws PacemakerError (conflict) where it is another resource's, since there is no place for one of its own beside those.
+ * @throws PacemakerError (conflict) if the operations belong to another resource (id-ref), because the primitive cannot
+ *   have its own operation next to those
  */
-function ownOperation(
+function idForXmlOperation(
   cib: Cib,
-  found: Primitive,
+  primitive: Primitive,
   name: string,
   operation: Operation | undefined,
   declaredRole: string | undefined,
 ): string | undefined {
-  const isBorrowed = found.source?.element.children.some(
+  const sharesOperations = primitive.source?.element.children.some(
     (part) => part.name === "operations" && "id-ref" in part.attributes,
   );
-  if (isBorrowed || (operation?.isForeign && found.template === undefined))
+  if (
+    sharesOperations ||
+    (operation?.isForeign && primitive.template === undefined)
+  )
     throw new PacemakerError(
       "conflict",
-      `${found.id}: its operations are another resource's (id-ref), and a change of its ${name} would be one of that. ` +
+      `${primitive.id}: its operations are another resource's (id-ref), and a change of its ${name} would be one of that. ` +
         `Give it operations of its own, or change the program to the operations that the cluster has. Nothing was changed.`,
     );
   if (operation && !operation.isForeign) return undefined;
   const role = declaredRole ?? operation?.attributes.role;
   const hasRole = !sameRole(role, "Started");
-  if (found.template === undefined && !hasRole) return undefined;
+  if (primitive.template === undefined && !hasRole) return undefined;
   const suffix = hasRole ? (monitorRole(role) ?? "own").toLowerCase() : "own";
-  return freeId(cib, `${found.id}-${name}-${suffix}`);
+  return freeId(cib, `${primitive.id}-${name}-${suffix}`);
 }
 
-/** The operation of that name that a program declares: of several monitors, that one. */
-export function operationOf(found: Primitive, name: string, role?: string) {
+/** Returns the primitive's operation with this name. For `monitor`, returns the recurring monitor for `role`. */
+export function operationOf(primitive: Primitive, name: string, role?: string) {
   return name === "monitor"
-    ? monitorOf(found, role)
-    : found.operations.find((operation) => operation.name === name);
+    ? monitorOf(primitive, role)
+    : primitive.operations.find((operation) => operation.name === name);
 }
 
-function valueOf(
+/** Returns an attribute of an operation, including `interval` and the nested `OCF_CHECK_LEVEL`. */
+function operationAttribute(
   operation: Operation | undefined,
   key: string,
 ): string | undefined {
@@ -454,7 +522,7 @@ function valueOf(
   return key === "interval" ? operation?.interval : operation?.attributes[key];
 }
 
-/** pcs takes it among an operation's own values, and the configuration has it among what is nested in that. */
+/** pcs accepts this name like any attribute of an operation, but the CIB stores it as a nested instance attribute. */
 export const checkLevel = "OCF_CHECK_LEVEL";
 
 const isCheckLevel = ({ attributes }: XmlElement): boolean =>
@@ -467,49 +535,53 @@ export function checkLevelOf({
     ?.attributes.value;
 }
 
-/** What is nested in an operation, with another check level; with none where that is empty. */
+/** Returns an operation's nested elements with `OCF_CHECK_LEVEL` set to `level`, or removed if `level` is empty. */
 export function withCheckLevel(
   nested: readonly XmlElement[],
-  holder: string,
+  operationId: string,
   level: string,
 ): XmlElement[] {
-  const others = nested.flatMap((set) => {
-    const left = set.children.filter((one) => !isCheckLevel(one));
-    if (left.length === set.children.length) return [set];
-    return left.length > 0 ? [{ ...set, children: left }] : [];
+  const otherSets = nested.flatMap((set) => {
+    const remaining = set.children.filter((pair) => !isCheckLevel(pair));
+    if (remaining.length === set.children.length) return [set];
+    return remaining.length > 0 ? [{ ...set, children: remaining }] : [];
   });
-  if (level === "") return others;
-  const id = `${holder}-${checkLevel}`;
+  if (level === "") return otherSets;
+  const id = `${operationId}-${checkLevel}`;
   const pair = {
     ...{ name: "nvpair", children: [] },
     attributes: { id, name: checkLevel, value: level },
   };
-  const set = { id: `${holder}-check-level` };
+  const set = { id: `${operationId}-check-level` };
   return [
-    ...others,
+    ...otherSets,
     { name: "instance_attributes", attributes: set, children: [pair] },
   ];
 }
 
-/** The declared operations for the state: as declared where they mean the same. */
+/**
+ * Reads the declared operations from the CIB for a refresh. An equivalent value keeps its declared spelling, and
+ * anything missing from the CIB is omitted.
+ */
 export function readOperations(
-  found: Primitive,
-  declared: Readonly<Record<string, OneOrList<Given>>> | undefined,
-): Record<string, Given | Given[]> | undefined {
+  primitive: Primitive,
+  declared: Readonly<Record<string, OneOrList<InputValues>>> | undefined,
+): Record<string, InputValues | InputValues[]> | undefined {
   if (declared === undefined) return undefined;
   return Object.fromEntries(
     Object.entries(declared).flatMap(
-      ([name, given]): [string, Given | Given[]][] => {
-        const operations = matching(found, name, given);
-        if (isList(given)) {
-          const list = given.flatMap((values, index) =>
+      ([name, entries]): [string, InputValues | InputValues[]][] => {
+        const operations = matchOperations(primitive, name, entries);
+        if (isList(entries)) {
+          const list = entries.flatMap((values, index) =>
             operations[index] ? [readOperation(operations[index], values)] : [],
           );
           return list.length > 0 ? [[name, list]] : [];
         }
-        const read = readOperation(operations[0], given);
-        return Object.keys(read).length > 0 || Object.keys(given).length === 0
-          ? [[name, read]]
+        const actualValues = readOperation(operations[0], entries);
+        return Object.keys(actualValues).length > 0 ||
+          Object.keys(entries).length === 0
+          ? [[name, actualValues]]
           : [];
       },
     ),
@@ -518,34 +590,40 @@ export function readOperations(
 
 function readOperation(
   operation: Operation | undefined,
-  declared: Given,
-): Given {
+  declared: InputValues,
+): InputValues {
   return Object.fromEntries(
     Object.entries(declared).flatMap(([key, value]) => {
-      const actual = valueOf(operation, key);
+      const actual = operationAttribute(operation, key);
       if (actual === undefined) return [];
       return [[key, sameValue(key, actual, String(value)) ? value : actual]];
     }),
   );
 }
 
-/** The declared timeouts for the state. */
+/** Reads the declared timeouts from the CIB for a refresh. An equivalent duration keeps its declared spelling. */
 export function readTimeouts(
-  found: Primitive,
+  primitive: Primitive,
   declared: Timeouts | undefined,
 ): Timeouts | undefined {
   if (declared === undefined) return undefined;
   return Object.fromEntries(
     Object.entries(declared).flatMap(([name, value]) => {
-      const actual = valueOf(operationOf(found, name), "timeout");
+      const actual = operationAttribute(
+        operationOf(primitive, name),
+        "timeout",
+      );
       if (actual === undefined) return [];
       return [[name, sameValue("timeout", actual, value) ? value : actual]];
     }),
   );
 }
 
-/** The monitor interval for the state: as declared where it means the same. */
-export function readInterval(found: Primitive, declared: string): string {
-  const actual = monitorOf(found)?.interval ?? "0s";
+/**
+ * Reads the monitor interval from the CIB for a refresh. An equivalent duration keeps its declared spelling. Returns
+ * "0s" if there is no recurring monitor.
+ */
+export function readInterval(primitive: Primitive, declared: string): string {
+  const actual = monitorOf(primitive)?.interval ?? "0s";
   return sameDuration(actual, declared) ? declared : actual;
 }

@@ -1,3 +1,4 @@
+/** Plans the creation and update of a primitive, and reads its attributes back for a refresh. */
 import { PacemakerError } from "../common/errors";
 import type { Cib, Primitive } from "../model/cib";
 import { refuseParent } from "../model/unsupported";
@@ -33,45 +34,46 @@ import { refuseTaken } from "./refusals";
 /** A primitive as a program declares it. */
 export interface Declared {
   readonly id: string;
-  /** The agent as pcs spells it; where several would do, the one to create comes first. */
+  /** The acceptable resource agents, as pcs spells them. A new primitive is created with the first. */
   readonly agents: readonly string[];
   readonly options: Readonly<Record<string, string>>;
-  /** Options that are not declared and must then not be set: inputs of their own that were left out. */
+  /** Options that must not be set in the CIB, because each has a dedicated input that the program omits. */
   readonly absent?: readonly string[];
-  /** Whether their values may be secrets: then no message shows one. */
+  /** Whether option values may be secrets, which messages must not show. */
   readonly hidesOptions?: boolean;
-  /** By name: their attributes, such as `interval` and `timeout`. */
+  /** The attributes of each operation, such as `interval` and `timeout`, by operation name. */
   readonly operations: Operations;
   readonly meta: Readonly<Record<string, string>>;
   readonly utilization?: Readonly<Record<string, string>>;
   readonly group?: string;
-  /** Standing alone: what it waits for before it starts, such as constraints that are still to be made. */
+  /** For a primitive outside a group: the ids of the objects, such as constraints, that must exist before it starts. */
   readonly awaits?: readonly string[];
-  /** The clone of ours that it may be part of. */
+  /** The id of the clone that the program declares for this primitive, if any. */
   readonly clone?: string;
 }
 
-/** What was declared before, as far as it tells what is ours to take away. */
+/** The previous declaration of a primitive. It determines which attributes an update may remove. */
 export interface Previously extends Pick<
   Declared,
   "options" | "meta" | "group" | "clone" | "utilization"
 > {
   readonly operations?: Operations;
-  /** It may have stood in any group. */
+  /** Whether the primitive may be moved out of any group, and not only out of `group`. Set on adoption. */
   readonly anyGroup?: boolean;
-  /** Whether the options that `keptOptions` returns stay as the CIB spells them. */
+  /** Whether the options that `optionsKeepingCibSpelling` returns are left as the CIB spells them. */
   readonly keepsSpellings?: boolean;
 }
 
-/** Nothing was declared before, and what is there shall be changed all the same. */
+/** The previous declaration to pass when adopting a primitive: nothing was declared, but differences are updated. */
 export const takenOver: Previously = { options: {}, meta: {}, anyGroup: true };
 
 /**
- * What is to be done so that the primitive is as declared. Nothing that was never declared is touched.
+ * Returns the commands that create or update the primitive. Attributes that were never declared are not touched.
  *
- * @param previous what was declared before; undefined when the program declares it for the first time, and then one
- *   that exists is taken over only if it is the same
- * @throws PacemakerError (conflict) when the id is taken by something else
+ * @param previous the previous declaration, or undefined if the primitive is newly declared. In that case an existing
+ *   primitive is adopted only if it matches.
+ * @throws PacemakerError (conflict) if the id is in use, an existing primitive differs, or a group member was deleted
+ *   outside Pulumi
  */
 export function planPrimitive(
   cib: Cib,
@@ -79,8 +81,8 @@ export function planPrimitive(
   previous?: Previously,
 ): PcsCommand[] {
   const { id } = declared;
-  const found = cib.primitives.get(id);
-  if (!found) {
+  const existing = cib.primitives.get(id);
+  if (!existing) {
     refuseTaken(cib, id);
     if (declared.group !== undefined && previous?.group === declared.group)
       throw new PacemakerError(
@@ -88,76 +90,94 @@ export function planPrimitive(
         `${id} was deleted by somebody else. Run "pulumi up --refresh": it is made again then, and its group starts it in ` +
           `its place. Nothing was changed.`,
       );
-    refuseUnusableGroup(cib, declared);
-    return creation(declared);
+    assertGroupUsable(cib, declared);
+    return planCreation(declared);
   }
   refuseParent(
-    found,
-    [declared.clone, previous?.clone].filter((one) => one !== undefined),
+    existing,
+    [declared.clone, previous?.clone].filter(
+      (cloneId) => cloneId !== undefined,
+    ),
   );
-  const isAgent = declared.agents.includes(found.agent);
-  const foreign = [
-    ...(isAgent
+  const isSameAgent = declared.agents.includes(existing.agent);
+  const conflicts = [
+    ...(isSameAgent
       ? []
-      : [`its agent is ${found.agent}, declared is ${declared.agents[0]}`]),
-    ...(previous ? [] : differences(found, declared)),
+      : [`its agent is ${existing.agent}, declared is ${declared.agents[0]}`]),
+    ...(previous ? [] : primitiveDifferences(existing, declared)),
   ];
-  if (foreign.length > 0)
+  if (conflicts.length > 0)
     throw new PacemakerError(
       "conflict",
       `${id} exists in the cluster and differs from what is declared:\n` +
-        foreign.map((line) => `- ${line}`).join("\n") +
-        `\nDeclare what the cluster has, ${!previous && (isAgent || isOtherUnit(found, declared)) ? `choose another resourceId, or set adopt to "update" to take it over and change it` : `or choose another resourceId`}. ` +
+        conflicts.map((line) => `- ${line}`).join("\n") +
+        `\nDeclare what the cluster has, ${!previous && (isSameAgent || isUnitChange(existing, declared)) ? `choose another resourceId, or set adopt to "update" to take it over and change it` : `or choose another resourceId`}. ` +
         `Nothing was changed.`,
     );
   return [
-    ...changes(cib, found, declared, previous),
-    ...membership(cib, found, declared, previous),
+    ...planUpdate(cib, existing, declared, previous),
+    ...planMembershipMarks(cib, existing, declared, previous),
   ];
 }
 
-/** Nothing is made, nor stopped for it, that its group could not take: as far as that shows before the group is asked. */
-function refuseUnusableGroup(cib: Cib, { id, group }: Declared): void {
+/**
+ * Throws if the declared group is inside a clone or bundle, or if another element has its id. Checking this early
+ * avoids creating a member, or stopping anything for it, when its group is certain to fail.
+ */
+function assertGroupUsable(cib: Cib, { id, group }: Declared): void {
   if (group === undefined) return;
-  const found = cib.groups.get(group);
-  refuseParent(found);
-  const taken = cib.ids.get(group);
-  if (!found && taken !== undefined)
+  const existingGroup = cib.groups.get(group);
+  refuseParent(existingGroup);
+  const elementWithId = cib.ids.get(group);
+  if (!existingGroup && elementWithId !== undefined)
     throw new PacemakerError(
       "conflict",
-      `${id}: the cluster's configuration uses the id of its group, ${group}, already, for a <${taken}>: choose another id ` +
+      `${id}: the cluster's configuration uses the id of its group, ${group}, already, for a <${elementWithId}>: choose another id ` +
         `for the group. Nothing was changed.`,
     );
 }
 
-/** A unit can be changed where it stands; any other agent is another resource. */
-function isOtherUnit(found: Primitive, declared: Declared): boolean {
+/**
+ * Whether the existing and the declared agents are all systemd units, and the primitive uses no template. Only then can
+ * the agent be changed in place; any other change of agent needs a new resource.
+ */
+function isUnitChange(existing: Primitive, declared: Declared): boolean {
   return (
-    found.template === undefined &&
-    [found.agent, ...declared.agents].every((agent) =>
+    existing.template === undefined &&
+    [existing.agent, ...declared.agents].every((agent) =>
       agent.startsWith("systemd:"),
     )
   );
 }
 
-/** Makes it as it was declared, but alone and stopped: it is there only to go. */
+/**
+ * Returns the commands that recreate a primitive, stopped and outside any group. This is for a resource that is gone
+ * from the CIB but still running, so that it can be stopped and deleted normally.
+ */
 export function planToGo(cib: Cib, declared: Declared): PcsCommand[] {
   refuseTaken(cib, declared.id);
-  return creation({ ...declared, group: declared.id });
+  return planCreation({ ...declared, group: declared.id });
 }
 
-function creation(declared: Declared): PcsCommand[] {
+/**
+ * Returns the commands that create the primitive. A group member, or a primitive that waits for other objects, is
+ * created stopped, with a `pulumi-staged` mark that names what it waits for.
+ */
+function planCreation(declared: Declared): PcsCommand[] {
   const { id, group, awaits = [], utilization = {} } = declared;
-  const starter =
+  const stagedMarkValue =
     group ?? (awaits.length > 0 ? waitingMark(awaits) : undefined);
   return [
-    hidden(
+    withSecretOptions(
       createPrimitive({
         id,
         agent: declared.agents[0]!,
         options: declared.options,
         operations: operationsToCreate(declared.operations),
-        meta: { ...declared.meta, ...(starter ? stagedMeta(starter) : {}) },
+        meta: {
+          ...declared.meta,
+          ...(stagedMarkValue ? stagedMeta(stagedMarkValue) : {}),
+        },
       }),
       declared,
     ),
@@ -165,135 +185,150 @@ function creation(declared: Declared): PcsCommand[] {
   ];
 }
 
-function hidden(
+/** Marks the option values in a command as secrets, if the declaration says that they may be secret. */
+function withSecretOptions(
   command: PcsCommand,
   { hidesOptions, options }: Declared,
 ): PcsCommand {
   return hidesOptions ? withSecrets(command, Object.values(options)) : command;
 }
 
-/** The differences that matter between what is there and what is declared, in words. */
-function differences(found: Primitive, declared: Declared): string[] {
+/** Returns one line of text for each difference that prevents adopting the existing primitive as it is. */
+function primitiveDifferences(
+  existing: Primitive,
+  declared: Declared,
+): string[] {
   return [
-    ...compare(
-      found.options,
+    ...attributeDifferences(
+      existing.options,
       declared.options,
-      (...values) => sameOption(found.agent, ...values),
+      (...values) => sameOption(existing.agent, ...values),
       declared.hidesOptions,
     ),
     ...(declared.absent ?? [])
-      .filter((name) => name in found.options)
-      .map((name) => `its ${name} is ${found.options[name]}, declared is none`),
-    ...operationDifferences(found, declared.operations),
-    ...compare(found.meta, declared.meta, sameValue).map(
+      .filter((name) => name in existing.options)
+      .map(
+        (name) => `its ${name} is ${existing.options[name]}, declared is none`,
+      ),
+    ...operationDifferences(existing, declared.operations),
+    ...attributeDifferences(existing.meta, declared.meta, sameValue).map(
       (line) => `meta: ${line}`,
     ),
-    ...compare(utilizationOf(found), declared.utilization ?? {}, sameText).map(
-      (line) => `utilization: ${line}`,
-    ),
-    ...(found.group === undefined || found.group === declared.group
+    ...attributeDifferences(
+      utilizationOf(existing),
+      declared.utilization ?? {},
+      sameText,
+    ).map((line) => `utilization: ${line}`),
+    ...(existing.group === undefined || existing.group === declared.group
       ? []
       : [
-          `it is a member of the group ${found.group}, declared is ${declared.group ?? "none"}`,
+          `it is a member of the group ${existing.group}, declared is ${declared.group ?? "none"}`,
         ]),
   ];
 }
 
-function compare(
-  found: Readonly<Record<string, string>>,
+function attributeDifferences(
+  existing: Readonly<Record<string, string>>,
   declared: Readonly<Record<string, string>>,
   isSame: Comparison,
   hidesValues = false,
 ): string[] {
   return Object.entries(declared)
-    .filter(([name, value]) => !isSame(name, found[name], value))
+    .filter(([name, value]) => !isSame(name, existing[name], value))
     .map(([name, value]) => {
-      const actual = found[name];
+      const actual = existing[name];
       if (!hidesValues)
         return `its ${name} is ${actual ?? "not set"}, declared is ${value}`;
       return `its ${name} is ${actual === undefined ? "not set" : "another one than declared"}`;
     });
 }
 
-/** Returns the names of the options that the program has not changed, and that the CIB only spells differently. */
+/**
+ * Returns the names of the options that the program has not changed, and that the CIB only spells differently, such as
+ * "false" for "no".
+ */
 export function keptOptions(
-  found: Primitive,
+  existing: Primitive,
   declared: Readonly<Record<string, string>>,
   previous: Readonly<Record<string, string>>,
 ): string[] {
-  return respelledOptions(found, declared).filter(
+  return respelledOptions(existing, declared).filter(
     (name) => previous[name] === declared[name],
   );
 }
 
-function changes(
+/**
+ * Returns the commands that update the options, operations, meta attributes and utilization of an existing primitive.
+ */
+function planUpdate(
   cib: Cib,
-  found: Primitive,
+  existing: Primitive,
   declared: Declared,
   previous: Previously | undefined,
 ): PcsCommand[] {
-  const kept = previous?.keepsSpellings
-    ? keptOptions(found, declared.options, previous.options)
+  const keptSpellings = previous?.keepsSpellings
+    ? keptOptions(existing, declared.options, previous.options)
     : [];
   const options = {
     ...assign(
-      found.options,
+      existing.options,
       declared.options,
       previous?.options,
       (name, actual, value) =>
-        kept.includes(name) || sameOption(found.agent, name, actual, value),
+        keptSpellings.includes(name) ||
+        sameOption(existing.agent, name, actual, value),
     ),
     ...Object.fromEntries(
       (declared.absent ?? [])
-        .filter((name) => name in found.options)
+        .filter((name) => name in existing.options)
         .map((name) => [name, ""]),
     ),
   };
-  const meta = assign(found.meta, declared.meta, previous?.meta);
+  const meta = assign(existing.meta, declared.meta, previous?.meta);
   const utilization = assign(
-    utilizationOf(found),
+    utilizationOf(existing),
     declared.utilization ?? {},
     previous?.utilization,
     sameText,
   );
-  // What its template says cannot be taken away in it.
-  const own = utilizationIn(found.source?.element);
+  // A utilization value that is inherited from a template cannot be removed from the primitive.
+  const ownUtilization = readUtilization(existing.source?.element);
   return [
-    ...setAttributes(cib, found, "instance_attributes", options).map(
-      (command) => hidden(command, declared),
+    ...setAttributes(cib, existing, "instance_attributes", options).map(
+      (command) => withSecretOptions(command, declared),
     ),
-    // pcs looks at the options again, whatever it changes.
+    // pcs validates the options on every update, so these commands could print secret options too.
     ...[
       ...operationChanges(
         cib,
-        found,
+        existing,
         declared.operations,
         previous?.operations,
       ),
-      ...setAttributes(cib, found, "meta_attributes", meta),
+      ...setAttributes(cib, existing, "meta_attributes", meta),
     ].map((command) =>
       declared.hidesOptions ? withSecrets(command, []) : command,
     ),
     ...setUtilization(
-      found.id,
+      existing.id,
       Object.fromEntries(
         Object.entries(utilization).filter(
-          ([name, value]) => value !== "" || name in own,
+          ([name, value]) => value !== "" || name in ownUtilization,
         ),
       ),
     ),
   ];
 }
 
-/** What it takes of a node's capacity, whether it says so itself or its template does. */
+/** Returns the primitive's utilization, including values that it inherits from its template. */
 export function utilizationOf({ source }: Primitive): Record<string, string> {
   return {
-    ...utilizationIn(source?.template),
-    ...utilizationIn(source?.element),
+    ...readUtilization(source?.template),
+    ...readUtilization(source?.element),
   };
 }
 
-function utilizationIn(
+function readUtilization(
   element: XmlElement | undefined,
 ): Record<string, string> {
   return Object.fromEntries(
@@ -304,73 +339,85 @@ function utilizationIn(
 }
 
 /**
- * What a changed `group` asks of the member itself. It stays where it is until its group lets it go or its new group takes
- * it over, so that it moves in order with the others, and wherever it is then, it starts there.
+ * Returns the commands that update the primitive's marks for its declared `group`. If the group has changed, the
+ * primitive only gets the `pulumi-moves-to` mark. The old group releases it or the new group takes it later, so that it
+ * moves in order with the other members. If the group is unchanged, leftover marks are cleared, which starts a resource
+ * that no longer needs to wait.
  */
-function membership(
+function planMembershipMarks(
   cib: Cib,
-  found: Primitive,
+  existing: Primitive,
   declared: Declared,
   previous: Previously | undefined,
 ): PcsCommand[] {
   const { id, group, awaits = [] } = declared;
-  const marked = found.meta[movingMark];
-  if (found.group === group) {
-    const staged = new Set([
-      // What was stopped to be changed, and left so by a run that was interrupted.
+  const currentMoveTarget = existing.meta[movingMark];
+  if (existing.group === group) {
+    const idsToStart = new Set([
+      // Resources that were stopped for a change of this primitive, and that an interrupted run left stopped.
       ...waitingFor(cib, id),
-      ...(group === undefined && isStaged(found) && awaits.length === 0
+      ...(group === undefined && isStaged(existing) && awaits.length === 0
         ? [id]
         : []),
     ]);
-    // What its group has let go waits on, for what the program puts on it.
-    const mark = waitingMark(awaits);
-    const waitsOn =
+    // A primitive that has left its group stays stopped until the constraints or the clone declared for it exist.
+    const stagedMarkValue = waitingMark(awaits);
+    const needsNewStagedMark =
       group === undefined &&
-      isStaged(found) &&
-      !staged.has(id) &&
-      found.meta[stagedMark] !== mark;
+      isStaged(existing) &&
+      !idsToStart.has(id) &&
+      existing.meta[stagedMark] !== stagedMarkValue;
     return [
-      ...unstage([...staged]),
-      ...(waitsOn ? [setMarks(cib, found, { [stagedMark]: mark })] : []),
-      ...(marked !== undefined && !staged.has(id)
+      ...unstage([...idsToStart]),
+      ...(needsNewStagedMark
+        ? [setMarks(cib, existing, { [stagedMark]: stagedMarkValue })]
+        : []),
+      ...(currentMoveTarget !== undefined && !idsToStart.has(id)
         ? [clearMeta([id], [movingMark])]
         : []),
     ];
   }
-  const place = group ?? id;
-  const moves =
-    found.group !== undefined &&
-    marked !== place &&
-    (found.group === previous?.group ||
+  const moveTarget = group ?? id;
+  const needsMoveMark =
+    existing.group !== undefined &&
+    currentMoveTarget !== moveTarget &&
+    (existing.group === previous?.group ||
       (previous?.anyGroup === true && group !== undefined));
-  return moves ? [setMarks(cib, found, { [movingMark]: place })] : [];
+  return needsMoveMark
+    ? [setMarks(cib, existing, { [movingMark]: moveTarget })]
+    : [];
 }
 
-/** What to set (a value) and what to take away (an empty value): only what is, or was, declared. */
+/**
+ * Returns the attributes to write: each declared value that differs, and an empty string (meaning "remove") for each
+ * name that is still set but no longer declared. Names that were never declared are not included.
+ */
 export function assign(
-  found: Readonly<Record<string, string>>,
+  existing: Readonly<Record<string, string>>,
   declared: Readonly<Record<string, string>>,
   previous: Readonly<Record<string, string>> = {},
   isSame: Comparison = sameValue,
 ): Record<string, string> {
-  const values: Record<string, string> = {};
+  const changes: Record<string, string> = {};
   for (const [name, value] of Object.entries(declared))
-    if (!isSame(name, found[name], value)) values[name] = value;
+    if (!isSame(name, existing[name], value)) changes[name] = value;
   for (const name of Object.keys(previous))
-    if (!(name in declared) && name in found) values[name] = "";
-  return values;
+    if (!(name in declared) && name in existing) changes[name] = "";
+  return changes;
 }
 
-/** The declared part of what is there, for the state: `found` where it differs in meaning, else as it was spelled. */
+/**
+ * Returns the actual value of each declared attribute for a refresh. An equivalent value keeps its declared spelling,
+ * and an attribute that is not set is omitted.
+ */
 export function readAttributes(
-  found: Readonly<Record<string, string>>,
+  existing: Readonly<Record<string, string>>,
   declared: Readonly<Record<string, string | number | boolean>> | undefined,
   isSame: Comparison = sameValue,
 ): Record<string, string | number | boolean> | undefined {
   if (declared === undefined) return undefined;
   const entries = Object.entries(declared).flatMap(([name, value]) => {
-    const actual = found[name];
+    const actual = existing[name];
     if (actual === undefined) return [];
     return [
       [name, isSame(name, actual, String(value)) ? value : actual] as const,
@@ -379,15 +426,20 @@ export function readAttributes(
   return Object.fromEntries(entries);
 }
 
-/** For the state, where what stands alone waits: whatever it waited for may not be declared any more. */
+/**
+ * Returns `incomplete` for the state if a primitive outside a group is still held stopped. The next update then checks
+ * it again, because the object that it waits for may no longer be declared.
+ */
 export function waiting(
-  found: Primitive,
+  primitive: Primitive,
   group: string | undefined,
 ): { incomplete?: true } {
-  return group === undefined && isStaged(found) ? { incomplete: true } : {};
+  return group === undefined && isStaged(primitive) ? { incomplete: true } : {};
 }
 
-/** For the state, where the resource was left in the middle of a change: the next update goes on with it. */
-export function unfinished(found: Primitive): { incomplete?: true } {
-  return isUnfinished(found) ? { incomplete: true } : {};
+/**
+ * Returns `incomplete` for the state if a change of the primitive was interrupted, so that the next update resumes it.
+ */
+export function unfinished(primitive: Primitive): { incomplete?: true } {
+  return isUnfinished(primitive) ? { incomplete: true } : {};
 }

@@ -1,27 +1,28 @@
-/** What forbids an object of any kind to be made, or to be taken over. */
+/** Conflict checks that the plans of several resource types share. */
 import { PacemakerError } from "../common/errors";
 import type { Cib } from "../model/cib";
 
 /**
- * For what is not there: ids are unique in a configuration, whatever they are of.
+ * Checks the id of an object that is about to be created. An id must be unique in the whole CIB, across all element
+ * types.
  *
- * @throws PacemakerError (conflict) where something else has it.
+ * @throws PacemakerError (conflict) if another element has the id
  */
 export function refuseTaken(cib: Cib, id: string): void {
-  const taken = cib.ids.get(id);
-  if (taken === undefined) return;
+  const elementName = cib.ids.get(id);
+  if (elementName === undefined) return;
   throw new PacemakerError(
     "conflict",
-    `${id}: the cluster's configuration uses this id already, for a <${taken}>. Choose another resourceId. ` +
+    `${id}: the cluster's configuration uses this id already, for a <${elementName}>. Choose another resourceId. ` +
       `Nothing was changed.`,
   );
 }
 
 /**
- * For what somebody else has made: it is taken over as it is declared, or where that is asked for.
+ * Checks that an object which already exists in the CIB can be adopted, which requires that it matches the declaration.
  *
- * @param differences in words, one a line; none where it is as declared
- * @throws PacemakerError (conflict) with the differences.
+ * @param differences one line of text for each difference; empty if the object matches
+ * @throws PacemakerError (conflict) that lists the differences, if there are any
  */
 export function refuseDifferent(
   id: string,

@@ -1,3 +1,4 @@
+/** Plans the creation, update and deletion of a level of the fencing topology. */
 import { PacemakerError } from "../common/errors";
 import type { Cib } from "../model/cib";
 import { nodeNames } from "../model/nodeNames";
@@ -20,7 +21,7 @@ export interface DeclaredLevel {
   readonly devices: readonly string[];
 }
 
-/** A level as the configuration has it. */
+/** A level of the fencing topology as read from the CIB. */
 export interface Level extends DeclaredLevel {
   readonly id: string;
 }
@@ -46,68 +47,81 @@ function readLevel({ attributes }: XmlElement): Level {
               value: attributes["target-value"] ?? "",
             },
     level: Number(attributes.index),
-    devices: (attributes.devices ?? "").split(",").filter((one) => one !== ""),
+    devices: (attributes.devices ?? "")
+      .split(",")
+      .filter((device) => device !== ""),
   };
 }
 
-const textOf = (target: FencingTarget): string =>
+const formatTarget = (target: FencingTarget): string =>
   "node" in target
     ? target.node
     : "pattern" in target
       ? `the nodes that match ${target.pattern}`
       : `the nodes with ${target.attribute}=${target.value}`;
 
-const isSameLevel = (one: DeclaredLevel, other: DeclaredLevel): boolean =>
-  one.level === other.level && textOf(one.target) === textOf(other.target);
+/** Whether two levels have the same number and target. Their ids and devices are not compared. */
+const isSameLevel = (left: DeclaredLevel, right: DeclaredLevel): boolean =>
+  left.level === right.level &&
+  formatTarget(left.target) === formatTarget(right.target);
 
-/** The level of that number that the configuration has for the same nodes. */
+/** Returns the level in the CIB that has the same number and target as the declared one, regardless of its id. */
 export const levelLike = (
   cib: Cib,
   declared: DeclaredLevel,
-): Level | undefined => levelsIn(cib).find((one) => isSameLevel(one, declared));
+): Level | undefined =>
+  levelsIn(cib).find((level) => isSameLevel(level, declared));
 
 /**
- * What is to be done so that the level is as declared.
+ * Returns the commands that create or update the fencing level.
  *
- * @param previous what was declared before; undefined when the program declares it for the first time
- * @param adopts whether a level that is there and has other devices is changed then
- * @param isComing whether the program itself will make a device or a node that is not there
- * @param goesOn whether another resource of the program declares by now what this one did before: it is that one's
- * @throws PacemakerError (conflict) when somebody else has made such a level, or a node or a device is missing.
+ * @param previous the previous declaration, or undefined if the level is newly declared
+ * @param adopts whether an existing level that this resource does not manage may be updated if it has different devices
+ * @param willBeCreated returns whether the program itself will create a device or node that does not exist yet
+ * @param isPreviousHandedOver whether another resource of the program now declares the previous number and target, so
+ *   that the previous level must not be deleted or overwritten
+ * @throws PacemakerError (conflict) if the level already exists with different devices and is not adopted, or if a node
+ *   or device is missing
  */
 export function planLevel(
   cib: Cib,
   declared: DeclaredLevel,
   previous: DeclaredLevel | undefined,
   adopts: boolean,
-  isComing: (name: string) => boolean,
-  goesOn = false,
+  willBeCreated: (name: string) => boolean,
+  isPreviousHandedOver = false,
 ): PcsCommand[] {
   const { id, target, level, devices } = declared;
-  refuseMissing(cib, declared, isComing);
-  const found = levelLike(cib, declared);
-  // An id that was never declared before may be that of somebody else's level.
-  const isOurs =
-    found !== undefined &&
+  assertNodeAndDevicesExist(cib, declared, willBeCreated);
+  const existing = levelLike(cib, declared);
+  // A matching id only shows ownership if there is a previous declaration. Otherwise the level may have been created
+  // outside Pulumi.
+  const isManaged =
+    existing !== undefined &&
     previous !== undefined &&
-    (found.id === id || isSameLevel(previous, declared));
-  const gone = goesOn ? [] : removeOther(cib, declared, previous);
-  if (found?.devices.join() === devices.join()) return gone;
-  if (found && !isOurs && !adopts)
+    (existing.id === id || isSameLevel(previous, declared));
+  const deletions = isPreviousHandedOver
+    ? []
+    : planPreviousLevelDeletion(cib, declared, previous);
+  if (existing?.devices.join() === devices.join()) return deletions;
+  if (existing && !isManaged && !adopts)
     throw new PacemakerError(
       "conflict",
-      `${id}: level ${level} of ${textOf(target)} exists in the cluster and differs from what is declared:\n` +
-        `- its devices are ${found.devices.join(", ")}, declared are ${devices.join(", ")}\n` +
+      `${id}: level ${level} of ${formatTarget(target)} exists in the cluster and differs from what is declared:\n` +
+        `- its devices are ${existing.devices.join(", ")}, declared are ${devices.join(", ")}\n` +
         `Declare what the cluster has, or set adopt to "update" to take it over and change it. Nothing was changed.`,
     );
-  const isChanged = previous && levelsIn(cib).some((one) => one.id === id);
-  if (!found && !isChanged) refuseTaken(cib, id);
-  const own = goesOn ? freeId(cib, id) : id;
-  return [...gone, writeFencingLevel(found?.id ?? own, target, level, devices)];
+  const isUpdate = previous && levelsIn(cib).some((other) => other.id === id);
+  if (!existing && !isUpdate) refuseTaken(cib, id);
+  const newLevelId = isPreviousHandedOver ? freeId(cib, id) : id;
+  return [
+    ...deletions,
+    writeFencingLevel(existing?.id ?? newLevelId, target, level, devices),
+  ];
 }
 
-/** What was declared before under another target or as another level goes. */
-function removeOther(
+/** Returns the commands that delete the previously declared level, if its target or number has changed. */
+function planPreviousLevelDeletion(
   cib: Cib,
   declared: DeclaredLevel,
   previous: DeclaredLevel | undefined,
@@ -117,26 +131,28 @@ function removeOther(
     : [];
 }
 
+/** Returns the commands that delete every level with the declared number and target, regardless of its id. */
 export function removeLevel(cib: Cib, declared: DeclaredLevel): PcsCommand[] {
   return levelsIn(cib)
-    .filter((one) => isSameLevel(one, declared))
+    .filter((level) => isSameLevel(level, declared))
     .map(({ id }) =>
       deleteByXPath(`//fencing-topology/fencing-level[@id="${id}"]`),
     );
 }
 
-function refuseMissing(
+/** Throws a conflict error if the target node or a fencing device neither exists nor will be created by the program. */
+function assertNodeAndDevicesExist(
   cib: Cib,
   declared: DeclaredLevel,
-  isComing: (name: string) => boolean,
+  willBeCreated: (name: string) => boolean,
 ): void {
   const { id, target, devices } = declared;
   const nodes = nodeNames(cib);
-  // A level that is there already can outlive its node.
+  // A level that already exists may still name a node that has been removed from the cluster.
   if (
     "node" in target &&
     !nodes.includes(target.node) &&
-    !isComing(target.node) &&
+    !willBeCreated(target.node) &&
     !levelLike(cib, declared)
   )
     throw new PacemakerError(
@@ -146,7 +162,7 @@ function refuseMissing(
   const missing = devices.filter(
     (device) =>
       !cib.primitives.get(device)?.agent.startsWith("stonith:") &&
-      !isComing(device),
+      !willBeCreated(device),
   );
   if (missing.length > 0)
     throw new PacemakerError(

@@ -1,3 +1,4 @@
+/** Plans the creation, update and deletion of a tag. */
 import { PacemakerError } from "../common/errors";
 import type { Cib } from "../model/cib";
 import { indexBy, type Lookup } from "../model/lookup";
@@ -9,19 +10,21 @@ import { refuseDifferent, refuseTaken } from "./refusals";
 /** A tag as a program declares it. */
 export interface DeclaredTag {
   readonly id: string;
-  /** The resources that it names. */
+  /** The ids of the tagged resources. */
   readonly resources: readonly string[];
 }
 
-/** What can have a tag: pcs refuses tags of anything else. */
-const taggable = ["primitive", "group", "clone", "master", "bundle"];
+/** The CIB elements that can be tagged. pcs rejects all others. */
+const taggableElements = ["primitive", "group", "clone", "master", "bundle"];
 
-/** The ids that a tag names; undefined where there is no such tag. */
+/** Returns the ids of the resources in a tag, or undefined if the tag does not exist. */
 export function tagIn(cib: Cib, id: string): readonly string[] | undefined {
-  const [found] = cib.memo(indexTags, configurationOf(cib))([id]);
+  const [element] = cib.memo(indexTags, configurationOf(cib))([id]);
   return (
-    found &&
-    children(found, "obj_ref").flatMap(({ attributes }) => attributes.id ?? [])
+    element &&
+    children(element, "obj_ref").flatMap(
+      ({ attributes }) => attributes.id ?? [],
+    )
   );
 }
 
@@ -32,18 +35,18 @@ function indexTags(configuration: XmlElement): Lookup<XmlElement> {
   );
 }
 
-/** The resources of a tag that the configuration does not hold. */
+/** Returns the declared resources of a tag that are not in the CIB. */
 export function missingForTag(cib: Cib, { resources }: DeclaredTag): string[] {
-  return resources.filter((one) => !cib.ids.has(one));
+  return resources.filter((resource) => !cib.ids.has(resource));
 }
 
 /**
- * What is to be done so that the tag names what is declared. What others have added to it stays.
+ * Returns the commands that create or update the tag. Resources that were added to it outside Pulumi are kept.
  *
- * @param previous what was declared before; undefined when the program declares it for the first time
- * @param adopts whether a tag that is there, and does not name all of it, is changed then
- * @throws PacemakerError (conflict) when the id is taken by something else, a tag that is there differs, or something named
- *   is no resource or is missing.
+ * @param previous the previous declaration, or undefined if the tag is newly declared
+ * @param adopts whether a newly declared tag may be updated if it already exists and lacks some declared resources
+ * @throws PacemakerError (conflict) if the id is in use, an existing tag differs, or a declared resource is missing or
+ *   cannot be tagged
  */
 export function planTag(
   cib: Cib,
@@ -52,30 +55,34 @@ export function planTag(
   adopts: boolean,
 ): PcsCommand[] {
   const { id, resources } = declared;
-  refuse(cib, declared);
-  const found = tagIn(cib, id);
-  const named = new Set(found);
-  const lacking = resources.filter((one) => !named.has(one));
-  if (found && !previous && !adopts && lacking.length > 0)
+  assertNoTagConflict(cib, declared);
+  const existing = tagIn(cib, id);
+  const existingIds = new Set(existing);
+  const toAdd = resources.filter((resource) => !existingIds.has(resource));
+  if (existing && !previous && !adopts && toAdd.length > 0)
     refuseDifferent(id, [
-      `it names ${found.join(", ")}, declared is ${resources.join(", ")}`,
+      `it names ${existing.join(", ")}, declared is ${resources.join(", ")}`,
     ]);
-  // In preview, nothing of what it is to name may be there yet: a tag that names nothing is not legal.
-  const leaving = (
+  // In a preview, `resources` is empty if none of them exists yet. Remove nothing then, because an empty tag is
+  // invalid.
+  const toRemove = (
     resources.length > 0 ? (previous?.resources ?? []) : []
-  ).filter((one) => found?.includes(one) && !resources.includes(one));
+  ).filter(
+    (resource) => existing?.includes(resource) && !resources.includes(resource),
+  );
   return [
-    // First what comes: a tag that names nothing is not legal.
-    ...(lacking.length > 0 ? [writeTag(id, lacking)] : []),
-    ...leaving.map((one) => leaveTag(id, one)),
+    // Add before removing, because an empty tag is invalid.
+    ...(toAdd.length > 0 ? [writeTag(id, toAdd)] : []),
+    ...toRemove.map((resource) => untagCommand(id, resource)),
   ];
 }
 
 /**
- * Takes out what was declared, and the tag itself when nothing else stands in it. Where it stays, `kept` is what it still names,
- * and `named` who holds of less without what was taken out.
+ * Plans removing the declared resources from the tag, and deleting the tag if it has no others. If the tag remains,
+ * `kept` lists its remaining resources, and `named` describes the objects, such as constraints, that refer to the tag
+ * and now apply to fewer resources.
  *
- * @throws PacemakerError (conflict) when a constraint names the tag that goes.
+ * @throws PacemakerError (conflict) if the tag would be deleted while a constraint or another object refers to it
  */
 export function removeTag(
   cib: Cib,
@@ -85,15 +92,21 @@ export function removeTag(
   kept: readonly string[];
   named: readonly string[];
 } {
-  const found = tagIn(cib, id);
-  if (!found) return { commands: [], kept: [], named: [] };
+  const existing = tagIn(cib, id);
+  if (!existing) return { commands: [], kept: [], named: [] };
   const named = cib.references
-    .filter((one) => one.resources.includes(id))
-    .map((one) => `the ${one.kind} ${one.id}`);
-  const kept = found.filter((one) => !resources.includes(one));
+    .filter((reference) => reference.resources.includes(id))
+    .map((reference) => `the ${reference.kind} ${reference.id}`);
+  const kept = existing.filter((resource) => !resources.includes(resource));
   if (kept.length > 0) {
-    const ours = found.filter((one) => resources.includes(one));
-    return { commands: ours.map((one) => leaveTag(id, one)), kept, named };
+    const toRemove = existing.filter((resource) =>
+      resources.includes(resource),
+    );
+    return {
+      commands: toRemove.map((resource) => untagCommand(id, resource)),
+      kept,
+      named,
+    };
   }
   if (named.length > 0)
     throw new PacemakerError(
@@ -108,10 +121,14 @@ export function removeTag(
   };
 }
 
-const leaveTag = (tag: string, resource: string): PcsCommand =>
+const untagCommand = (tag: string, resource: string): PcsCommand =>
   deleteByXPath(`//tags/tag[@id="${tag}"]/obj_ref[@id="${resource}"]`);
 
-function refuse(cib: Cib, declared: DeclaredTag): void {
+/**
+ * Throws a conflict error if another element has the tag's id, or if a declared resource is missing or cannot be
+ * tagged.
+ */
+function assertNoTagConflict(cib: Cib, declared: DeclaredTag): void {
   const { id, resources } = declared;
   if (tagIn(cib, id) === undefined) refuseTaken(cib, id);
   const missing = missingForTag(cib, declared);
@@ -121,13 +138,13 @@ function refuse(cib: Cib, declared: DeclaredTag): void {
       `${id}: ${missing.join(", ")} is not in the cluster's configuration. Give the resources themselves (resources: [spool]), ` +
         `so that they are created before it, or fix the id. Nothing was changed.`,
     );
-  const others = resources.filter(
-    (one) => !taggable.includes(cib.ids.get(one) ?? ""),
+  const untaggable = resources.filter(
+    (resource) => !taggableElements.includes(cib.ids.get(resource) ?? ""),
   );
-  if (others.length > 0)
+  if (untaggable.length > 0)
     throw new PacemakerError(
       "conflict",
-      `${id}: ${others.map((one) => `${one} is a <${cib.ids.get(one)}>`).join(", ")}: only resources, groups, clones and ` +
+      `${id}: ${untaggable.map((resource) => `${resource} is a <${cib.ids.get(resource)}>`).join(", ")}: only resources, groups, clones and ` +
         `bundles can have a tag. Nothing was changed.`,
     );
 }

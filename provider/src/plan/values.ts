@@ -1,100 +1,113 @@
-/** Names and values of ours among others' in one place: what is declared is set, and what was before comes back. */
+/**
+ * Plans changes to name/value pairs that the program shares with other owners, such as cluster properties and node
+ * attributes. Declared values are set, and the original value is restored when a name is no longer declared.
+ */
 import { PacemakerError } from "../common/errors";
 import { sameValue } from "../model/values";
 
 type Values = Readonly<Record<string, string>>;
 
-/** What is ours there. */
+/** The name/value pairs that a Pulumi resource manages, as recorded in its state. */
 export interface Owned {
-  /** As they were declared last. */
+  /** The values that the program last declared. */
   readonly values: Values;
-  /** What stood there before; a name that is missing here was not set. */
+  /** The original values from before the program declared them. A name that is missing here was not set. */
   readonly before: Values;
 }
 
 export const nothingOwned: Owned = { values: {}, before: {} };
 
+/** The name/value pairs that a program declares, and how to compare them with those in the CIB. */
 export interface DeclaredValues {
-  /** What a person knows it by, for errors. */
+  /** The name of the Pulumi resource, for error messages. */
   readonly what: string;
   readonly values: Values;
-  /** Whether values that somebody else has set are changed. */
+  /** Whether a value that an operator or another tool has set may be overwritten (`adopt: "update"`). */
   readonly adopts: boolean;
-  /** What a name that nobody has set amounts to. */
+  /** The effective value of each name that is not set in the CIB. */
   readonly unset?: Values;
-  /** Whether values are compared as texts, as rules do: but for those in `unset`, "1" is not "true" then. */
-  readonly isText?: boolean;
-  /** The names whose values no message may show. */
+  /**
+   * Whether values are compared as plain text, as Pacemaker's rules do, so that "1" differs from "true". Names that
+   * have an entry in `unset` are still compared by meaning.
+   */
+  readonly comparesAsText?: boolean;
+  /** Returns whether the value of this name is a secret, which messages must not show. */
   readonly isSecret?: (name: string) => boolean;
 }
 
-/** What is to be done, and what is known afterwards. */
+/** The changes to make to name/value pairs, and the original values to record in the state. */
 export interface ValueChanges {
-  /** What to set (a value) and what to take away (an empty value). */
+  /** The values to write, by name. An empty string removes the name. */
   readonly changes: Values;
+  /** The original value of each declared name, to be restored when the name is no longer declared. */
   readonly before: Values;
-  /** The names that are no longer declared, and that somebody else has changed since: they stay. */
+  /** The names that are no longer declared, but are not restored because their values were changed outside Pulumi. */
   readonly left: readonly string[];
 }
 
 /**
- * Compares what is there with what is declared. Names that were never declared are not touched.
+ * Returns the changes that set the declared values and restore the original values of names that are no longer
+ * declared. Names that were never declared are not touched.
  *
- * @param elsewhere the names that another resource of the program declares: they are not taken away
- * @throws PacemakerError (conflict) where a name that is declared for the first time has another value.
+ * @param configured the values that are set in the CIB
+ * @param declaredElsewhere the names that another resource of the program declares, which are not removed or restored
+ * @throws PacemakerError (conflict) if a newly declared name already has a different value, and `adopts` is false
  */
 export function assignOwned(
-  given: Values,
+  configured: Values,
   declared: DeclaredValues,
   owned: Owned = nothingOwned,
-  elsewhere: ReadonlySet<string> = new Set(),
+  declaredElsewhere: ReadonlySet<string> = new Set(),
 ): ValueChanges {
-  const found: Values = { ...declared.unset, ...given };
+  const effective: Values = { ...declared.unset, ...configured };
   const isSame = (name: string, value: string): boolean =>
-    declared.isText && !(name in (declared.unset ?? {}))
-      ? found[name] === value
-      : sameValue(name, found[name], value);
+    declared.comparesAsText && !(name in (declared.unset ?? {}))
+      ? effective[name] === value
+      : sameValue(name, effective[name], value);
   const isOwned = (name: string) =>
     name in owned.values || name in owned.before;
   const entries = Object.entries(declared.values);
   const different = entries.filter(([name, value]) => !isSame(name, value));
-  const foreign = different.filter(
-    ([name]) => name in given && !isOwned(name) && !declared.adopts,
+  const conflicting = different.filter(
+    ([name]) => name in configured && !isOwned(name) && !declared.adopts,
   );
-  if (foreign.length > 0)
+  if (conflicting.length > 0)
     throw new PacemakerError(
       "conflict",
       `${declared.what}: the cluster has other values than are declared:\n` +
-        foreign
+        conflicting
           .map(([name, value]) =>
             declared.isSecret?.(name)
               ? `- ${name} is another one\n`
-              : `- ${name} is ${found[name]}, declared is ${value}\n`,
+              : `- ${name} is ${effective[name]}, declared is ${value}\n`,
           )
           .join("") +
         `Change the program to the values that the cluster has, or set adopt to "update" to change the cluster; a delete then brings ` +
         `the old values back. Nothing was changed.`,
     );
-  const gone = [
+  const noLongerDeclared = [
     ...new Set([...Object.keys(owned.values), ...Object.keys(owned.before)]),
-  ].filter((name) => !(name in declared.values) && !elsewhere.has(name));
-  const isOurs = (name: string) =>
-    !(name in found) ||
+  ].filter(
+    (name) => !(name in declared.values) && !declaredElsewhere.has(name),
+  );
+  const canRestore = (name: string) =>
+    !(name in effective) ||
     !(name in owned.values) ||
     isSame(name, owned.values[name]!);
-  const restored = gone.filter(isOurs).flatMap((name) => {
+  const restored = noLongerDeclared.filter(canRestore).flatMap((name) => {
     const value = owned.before[name];
-    if (value === undefined) return name in found ? [[name, ""] as const] : [];
-    return found[name] === value ? [] : [[name, value] as const];
+    if (value === undefined)
+      return name in effective ? [[name, ""] as const] : [];
+    return effective[name] === value ? [] : [[name, value] as const];
   });
   return {
     changes: Object.fromEntries([...different, ...restored]),
     before: Object.fromEntries(
       entries.flatMap(([name]) => {
-        const value = isOwned(name) ? owned.before[name] : found[name];
+        const value = isOwned(name) ? owned.before[name] : effective[name];
         return value === undefined ? [] : [[name, value]];
       }),
     ),
-    left: gone.filter((name) => !isOurs(name)),
+    left: noLongerDeclared.filter((name) => !canRestore(name)),
   };
 }
