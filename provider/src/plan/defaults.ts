@@ -167,7 +167,8 @@ function hasScore({ element }: SettingSet, score: string): boolean {
 
 /**
  * Whether the set already has the declared rule. pcs may spell a rule differently than the program does, so an
- * unchanged declaration also matches if the CIB still has the spelling that was recorded after the last update.
+ * unchanged declaration also matches if the CIB still has the spelling recorded after the last update, or if none was
+ * recorded.
  */
 function isSameRule(
   existing: SettingSet,
