@@ -22,7 +22,7 @@ export interface Node {
 /**
  * What every ssh server must look like through this layer.
  *
- * @param reads whether all commands are given as ones that only read
+ * @param reads whether every command is marked as read-only, and runs in a read session
  */
 export function contract(
   name: string,
@@ -36,6 +36,7 @@ export function contract(
       ready: 10_000,
       guard: 5_000,
     });
+    if (reads) pool.readInSessions();
     const identity = makeKey();
     let node: Node;
     let wire: Listener;

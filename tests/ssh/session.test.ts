@@ -5,19 +5,21 @@ import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import test from "node:test";
 import { createPool } from "../../provider/src/ssh/pool";
-import { readInSessions } from "../../provider/src/ssh/run";
 import { openSession } from "../../provider/src/ssh/session";
 import { contract } from "./contract";
 import { makeKey, scratch } from "./keys";
 import { startSshd } from "./sshd";
 import { connectionTo, refused, SHORT } from "./support";
 
-readInSessions();
 contract("one session", (authorized) => startSshd({ authorized }), true);
 
 const reads = { reads: true };
 
-async function hostWith(t: test.TestContext, config: string[]) {
+async function hostWith(
+  t: test.TestContext,
+  config: string[],
+  inSessions = true,
+) {
   const key = makeKey();
   const sshd = await startSshd({ authorized: [key.public], config });
   const pool = createPool({
@@ -26,6 +28,7 @@ async function hostWith(t: test.TestContext, config: string[]) {
     ready: 10_000,
     guard: 5_000,
   });
+  if (inSessions) pool.readInSessions();
   t.after(async () => {
     await pool.closeAll();
     await sshd.stop();
@@ -37,7 +40,7 @@ async function hostWith(t: test.TestContext, config: string[]) {
   });
   const host = await pool.openHost(connection, "127.0.0.1");
   const commands = () => sshd.log().match(/Starting session: command/g)?.length;
-  return { host, commands };
+  return { host, commands, pool };
 }
 
 test("however many commands read, the node is given one", async (t) => {
@@ -50,6 +53,16 @@ test("however many commands read, the node is given one", async (t) => {
   assert.equal(commands(), 1);
   await host.exec(["true"]);
   assert.equal(commands(), 2);
+});
+
+test("readInSessions applies to its own pool only, including open connections", async (t) => {
+  const enabled = await hostWith(t, [], false);
+  const other = await hostWith(t, [], false);
+  enabled.pool.readInSessions();
+  for (const { host } of [enabled, other])
+    for (let count = 0; count < 3; count += 1) await host.exec(["true"], reads);
+  assert.equal(enabled.commands(), 1);
+  assert.equal(other.commands(), 3);
 });
 
 test("where the node has a single session, it is free for what changes something", async (t) => {

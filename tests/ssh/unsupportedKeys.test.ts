@@ -9,7 +9,8 @@ import { findConnection } from "../../provider/src/commands/connection";
 import { run } from "../../provider/src/commands/run";
 import type { Connection } from "../../provider/src/common/connection";
 import { connectionSchema } from "../../provider/src/common/connectionSchema";
-import { closeAll, openHost } from "../../provider/src/ssh";
+import { closeAll as closeCliConnections } from "../../provider/src/ssh";
+import { createPool } from "../../provider/src/ssh/pool";
 import { makeKey, scratch } from "./keys";
 import { makePuttyKey, makeSecurityKey, securityKeyTypes } from "./otherKeys";
 import { startSshd, type Sshd } from "./sshd";
@@ -21,6 +22,7 @@ const security = makeSecurityKey(securityKeyTypes[0]);
 const putty = makePuttyKey("ssh-ed25519", 3);
 const oldPutty = makePuttyKey("ssh-rsa", 2);
 const folder = scratch();
+const pool = createPool();
 let sshd: Sshd;
 
 before(async () => {
@@ -29,13 +31,15 @@ before(async () => {
   });
 });
 after(async () => {
-  await closeAll();
+  await pool.closeAll();
+  // findConnection logs in through the CLI's pool. An open connection would keep sshd's log pipe, and so this process, alive.
+  await closeCliConnections();
   await sshd.stop();
   folder.remove();
 });
 
 const open = (more: Partial<Connection>) =>
-  openHost(
+  pool.openHost(
     connectionTo(sshd.port, {
       user: sshd.user,
       hostKeys: { [address]: sshd.hostKey.public },

@@ -8,11 +8,12 @@ export function debug(text: () => string): void {
   if (debugging()) process.stderr.write(`pacemaker: ${text()}\n`);
 }
 
-const warned = new Set<string>();
-
-/** Writes a warning to stderr, each one once. */
-export function warnOnce(text: string): void {
-  if (warned.has(text)) return;
-  warned.add(text);
-  process.stderr.write(`pacemaker: warning: ${text}\n`);
+/** Returns a function that writes a warning to stderr, unless it has already written the same text. */
+export function createWarningLogger(): (text: string) => void {
+  const written = new Set<string>();
+  return (text) => {
+    if (written.has(text)) return;
+    written.add(text);
+    process.stderr.write(`pacemaker: warning: ${text}\n`);
+  };
 }

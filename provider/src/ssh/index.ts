@@ -3,7 +3,6 @@ import { createPool } from "./pool";
 export type { Exec, ExecOptions, ExecResult, Host, Rights } from "./exec";
 export { AllFailedError, firstOf } from "./hedge";
 export { quoteArgv } from "./quote";
-export { readInSessions } from "./run";
 
 /** One pool for the process: every resource's handler shares its connections. */
-export const { openHost, wireTo, closeAll } = createPool();
+export const { openHost, wireTo, closeAll, readInSessions } = createPool();

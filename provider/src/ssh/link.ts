@@ -9,6 +9,8 @@ export class NotSentError extends Error {}
 /** A pooled connection: a client with its turns, and what was found out about its login. */
 export interface Link {
   readonly client: Client;
+  /** Whether `readInSessions()` has been called on the pool that owns this connection. */
+  readSessionsEnabled(): boolean;
   /** Whether new commands must go elsewhere. */
   retired(): boolean;
   /** Sends no further command this way, and closes it after those that are under way. */
@@ -32,7 +34,10 @@ export interface Link {
   sudo?: Way;
 }
 
-export function linkOn(client: Client): Link {
+export function linkOn(
+  client: Client,
+  readSessionsEnabled: () => boolean,
+): Link {
   let running = 0;
   let atOnce = CHANNELS;
   let retired = false;
@@ -43,6 +48,7 @@ export function linkOn(client: Client): Link {
   };
   return {
     client,
+    readSessionsEnabled,
     retired: () => retired || client.closed,
     retire() {
       retired = true;

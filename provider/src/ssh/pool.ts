@@ -2,7 +2,7 @@ import type { Connection } from "../common/connection";
 import { PacemakerError, type ErrorKind } from "../common/errors";
 import { BOUNDS, type Bounds } from "./timeouts";
 import { login, type Client } from "./client";
-import { warnOnce } from "./debug";
+import { createWarningLogger } from "./debug";
 import {
   endpointKey,
   endpointOf,
@@ -27,6 +27,12 @@ export interface Pool {
   wireTo(connection: Connection, endpoint: Endpoint): Promise<Wire>;
   /** Closes every connection, and forgets the failures. */
   closeAll(): Promise<void>;
+  /**
+   * From now on, runs read-only commands in one `ReadSession` per connection, including the connections that are
+   * already open. This is meant for previews, which read a lot and change nothing. An update needs the connection's
+   * channels for its changes as well.
+   */
+  readInSessions(): void;
 }
 
 interface Entry {
@@ -43,6 +49,8 @@ const FINAL: readonly ErrorKind[] = ["auth", "trust"];
 export function createPool(bounds: Bounds = BOUNDS): Pool {
   const entries = new Map<string, Entry>();
   const passwords = new Map<string, Password>();
+  const warnOnce = createWarningLogger();
+  let readSessionsEnabled = false;
 
   function acquire(connection: Connection, address: string): Promise<Link> {
     const key = endpointKey(connection, address);
@@ -151,7 +159,7 @@ export function createPool(bounds: Bounds = BOUNDS): Pool {
           passwordOf(connection),
         );
         client.unref();
-        return linkOn(client);
+        return linkOn(client, () => readSessionsEnabled);
       } catch (error) {
         const pause = bounds.dropped[attempt];
         if (!(error instanceof DroppedError) || pause === undefined)
@@ -242,7 +250,11 @@ export function createPool(bounds: Bounds = BOUNDS): Pool {
     for (const link of links.reverse()) await link?.client.end();
   }
 
-  return { openHost, wireTo, closeAll };
+  function readInSessions(): void {
+    readSessionsEnabled = true;
+  }
+
+  return { openHost, wireTo, closeAll, readInSessions };
 }
 
 /** What is remembered of a host that no longer answers. */

@@ -161,18 +161,8 @@ async function runOn(
 /** How long a node may take to open a session, in milliseconds: after it, each command is given by itself. */
 const SESSION_TIMEOUT = 5_000;
 
-let holdsSessions = false;
-
-/**
- * From now on, this process gives a node all that only reads through one session. Meant for previews, which ask much and change
- * nothing: an update needs its channels for the changes as well.
- */
-export function readInSessions(): void {
-  holdsSessions = true;
-}
-
 function sessionOn(link: Link): Promise<Session | undefined> {
-  if (!holdsSessions) return Promise.resolve(undefined);
+  if (!link.readSessionsEnabled()) return Promise.resolve(undefined);
   return (link.session ??= opened(link));
 }
 
