@@ -1,154 +1,166 @@
+/** Runs one command line on its own ssh channel, and collects its output and exit status. */
 import { constants } from "node:os";
 import type { ClientChannel } from "ssh2";
 import { OUTPUT_LIMIT, type Bounds } from "./timeouts";
 import type { Client } from "./client";
 import type { SshError } from "./failures";
 
-/** What became of a command line that was given to a node. */
+/** The result of trying to run a command line on a node. */
 export type Outcome =
   | {
       state: "ended";
       code: number;
       stdout: string;
       stderr: string;
+      /** How long the command ran, in milliseconds. */
       elapsed: number;
     }
-  /** The connection had closed before anything was sent. */
+  /** The connection closed before the command was sent. */
   | { state: "not-sent" }
-  /** The node has no free session; nothing ran. */
+  /** sshd has no free session (MaxSessions). The command did not run. */
   | { state: "no-session"; why: string }
-  /** The node does not run commands for this login; nothing ran. */
+  /** sshd refuses to run commands for this user. The command did not run. */
   | { state: "refused"; why: string }
-  /** Sent, and then no word of how it ended. */
+  /** The command was sent, but the channel closed before the exit status and the complete output had arrived. */
   | { state: "lost" }
-  /** Sent, and not ended when it was to be. */
+  /** No exit status arrived before the client-side timeout. The command may still be running. */
   | { state: "overdue" }
-  /** Sent, and stopped because of its output. */
+  /** The command was stopped because its output exceeded the limit. */
   | { state: "flood" };
 
-/** Runs one command line, bounded by `limit` milliseconds on this side. It never rejects. */
+/** Runs one command line on a new channel, and waits at most `timeoutMs` for the result. Never rejects. */
 export function runLine(
   client: Client,
   line: string,
   stdin: string | undefined,
-  limit: number,
-  bounds: Bounds,
+  timeoutMs: number,
+  timeouts: Bounds,
 ): Promise<Outcome> {
   return new Promise((resolve) => {
-    // Opening a channel takes a round trip; where even that gets no answer, nothing has been sent yet.
+    // Undefined until the server has opened the channel, which takes a network round trip.
     let channel: ClientChannel | undefined;
     let settled = false;
     const settle = (outcome: Outcome) => {
       if (settled) return;
       settled = true;
-      clearTimeout(guard);
+      clearTimeout(timer);
       resolve(outcome);
     };
-    const guard = setTimeout(() => {
+    const timer = setTimeout(() => {
       settle({ state: "overdue" });
-      if (channel) abandon(channel);
-    }, limit);
+      if (channel) abortCommand(channel);
+    }, timeoutMs);
     try {
-      client.ssh.exec(line, (error, opened) => {
+      client.ssh.exec(line, (error, openedChannel) => {
         if (error) return settle(openFailure(error, client.closed));
-        channel = opened;
-        if (settled) return abandon(opened);
-        follow(client, opened, stdin, bounds, settle);
+        channel = openedChannel;
+        if (settled) return abortCommand(openedChannel);
+        collectOutput(client, openedChannel, stdin, timeouts, settle);
       });
     } catch {
-      // ssh2 throws when the connection is closed already.
+      // ssh2 throws if the connection is already closed.
       settle({ state: "not-sent" });
     }
   });
 }
 
-/** What an error from opening a channel means. */
-export function openFailure(error: SshError, closed: boolean): Outcome {
-  // 2 is what sshd gives for MaxSessions, 4 is "resource shortage".
+/** Converts an error from ssh2's `exec` into the outcome of the command. */
+export function openFailure(
+  error: SshError,
+  isConnectionClosed: boolean,
+): Outcome {
+  // These are channel open failure codes. sshd sends 2 if MaxSessions is exceeded, and 4 means "resource shortage".
   if (error.reason === 2 || error.reason === 4)
     return { state: "no-session", why: error.message };
   if (typeof error.reason === "number")
     return { state: "refused", why: error.message };
-  // The command itself was sent when ssh2 says this; it says so too when the connection breaks before the reply.
+  // ssh2 reports this error after it has sent the command: either the server refused the command, or the connection
+  // broke before the reply.
   if (error.message === "Unable to exec") {
-    return closed
+    return isConnectionClosed
       ? { state: "lost" }
       : { state: "refused", why: "the request to run a command was refused" };
   }
   return { state: "not-sent" };
 }
 
-/** Collects a running command's output and its end. */
-function follow(
+/** Writes stdin to a running command, collects its output, and calls `settle` with the outcome. */
+function collectOutput(
   client: Client,
   channel: ClientChannel,
   stdin: string | undefined,
-  bounds: Bounds,
+  timeouts: Bounds,
   settle: (outcome: Outcome) => void,
 ): void {
-  const started = performance.now();
-  const out: Buffer[] = [];
-  const err: Buffer[] = [];
+  const startedAt = performance.now();
+  const stdoutChunks: Buffer[] = [];
+  const stderrChunks: Buffer[] = [];
   let exit: { code: number; elapsed: number } | undefined;
-  let linger: NodeJS.Timeout | undefined;
-  let received = 0;
-  let isWhole = false;
+  let drainTimer: NodeJS.Timeout | undefined;
+  let receivedBytes = 0;
+  let isOutputComplete = false;
 
   const finish = () => {
-    clearTimeout(linger);
+    clearTimeout(drainTimer);
     settle(
-      exit && isWhole
-        ? { state: "ended", ...exit, stdout: text(out), stderr: text(err) }
+      exit && isOutputComplete
+        ? {
+            state: "ended",
+            ...exit,
+            stdout: decodeChunks(stdoutChunks),
+            stderr: decodeChunks(stderrChunks),
+          }
         : { state: "lost" },
     );
   };
   /**
-   * A process left behind may hold the output open for ever, though the command has ended. But sshd tells of the end before it has
-   * sent all that was printed: over a slow line, much may still come. So nothing must have come for a while, nor come before the
-   * answer to a ping.
+   * Restarts the wait for remaining output after the command has exited. A background process may keep the output open
+   * forever, so the end of the stream cannot be awaited. But sshd reports the exit before it has sent all output, and
+   * much can still arrive over a slow link. The output is therefore complete only if nothing arrives during
+   * `outputDrain`, nor before the reply to a subsequent ping.
    */
-  const awaitRest = () => {
-    clearTimeout(linger);
-    linger = setTimeout(() => {
-      const before = received;
+  const restartDrainTimer = () => {
+    clearTimeout(drainTimer);
+    drainTimer = setTimeout(() => {
+      const bytesBeforePing = receivedBytes;
       client.ping(() => {
-        if (received !== before) return;
-        isWhole = true;
+        if (receivedBytes !== bytesBeforePing) return;
+        isOutputComplete = true;
         finish();
-        abandon(channel);
+        abortCommand(channel);
       });
-    }, bounds.linger).unref();
+    }, timeouts.linger).unref();
   };
-  const collect = (chunks: Buffer[]) => {
+  const createCollector = (chunks: Buffer[]) => {
     let size = 0;
     return (chunk: Buffer) => {
       if (size > OUTPUT_LIMIT) return;
       size += chunk.length;
-      received += chunk.length;
+      receivedBytes += chunk.length;
       if (size <= OUTPUT_LIMIT) {
         chunks.push(chunk);
-        if (exit) awaitRest();
+        if (exit) restartDrainTimer();
       } else {
-        clearTimeout(linger);
+        clearTimeout(drainTimer);
         settle({ state: "flood" });
-        abandon(channel);
+        abortCommand(channel);
       }
     };
   };
-  // Errors on a channel come with its close, which says all that there is to say.
+  // Ignore channel errors. A "close" event follows each of them, and its handler decides the outcome.
   channel.on("error", () => {});
   channel.stderr.on("error", () => {});
-  channel.on("data", collect(out));
-  channel.stderr.on("data", collect(err));
+  channel.on("data", createCollector(stdoutChunks));
+  channel.stderr.on("data", createCollector(stderrChunks));
   channel.on("exit", (code: number | null, signal?: string) => {
     exit = {
       code: code ?? 128 + signalNumber(signal),
-      elapsed: performance.now() - started,
+      elapsed: performance.now() - startedAt,
     };
-    awaitRest();
+    restartDrainTimer();
   });
-  // Where the connection breaks, the output ends as well, and then it may be a part.
-  channel.on("end", () => (isWhole = !client.closed));
+  // The stream also ends if the connection breaks, and the output may then be truncated.
+  channel.on("end", () => (isOutputComplete = !client.closed));
   channel.on("close", () => {
     if (channel.stderr.readableEnded || channel.stderr.destroyed) finish();
     else channel.stderr.once("end", finish);
@@ -156,24 +168,24 @@ function follow(
   channel.end(stdin ?? "");
 }
 
-function text(chunks: Buffer[]): string {
+function decodeChunks(chunks: Buffer[]): string {
   return Buffer.concat(chunks).toString("utf8");
 }
 
-/** "SIGTERM" -> 15; 0 for a signal that this system does not know. */
+/** Returns the number of a signal, such as 15 for "SIGTERM", or 0 if the local system does not know the signal. */
 export function signalNumber(signal: string | undefined): number {
   return (
     (constants.signals as Record<string, number | undefined>)[signal ?? ""] ?? 0
   );
 }
 
-/** Gives up on a command. Closing the channel leaves it running on the node, hence the signal. */
-function abandon(channel: ClientChannel): void {
+/** Sends SIGTERM to the command and closes its channel. Closing the channel alone would leave the command running. */
+function abortCommand(channel: ClientChannel): void {
   channel.on("error", () => {});
   try {
     channel.signal("TERM");
     channel.close();
   } catch {
-    // Closed already.
+    // The channel is already closed.
   }
 }

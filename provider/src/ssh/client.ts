@@ -1,3 +1,4 @@
+/** Logs in to an ssh server with the ssh2 library, and monitors the connection with keepalives. */
 import {
   Client as Ssh,
   type AnyAuthMethod,
@@ -19,60 +20,64 @@ import { passwordRecord, type Password } from "./passwords";
 import type { Verifier } from "./trust";
 import type { Wire } from "./wire";
 
-/** A connection that is logged in. */
+/** An authenticated ssh connection. */
 export interface Client {
   readonly endpoint: Endpoint;
   readonly ssh: Ssh;
-  /** Whether it can carry no further command; it never opens again. */
+  /** Whether the connection can no longer run commands. A closed client never reopens. */
   closed: boolean;
-  /** Why it closed, in words, where that is known. */
+  /** Why the connection closed, as text for error messages, if the cause is known. */
   cause: string | undefined;
-  /** When a byte last came from the other side, by performance.now(). */
+  /** The `performance.now()` time at which data last arrived from the server. */
   heard: number;
-  /** Whether it was given up because nothing came any more: a new one to the same host would hang as well. */
+  /** Whether the connection was aborted because the host stopped responding. A new connection would hang as well. */
   silent: boolean;
-  /** Called once when it is given up so. */
+  /** Called once if the connection is aborted because the host stopped responding. */
   onSilence: (() => void) | undefined;
-  /** Asks for a sign of life. `answered` is called when it comes, and never where the connection closes before. */
-  ping(answered?: () => void): void;
   /**
-   * Closes it at once, as nothing comes any more.
-   *
-   * @param isOurs whether this machine has slept: a new connection may work then
+   * Sends a keepalive request. `onReply` is called when the server replies, and never if the connection closes first.
    */
-  giveUp(cause: string, isOurs?: boolean): void;
-  /** Keeps the process alive until as many `unref`. A new client is held once. */
+  ping(onReply?: () => void): void;
+  /**
+   * Destroys the connection immediately, because the server no longer responds.
+   *
+   * @param wasSuspended whether the local machine was suspended. The host is then not marked as unresponsive, because a
+   *   new connection may work.
+   */
+  giveUp(cause: string, wasSuspended?: boolean): void;
+  /** Keeps the process alive until a matching `unref` call. A new client starts with one reference. */
   ref(): void;
   unref(): void;
-  /** Closes it in good order; resolves when it is closed. */
+  /** Disconnects cleanly, and resolves once the connection is closed. */
   end(): Promise<void>;
 }
 
 /**
- * ssh2 prefers group exchange to the fixed Diffie-Hellman groups. Node then tests the server's prime, which blocks the
- * whole process, for more than a minute if the prime is large. ssh2 applies these two steps to its defaults in order.
+ * ssh2 prefers group exchange to the fixed Diffie-Hellman groups. With group exchange, Node tests the server's prime,
+ * which blocks the whole process, for more than a minute if the prime is large. ssh2 applies `remove` and then `append`
+ * to its default list, which moves group exchange to the end.
  */
 const groupExchange = "diffie-hellman-group-exchange-sha256";
 const fixedGroupsFirst = { remove: [groupExchange], append: [groupExchange] };
 
-/** Verifies the host and logs in over a wire. The wire is destroyed when that fails. */
+/** Verifies the host key and authenticates over an open byte stream. Destroys the stream if the login fails. */
 export function login(
   wire: Wire,
   endpoint: Endpoint,
   identity: Identity,
   verifier: Verifier,
-  bounds: Bounds,
-  password: Password = passwordRecord(0),
+  timeouts: Bounds,
+  passwordGuard: Password = passwordRecord(0),
 ): Promise<Client> {
   return new Promise((resolve, reject) => {
     const ssh = new Ssh();
-    const client = clientOn(ssh, wire, endpoint, bounds);
+    const client = createClient(ssh, wire, endpoint, timeouts);
     const record: LoginRecord = { tried: [], allowed: [] };
-    const steps = loginSteps(identity, endpoint, record, password);
+    const steps = loginSteps(identity, endpoint, record, passwordGuard);
     const notes: string[] = [];
     let stage: Stage = "banner";
-    let said = "";
-    let refused: PacemakerError | undefined;
+    let bannerText = "";
+    let hostKeyError: PacemakerError | undefined;
     let settled = false;
 
     const fail = (error: PacemakerError) => {
@@ -80,7 +85,8 @@ export function login(
       settled = true;
       clearTimeout(timer);
       client.closed = true;
-      // A server may cut off, or ask for another password, instead of a plain refusal.
+      // Any `auth` error counts as a refused password, because a server may disconnect or demand a password change
+      // instead of refusing the attempt.
       if (error.kind === "auth") steps.refused();
       else steps.undecided();
       reject(error);
@@ -88,11 +94,11 @@ export function login(
       wire.unref();
     };
     const timer = setTimeout(
-      () => fail(stageTimeout(endpoint, stage, bounds, record)),
-      bounds.ready,
+      () => fail(stageTimeout(endpoint, stage, timeouts, record)),
+      timeouts.ready,
     );
 
-    // This listener stays: ssh2 reports errors after it has settled, and more than one for a single cause.
+    // Never remove this listener: ssh2 can emit errors after the login has ended, and several errors for one cause.
     ssh.on("error", (error: SshError) => {
       client.cause ??= error.message;
       if (error.level === "agent" || /^Error signing/.test(error.message)) {
@@ -103,13 +109,19 @@ export function login(
         );
       } else {
         fail(
-          refused ??
-            loginFailure(endpoint, stage, error, { record, notes, said }),
+          hostKeyError ??
+            loginFailure(endpoint, stage, error, {
+              record,
+              notes,
+              said: bannerText,
+            }),
         );
       }
     });
-    // Some servers just close, without any error.
-    ssh.on("close", () => fail(refused ?? earlyClose(endpoint, stage, said)));
+    // Some servers close the connection without reporting an error.
+    ssh.on("close", () =>
+      fail(hostKeyError ?? earlyClose(endpoint, stage, bannerText)),
+    );
     ssh.once("handshake", () => (stage = "authentication"));
     ssh.on("change password", () => {
       notes.push("the password has expired");
@@ -118,7 +130,7 @@ export function login(
           endpoint,
           stage,
           Object.assign(new Error(), { level: "client-authentication" }),
-          { record, notes, said },
+          { record, notes, said: bannerText },
         ),
       );
     });
@@ -127,14 +139,14 @@ export function login(
       settled = true;
       clearTimeout(timer);
       steps.accepted();
-      startKeepalive(client, bounds);
+      startKeepalive(client, timeouts);
       resolve(client);
     });
 
     const verify = (key: Buffer): boolean => {
       const verdict = verifier.verify(key);
-      if (verdict !== "accepted") refused = verdict;
-      // ssh2 accepts the key for every answer but exactly `false`.
+      if (verdict !== "accepted") hostKeyError = verdict;
+      // ssh2 accepts the key unless the callback returns exactly `false`.
       return verdict === "accepted";
     };
 
@@ -146,7 +158,7 @@ export function login(
         kex: fixedGroupsFirst as never,
         serverHostKey: verifier.algorithms as never,
       },
-      // The types lack the answer `false` and the nulls of the first call.
+      // The cast is needed because ssh2's types omit the answer `false` and the null arguments of the first call.
       authHandler: ((
         methodsLeft: string[] | null,
         partialSuccess: boolean | null,
@@ -156,7 +168,7 @@ export function login(
           if (!settled) answer(method);
         });
       }) as unknown as AuthHandlerMiddleware,
-      // Its timers would keep the process alive; the bounds are kept here.
+      // Disable ssh2's timers, which would keep the process alive. This file implements both timeouts itself.
       readyTimeout: 0,
       keepaliveInterval: 0,
     };
@@ -167,29 +179,31 @@ export function login(
         loginFailure(endpoint, stage, error as SshError, {
           record,
           notes,
-          said,
+          said: bannerText,
         }),
       );
       return;
     }
-    // After connect, which pauses the stream: so this listener takes no byte away from ssh2.
+    // Add this listener only after `connect`, which pauses the stream. Otherwise it would consume bytes before ssh2
+    // reads them.
     wire.stream.on("data", (chunk: Buffer) => {
       client.heard = performance.now();
       if (stage !== "banner") return;
-      said = (said + chunk.toString("latin1")).slice(0, 4096);
-      if (/^SSH-/m.test(said)) stage = "key exchange";
+      bannerText = (bannerText + chunk.toString("latin1")).slice(0, 4096);
+      if (/^SSH-/m.test(bannerText)) stage = "key exchange";
     });
   });
 }
 
-function clientOn(
+/** Wraps an ssh2 client, which has not connected yet, and its byte stream as an `SshClient`. */
+function createClient(
   ssh: Ssh,
   wire: Wire,
   endpoint: Endpoint,
-  bounds: Bounds,
+  timeouts: Bounds,
 ): Client {
-  let held = 1;
-  const closing = new Promise<void>((resolve) => {
+  let refCount = 1;
+  const closed = new Promise<void>((resolve) => {
     ssh.on("close", () => {
       client.closed = true;
       resolve();
@@ -204,42 +218,42 @@ function clientOn(
     heard: performance.now(),
     silent: false,
     onSilence: undefined,
-    ping(answered) {
+    ping(onReply) {
       try {
-        // Changes nothing, and every server must answer: to give up a port forwarding that does not exist.
+        // Cancel a port forwarding that does not exist. This request has no effect, and every server must reply to it.
         ssh.unforwardIn("", 0, () => {
-          if (!client.closed) answered?.();
+          if (!client.closed) onReply?.();
         });
       } catch {
-        // Closed meanwhile; "close" follows.
+        // The connection has closed in the meantime, and ssh2 will emit "close".
       }
     },
-    giveUp(cause, isOurs = false) {
+    giveUp(cause, wasSuspended = false) {
       if (client.closed) return;
       client.cause = cause;
-      client.silent = !isOurs;
+      client.silent = !wasSuspended;
       client.closed = true;
-      if (!isOurs) client.onSilence?.();
+      if (!wasSuspended) client.onSilence?.();
       wire.stream.destroy();
     },
     ref() {
-      if (held++ === 0) wire.ref();
+      if (refCount++ === 0) wire.ref();
     },
     unref() {
-      if (--held === 0) wire.unref();
+      if (--refCount === 0) wire.unref();
     },
     async end() {
       client.closed = true;
       client.ref();
       ssh.end();
       let timer: NodeJS.Timeout | undefined;
-      const late = new Promise<void>((resolve) => {
+      const timedOut = new Promise<void>((resolve) => {
         timer = setTimeout(() => {
           wire.stream.destroy();
           resolve();
-        }, bounds.close);
+        }, timeouts.close);
       });
-      await Promise.race([closing, late]);
+      await Promise.race([closed, timedOut]);
       clearTimeout(timer);
       client.unref();
     },
@@ -247,36 +261,40 @@ function clientOn(
   return client;
 }
 
-/** A timer that is so many times too late has stood still. */
-const sleepAfter = 5;
+/**
+ * If two keepalive ticks are more than this many intervals apart, the local machine is assumed to have been suspended.
+ */
+const suspendThresholdIntervals = 5;
 
 /**
- * Asks the node for a sign of life, also while the connection is idle; any byte is one. ssh2's own keepalive would hold
- * the process alive.
+ * Sends keepalives, also while the connection is idle, and aborts the connection after three go unanswered. Any
+ * received byte counts as an answer. ssh2's own keepalive is not used, because its timer would keep the process alive.
  */
-function startKeepalive(client: Client, bounds: Bounds): void {
+function startKeepalive(client: Client, timeouts: Bounds): void {
   let unanswered = 0;
-  let asked = performance.now();
-  // While this machine sleeps, the network forgets its connections, and timers stand still.
-  let ticked = Date.now();
-  let hasSlept = false;
+  let firstUnansweredAt = performance.now();
+  // Detect a suspend of the local machine by the wall clock. During a suspend, timers stop and the network drops idle
+  // connections.
+  let lastTickAt = Date.now();
+  let wasSuspended = false;
   const timer = setInterval(() => {
-    if (client.heard > asked) {
+    if (client.heard > firstUnansweredAt) {
       unanswered = 0;
-      hasSlept = false;
+      wasSuspended = false;
     }
     const now = Date.now();
-    hasSlept ||= now - ticked > sleepAfter * bounds.keepalive;
-    ticked = now;
+    wasSuspended ||=
+      now - lastTickAt > suspendThresholdIntervals * timeouts.keepalive;
+    lastTickAt = now;
     if (unanswered >= 3) {
-      client.giveUp("three keepalives stayed without an answer", hasSlept);
+      client.giveUp("three keepalives stayed without an answer", wasSuspended);
       return;
     }
-    // Of several without an answer, the first counts: what comes after it is a sign of life.
-    if (unanswered === 0) asked = performance.now();
+    // Record the time of the first unanswered keepalive only. Any data received after that time resets the count.
+    if (unanswered === 0) firstUnansweredAt = performance.now();
     unanswered++;
     client.ping();
-  }, bounds.keepalive);
+  }, timeouts.keepalive);
   timer.unref();
   client.ssh.once("close", () => clearInterval(timer));
 }

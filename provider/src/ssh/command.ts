@@ -1,87 +1,99 @@
+/** Builds remote command lines with sudo and a timeout, and interprets the errors of sudo and `timeout`. */
 import type { Rights } from "./exec";
 import { quoteArgv } from "./quote";
 
-/** Who the login user is on a node. */
+/** The uid and group names of the ssh login user on a node. */
 export interface Login {
   uid: number;
   groups: readonly string[];
 }
 
-const MARK = "pacemaker-login";
+const OUTPUT_MARKER = "pacemaker-login";
 
 /**
- * The command that tells who the login user is. It has lines, as many commands have: a login shell that cannot pass them on, such
- * as csh, is found out here.
+ * The command that prints the login user's uid and groups. It deliberately contains newlines, as many of our commands
+ * do, so that it also detects a login shell that cannot pass them on, such as csh.
  */
 export const WHO: readonly string[] = [
   "sh",
   "-c",
-  `echo ${MARK}\nid -u\nid -Gn`,
+  `echo ${OUTPUT_MARKER}\nid -u\nid -Gn`,
 ];
 
-/** Reads WHO's output; undefined when it is not what the command prints. */
+/**
+ * Parses the output of `LOGIN_USER_COMMAND`. `before` is any text that the login shell printed first. Returns undefined
+ * if the output has another format.
+ */
 export function parseWho(
   stdout: string,
 ): { login: Login; before: string } | undefined {
-  const match = new RegExp(`^([^]*?)${MARK}\\n(\\d+)\\n(.*)\\n`).exec(stdout);
+  const match = new RegExp(`^([^]*?)${OUTPUT_MARKER}\\n(\\d+)\\n(.*)\\n`).exec(
+    stdout,
+  );
   if (!match) return undefined;
   const [, before = "", uid = "", groups = ""] = match;
   return { login: { uid: Number(uid), groups: groups.split(" ") }, before };
 }
 
-/** Whether a command needs sudo in front. `setting` is the connection's `sudo`. */
+/** Whether a command must run with sudo. `sudoSetting` is the connection's `sudo` option. */
 export function needsSudo(
   rights: Rights,
-  login: Login,
-  setting: boolean | undefined,
+  loginUser: Login,
+  sudoSetting: boolean | undefined,
 ): boolean {
-  if (login.uid === 0 || setting === false) return false;
-  if (setting === true) return true;
+  if (loginUser.uid === 0 || sudoSetting === false) return false;
+  if (sudoSetting === true) return true;
   return (
     rights === "root" ||
-    (rights === "cluster" && !login.groups.includes("haclient"))
+    (rights === "cluster" && !loginUser.groups.includes("haclient"))
   );
 }
 
 /**
- * How a command is run, and bounded on the node as well. sudo makes itself root's entirely, so that a `timeout` in front
- * of it, which is the user's, could not end it: the bound has to be sudo's own, or behind it.
+ * How a command is combined with sudo and with its timeout on the node. sudo runs entirely as root, so a `timeout` that
+ * the login user starts in front of it cannot signal it. The timeout must be sudo's own, or run under sudo.
  */
 export type Way =
-  /** By the login user. */
+  /** No sudo: the login user runs the command under `timeout`. */
   | "plain"
-  /** By sudo, which keeps the bound itself: so a sudoers rule can name the command and nothing more. */
+  /** `sudo -T` enforces the timeout itself, so a sudoers rule needs to allow only the command. */
   | "sudo"
-  /** By sudo that lets the user run everything, but set no bound: `timeout` is run by it, too. */
+  /** sudo runs `timeout`, which runs the command. Used if sudoers allows every command, but not the `-T` option. */
   | "sudo timeout"
-  /** By sudo-rs, which knows no bound, but can be ended by the user. */
+  /** `timeout` runs sudo. Used for sudo-rs, which has no `-T` option but can be signaled by the login user. */
   | "timeout sudo";
 
-/** The command line for the node's shell: messages in English, bounded on the node too. */
+/**
+ * Builds the command line for the node's shell. It sets LC_ALL=C, so that messages are in English, and enforces the
+ * timeout on the node.
+ */
 export function commandLine(
   argv: readonly string[],
-  way: Way,
-  timeout: number,
-  kill: number,
+  sudoMode: Way,
+  timeoutSeconds: number,
+  killGraceSeconds: number,
   environment: Readonly<Record<string, string>> = {},
 ): string {
   const variables = Object.entries({ ...environment, LC_ALL: "C" });
-  const bounded = ["-k", String(kill), String(timeout)];
-  const front: Readonly<Record<Way, readonly string[]>> = {
-    plain: ["timeout", ...bounded],
-    sudo: ["sudo", "-n", "-T", String(Math.ceil(timeout)), "--"],
-    "sudo timeout": ["sudo", "-n", "--", "/usr/bin/timeout", ...bounded],
-    "timeout sudo": ["timeout", ...bounded, "sudo", "-n", "--"],
+  const timeoutArgs = ["-k", String(killGraceSeconds), String(timeoutSeconds)];
+  const prefixes: Readonly<Record<Way, readonly string[]>> = {
+    plain: ["timeout", ...timeoutArgs],
+    sudo: ["sudo", "-n", "-T", String(Math.ceil(timeoutSeconds)), "--"],
+    "sudo timeout": ["sudo", "-n", "--", "/usr/bin/timeout", ...timeoutArgs],
+    "timeout sudo": ["timeout", ...timeoutArgs, "sudo", "-n", "--"],
   };
   return quoteArgv([
     ...["env", ...variables.map((pair) => pair.join("="))],
-    ...front[way],
+    ...prefixes[sudoMode],
     ...argv,
   ]);
 }
 
-/** What sudo and sudo-rs say when they refuse. Other words of theirs are warnings, and the command runs all the same. */
-const REFUSALS: readonly RegExp[] = [
+/**
+ * The messages with which sudo and sudo-rs refuse a command. Their other messages are warnings, and the command still
+ * runs.
+ */
+const SUDO_REFUSAL_PATTERNS: readonly RegExp[] = [
   /^Sorry, user .* (is not allowed to execute|may not run)/,
   /^\S+ is not (in the sudoers file|allowed to run sudo)/,
   /^sudo: (sorry, )?a password is required/,
@@ -95,23 +107,31 @@ const REFUSALS: readonly RegExp[] = [
   /^sudo: .* must be owned by uid 0/,
 ];
 
-/** sudo's own words when it refused, so that nothing ran; undefined when it was the command that ended so. */
+/**
+ * Returns the reason if sudo refused to run the command or is not installed, or undefined if the result is the
+ * command's own.
+ */
 export function sudoRefusal(
   code: number,
   stdout: string,
   stderr: string,
 ): string | undefined {
-  const said = stderr
+  const refusalLine = stderr
     .split("\n")
-    .find((line) => REFUSALS.some((refusal) => refusal.test(line)));
-  if (code === 1 && stdout === "" && said !== undefined)
-    return said.replace(/^sudo: /, "");
+    .find((line) =>
+      SUDO_REFUSAL_PATTERNS.some((pattern) => pattern.test(line)),
+    );
+  if (code === 1 && stdout === "" && refusalLine !== undefined)
+    return refusalLine.replace(/^sudo: /, "");
   if (code === 127 && /^env: .*sudo.*: No such file/m.test(stderr))
     return "there is no sudo on the node";
   return undefined;
 }
 
-/** The way to go where sudo refused nothing but to keep a bound, or has no such option; nothing ran. */
+/**
+ * Returns the mode to retry with if sudo rejected only its `-T` option, as forbidden or unknown. The command has not
+ * run in that case. Returns undefined for any other result.
+ */
 export function wayWithoutBound(
   code: number,
   stdout: string,
@@ -127,16 +147,16 @@ export function wayWithoutBound(
     : undefined;
 }
 
-/** The lines for sudoers that let a user run this command, and nothing more. */
+/** Returns the sudoers lines that allow the user to run this command and no other. */
 export function sudoersLines(
   user: string,
   argv: readonly string[],
   refusal: string,
-  way: Way = "sudo",
+  sudoMode: Way = "sudo",
 ): string[] {
   const options = [
     ...(/must have a tty/.test(refusal) ? ["!requiretty"] : []),
-    ...(way === "timeout sudo" ? [] : ["user_command_timeouts"]),
+    ...(sudoMode === "timeout sudo" ? [] : ["user_command_timeouts"]),
   ];
   return [
     ...(options.length > 0 ? [`Defaults:${user} ${options.join(", ")}`] : []),
@@ -144,43 +164,53 @@ export function sudoersLines(
   ];
 }
 
-/** A command as a sudoers rule names it; without arguments where no line can hold them. */
+/**
+ * Formats a command for a sudoers rule. Omits the arguments if one has a control character, which a rule cannot
+ * contain.
+ */
 function sudoersCommand(argv: readonly string[]): string {
-  const [program = "", ...rest] = argv;
-  if (rest.some((word) => /\p{Cc}/u.test(word))) return program;
-  if (rest.length === 0) return `${program} ""`;
-  const escaped = rest.map((word) => word.replace(/[\\,:=*?[\]!# ]/g, "\\$&"));
+  const [program = "", ...args] = argv;
+  if (args.some((arg) => /\p{Cc}/u.test(arg))) return program;
+  if (args.length === 0) return `${program} ""`;
+  const escaped = args.map((arg) => arg.replace(/[\\,:=*?[\]!# ]/g, "\\$&"));
   return [program, ...escaped].join(" ");
 }
 
-/** Whether sudo did not find the command; a shell says so by 127, sudo by 1. */
+/** Whether sudo could not find the command. sudo then exits with 1, whereas a shell exits with 127. */
 export function sudoFoundNothing(code: number, stderr: string): boolean {
   return code === 1 && /^sudo: .*: command not found$/m.test(stderr);
 }
 
 /**
- * The codes of a command that was ended at its bound: by `timeout`, which says 124, or 137 where SIGKILL was needed; by
- * sudo, which ends as the command did, by SIGHUP, SIGTERM or SIGKILL.
+ * The exit codes of a command that was stopped by its timeout. `timeout` exits with 124, or with 137 if it had to send
+ * SIGKILL. sudo ends with the same signal as the command: SIGHUP (129), SIGKILL (137) or SIGTERM (143).
  */
-const STOPPED: Readonly<Record<Way, readonly number[]>> = {
+const TIMEOUT_EXIT_CODES: Readonly<Record<Way, readonly number[]>> = {
   plain: [124, 137],
   sudo: [129, 137, 143],
   "sudo timeout": [124, 137],
   "timeout sudo": [124, 137],
 };
 
-/** Whether its bound ended the command. Pacemaker's tools use 124 as well, hence the look at the clock. */
+/**
+ * Whether the command was stopped by its timeout. Pacemaker's tools also exit with 124, so the elapsed time is checked
+ * too.
+ */
 export function timedOut(
   code: number,
-  elapsed: number,
-  timeout: number,
-  way: Way,
+  elapsedMs: number,
+  timeoutSeconds: number,
+  sudoMode: Way,
 ): boolean {
-  const bound = way === "sudo" ? Math.ceil(timeout) : timeout;
-  return STOPPED[way].includes(code) && elapsed >= bound * 1000 - 100;
+  const effectiveSeconds =
+    sudoMode === "sudo" ? Math.ceil(timeoutSeconds) : timeoutSeconds;
+  return (
+    TIMEOUT_EXIT_CODES[sudoMode].includes(code) &&
+    elapsedMs >= effectiveSeconds * 1000 - 100
+  );
 }
 
-/** A command as messages show it. */
+/** Formats a command for messages, truncated to 300 characters. */
 export function shown(argv: readonly string[]): string {
   const text = quoteArgv(argv);
   return text.length > 300 ? `${text.slice(0, 300)}...` : text;

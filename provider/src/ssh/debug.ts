@@ -1,11 +1,14 @@
-/** Whether PACEMAKER_DEBUG asks for a line per remote command. */
+/** Debug output and warnings of the ssh layer, which go to stderr. */
 export function debugging(): boolean {
   return process.env.PACEMAKER_DEBUG === "1";
 }
 
-/** Writes a line to stderr when PACEMAKER_DEBUG=1. Commands hold no secrets: those go to stdin, which is not shown. */
-export function debug(text: () => string): void {
-  if (debugging()) process.stderr.write(`pacemaker: ${text()}\n`);
+/**
+ * Writes a line to stderr if PACEMAKER_DEBUG=1. Logged commands contain no secrets, because secrets are passed on
+ * stdin.
+ */
+export function debug(formatLine: () => string): void {
+  if (debugging()) process.stderr.write(`pacemaker: ${formatLine()}\n`);
 }
 
 /** Returns a function that writes a warning to stderr, unless it has already written the same text. */

@@ -1,3 +1,4 @@
+/** Describes one ssh server of a connection, and computes the cache keys of the connection pool. */
 import { createHash } from "node:crypto";
 import { isIPv6 } from "node:net";
 import {
@@ -12,10 +13,11 @@ export interface Endpoint {
   host: string;
   port: number;
   user: string;
-  /** How messages name it: "192.0.2.11:22", "[2001:db8::1]:22". */
+  /** The address and port as messages show them, such as "192.0.2.11:22" or "[2001:db8::1]:22". */
   label: string;
 }
 
+/** Returns the endpoint for one of the connection's hosts, with the default port and user filled in. */
 export function endpointOf(connection: Connection, host: string): Endpoint {
   const port = portOf(connection);
   return {
@@ -27,23 +29,31 @@ export function endpointOf(connection: Connection, host: string): Endpoint {
 }
 
 /**
- * A key that two callers share exactly when they may share a connection: the same server, reached the same way, with
- * the same identity and the same trust. It is a hash, because it is made of secrets.
+ * Returns the pool's cache key for a host. Two callers get the same key only if they may share a connection: the
+ * server, the jump hosts, the credentials and the host key settings are all equal. The key is a hash, because its
+ * inputs include secrets.
  */
 export function endpointKey(connection: Connection, host: string): string {
   return createHash("sha256")
-    .update(JSON.stringify(parts(connection, [host])))
+    .update(JSON.stringify(connectionKeyParts(connection, [host])))
     .digest("hex");
 }
 
-/** A key that the hosts of a connection share with its password; a hash as well. */
+/**
+ * Returns a cache key for the connection's host list, user and password. It is a hash, because it includes the
+ * password.
+ */
 export function passwordKey(connection: Connection): string {
   const { hosts, password } = connection;
   const text = JSON.stringify([hosts, userOf(connection), password]);
   return createHash("sha256").update(text).digest("hex");
 }
 
-function parts(connection: Connection, hosts: readonly string[]): unknown[] {
+/** Lists the settings that decide whether two ssh connections to the given hosts are interchangeable. */
+function connectionKeyParts(
+  connection: Connection,
+  hosts: readonly string[],
+): unknown[] {
   return [
     hosts,
     portOf(connection),
@@ -54,11 +64,15 @@ function parts(connection: Connection, hosts: readonly string[]): unknown[] {
     agentSocketOf(connection) ?? null,
     Object.entries(connection.hostKeys ?? {})
       .filter(([host]) =>
-        hosts.some((other) => other.toLowerCase() === host.toLowerCase()),
+        hosts.some(
+          (candidate) => candidate.toLowerCase() === host.toLowerCase(),
+        ),
       )
       .sort(([a], [b]) => (a < b ? -1 : 1)),
     connection.knownHosts ?? null,
     connection.insecureIgnoreHostKey === true,
-    connection.proxy ? parts(connection.proxy, connection.proxy.hosts) : null,
+    connection.proxy
+      ? connectionKeyParts(connection.proxy, connection.proxy.hosts)
+      : null,
   ];
 }

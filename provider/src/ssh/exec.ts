@@ -1,29 +1,30 @@
-/** What a remote command may need beyond the login user's own rights. */
+/** The interface through which the other layers run commands on a node. */
+/** The privileges that a remote command needs. */
 export type Rights =
-  /** Nothing: any login user can do it. */
+  /** Any login user can run the command. */
   | "none"
-  /** The cluster's: root, or a member of the group haclient. */
+  /** The command needs access to the cluster: the user must be root or a member of the group haclient. */
   | "cluster"
-  /** root's. */
+  /** The command must run as root. */
   | "root";
 
 export interface ExecOptions {
-  /** Text for the command's standard input, which is closed after it. Payloads and secrets go here, never into argv. */
+  /** Text for the command's standard input, which is then closed. Pass payloads and secrets here, never in argv. */
   stdin?: string;
-  /** The bound on the command, in seconds. Default 30. */
+  /** How long the command may run before it is stopped. Default 30. */
   timeoutSeconds?: number;
-  /** What the command needs; `sudo -n` is put in front of it where the login user has less. Default "none". */
+  /** The privileges that the command needs. It runs with `sudo -n` if the login user lacks them. Default "none". */
   rights?: Rights;
   /**
-   * Whether it only reads: repeating it does no harm, so a connection that is lost under it is no more than that (kind
-   * connect), and no word of its end is a time-out. Default false.
+   * Whether the command is read-only, and so safe to repeat. A lost connection is then a `connect` error and a missing
+   * exit status is a `timeout` error, instead of `unknown-outcome`. Default false.
    */
   reads?: boolean;
-  /** Variables for the command's environment. sudo drops them: nothing may depend on them but how fast it is done. */
+  /** Environment variables for the command. sudo drops them, so use them only for speed, never for correctness. */
   environment?: Readonly<Record<string, string>>;
 }
 
-/** A command that ran to its end. A non-zero code is a result, not an exception. */
+/** The result of a command that ran to completion. A non-zero exit code is returned, not thrown. */
 export interface ExecResult {
   code: number;
   stdout: string;
@@ -31,21 +32,21 @@ export interface ExecResult {
 }
 
 /**
- * Runs one command on a node: all that the layers above know of the transport.
+ * Runs one command on a node. This function is all that the higher layers know about the transport.
  *
- * @throws PacemakerError with a kind of the transport's (connect, auth, trust, configuration, rights, timeout,
- *   unknown-outcome) when the command did not run to its end.
+ * @throws PacemakerError (connect, auth, trust, configuration, rights, timeout or unknown-outcome) if the command did
+ *   not run to completion.
  */
 export type Exec = (
   argv: readonly string[],
   options?: ExecOptions,
 ) => Promise<ExecResult>;
 
-/** A node that answers over ssh. */
+/** A node that is reachable over ssh. */
 export interface Host {
-  /** The address in the connection's `hosts`. */
+  /** The node's entry in the connection's `hosts`. */
   readonly address: string;
-  /** For errors: the address with its port, such as "192.0.2.11:22". */
+  /** The address and port as error messages show them, such as "192.0.2.11:22". */
   readonly label: string;
   readonly exec: Exec;
 }

@@ -1,22 +1,27 @@
+/** Builds the user-facing errors for failures to connect to a node or to log in. */
 import { PacemakerError } from "../common/errors";
 import { seconds, type Bounds } from "./timeouts";
 import type { Endpoint } from "./endpoint";
 import type { LoginRecord } from "./identity";
 
-/** How far a connection had come. */
+/** The stage that a connection attempt has reached. */
 export type Stage = "connect" | "banner" | "key exchange" | "authentication";
 
-/** What ssh2 and node add to an Error. */
+/** An Error with the properties that ssh2 and Node add. */
 export interface SshError extends Error {
   level?: string;
   code?: string | number;
   reason?: number | string;
 }
 
-/** The node ended the connection before it said anything: sshd does so when too many logins are under way. */
+/**
+ * The server dropped the connection before its ssh banner. sshd does this if too many logins are in progress
+ * (MaxStartups).
+ */
 export class DroppedError extends PacemakerError {}
 
-const SOCKET_CODES: Readonly<
+/** The cause and the advice to report for each socket error code. */
+const SOCKET_ERROR_TEXTS: Readonly<
   Record<string, readonly [cause: string, next: string]>
 > = {
   ECONNREFUSED: [
@@ -54,83 +59,95 @@ const SOCKET_CODES: Readonly<
   ],
 };
 
-const BEFORE_LOGIN =
+const CHECK_JOURNAL_ADVICE =
   "Look into sshd's journal on the node: `journalctl -u ssh -u sshd`.";
 
-/** A failure of the TCP connection itself. */
+/**
+ * Builds the error for a failed TCP connection. A reset before the ssh banner gives a `DroppedError`, which the pool
+ * retries.
+ */
 export function socketFailure(
   endpoint: Endpoint,
   stage: Stage,
   error: SshError,
 ): PacemakerError {
   const code = typeof error.code === "string" ? error.code : undefined;
-  const [cause, next] = (code !== undefined && SOCKET_CODES[code]) || [
-    // Where a name has several addresses, Node's error has no words of its own.
+  const [cause, advice] = (code !== undefined && SOCKET_ERROR_TEXTS[code]) || [
+    // If a host name has several addresses, Node's error has an empty message.
     error.message || "no connection",
     "Check the address and the network.",
   ];
-  const during = stage === "connect" ? "" : ` during ${stage}`;
-  const message = `${endpoint.label}: ${cause}${during}${code ? ` (${code})` : ""}. ${next}`;
+  const stageSuffix = stage === "connect" ? "" : ` during ${stage}`;
+  const message = `${endpoint.label}: ${cause}${stageSuffix}${code ? ` (${code})` : ""}. ${advice}`;
   return (stage === "connect" || stage === "banner") && code === "ECONNRESET"
     ? new DroppedError("connect", message, endpoint.host)
     : new PacemakerError("connect", message, endpoint.host);
 }
 
-/** A stage that did not end in time. */
+/** Builds the error for a connection stage that timed out. */
 export function stageTimeout(
   endpoint: Endpoint,
   stage: Stage,
-  bounds: Bounds,
+  timeouts: Bounds,
   { tried }: Pick<LoginRecord, "tried"> = { tried: [] },
 ): PacemakerError {
-  const isForPerson = tried.at(-1)?.includes("agent") === true;
-  const text: Record<Stage, string> = {
-    connect: `no answer to the TCP connection within ${seconds(bounds.tcp)}. Is the node up, and does a firewall let this port through?`,
-    banner: `connected, but no ssh banner within ${seconds(bounds.ready)}. Is it sshd that listens there, and is the node alive?`,
-    "key exchange": `the ssh key exchange did not end within ${seconds(bounds.ready)}. ${BEFORE_LOGIN}`,
+  const mayAgentBePrompting = tried.at(-1)?.includes("agent") === true;
+  const messages: Record<Stage, string> = {
+    connect: `no answer to the TCP connection within ${seconds(timeouts.tcp)}. Is the node up, and does a firewall let this port through?`,
+    banner: `connected, but no ssh banner within ${seconds(timeouts.ready)}. Is it sshd that listens there, and is the node alive?`,
+    "key exchange": `the ssh key exchange did not end within ${seconds(timeouts.ready)}. ${CHECK_JOURNAL_ADVICE}`,
     authentication:
-      `the login did not end within ${seconds(bounds.ready)}. ` +
-      (isForPerson
+      `the login did not end within ${seconds(timeouts.ready)}. ` +
+      (mayAgentBePrompting
         ? "The ssh agent may be waiting for you, for a PIN or a touch: answer it, and run this again. Or l"
         : "L") +
-      BEFORE_LOGIN.slice(1),
+      CHECK_JOURNAL_ADVICE.slice(1),
   };
   return new PacemakerError(
     "connect",
-    `${endpoint.label}: ${text[stage]}`,
+    `${endpoint.label}: ${messages[stage]}`,
     endpoint.host,
   );
 }
 
-/** OpenSSH 9.8 and later say the same in both cases. */
-const PENALTY =
+/** OpenSSH 9.8 and later send the same "Not allowed" text for MaxStartups and for PerSourcePenalties. */
+const PENALTY_HINT =
   ", or for a while after logins from this address that failed (PerSourcePenalties): then wait a minute";
 
-/** The connection closed before the login was through. `said` is what came instead of an ssh banner. */
+/**
+ * Builds the error for a connection that the server closed before the login had completed.
+ *
+ * @param bannerText the text that the server sent instead of an ssh banner, if any
+ */
 export function earlyClose(
   endpoint: Endpoint,
   stage: Stage,
-  said: string,
+  bannerText: string,
 ): PacemakerError {
-  const words = said.trim().slice(0, 200);
-  const saying =
-    words && stage === "banner" ? `, saying ${JSON.stringify(words)}` : "";
-  const message = `${endpoint.label}: the node closed the connection during ${stage}${saying}. ${
+  const excerpt = bannerText.trim().slice(0, 200);
+  const excerptSuffix =
+    excerpt && stage === "banner" ? `, saying ${JSON.stringify(excerpt)}` : "";
+  const message = `${endpoint.label}: the node closed the connection during ${stage}${excerptSuffix}. ${
     stage === "banner"
-      ? `sshd does so when too many logins are under way (MaxStartups)${/^Not allowed/.test(words) ? PENALTY : ""}. `
+      ? `sshd does so when too many logins are under way (MaxStartups)${/^Not allowed/.test(excerpt) ? PENALTY_HINT : ""}. `
       : ""
-  }${BEFORE_LOGIN}`;
+  }${CHECK_JOURNAL_ADVICE}`;
   return stage === "banner"
     ? new DroppedError("connect", message, endpoint.host)
     : new PacemakerError("connect", message, endpoint.host);
 }
 
-/** The node accepted none of the identities. */
+/**
+ * Builds the error for a login in which the server accepted none of the credentials.
+ *
+ * @param notes other problems during the login, such as errors of the ssh agent
+ * @param disconnectMessage the server's message if it disconnected, usually after too many attempts
+ */
 export function authFailure(
   endpoint: Endpoint,
   record: LoginRecord,
   notes: readonly string[],
-  cutOff?: string,
+  disconnectMessage?: string,
 ): PacemakerError {
   const tried =
     record.tried.length > 0
@@ -140,46 +157,54 @@ export function authFailure(
     record.allowed.length > 0
       ? ` It allows: ${record.allowed.join(", ")}.`
       : "";
-  const ended = cutOff ? ` It ended the login: ${cutOff}.` : "";
-  const withheld =
+  const disconnectText = disconnectMessage
+    ? ` It ended the login: ${disconnectMessage}.`
+    : "";
+  const passwordWithheldNotes =
     record.withheldFor === undefined
       ? []
       : [
           `the password was not sent, since ${record.withheldFor} has refused it`,
         ];
-  const lacking =
+  const missingKeyNotes =
     record.agentLacks === undefined
       ? []
       : [
           `the ssh agent does not hold ${record.agentLacks}; \`ssh-add -l\` lists its keys`,
         ];
-  const skipped = record.agentSkipped?.length
+  const skippedKeyNotes = record.agentSkipped?.length
     ? [
         `the ssh agent's FIDO security keys (${record.agentSkipped.join(", ")}) are not supported, and were not offered`,
       ]
     : [];
-  const besides = [...notes, ...skipped, ...lacking, ...withheld];
-  const trouble = besides.length > 0 ? ` Besides: ${besides.join("; ")}.` : "";
-  const next =
-    cutOff && record.tried.some((name) => name.includes("agent"))
+  const allNotes = [
+    ...notes,
+    ...skippedKeyNotes,
+    ...missingKeyNotes,
+    ...passwordWithheldNotes,
+  ];
+  const notesText =
+    allNotes.length > 0 ? ` Besides: ${allNotes.join("; ")}.` : "";
+  const advice =
+    disconnectMessage && record.tried.some((name) => name.includes("agent"))
       ? " Every key of the agent counts as an attempt: set `privateKey`, to the private key or, to choose among the agent's, to the public key's line."
       : ` Check \`user\`, and that the key is in ~/.ssh/authorized_keys of "${endpoint.user}" on the node.`;
   return new PacemakerError(
     "auth",
-    `${endpoint.label}: login as "${endpoint.user}" refused. Tried: ${tried}.${allowed}${ended}${trouble}${next} ` +
+    `${endpoint.label}: login as "${endpoint.user}" refused. Tried: ${tried}.${allowed}${disconnectText}${notesText}${advice} ` +
       "It is not tried again in this run, so that no account is locked.",
     endpoint.host,
   );
 }
 
-/** What ssh2 reports before the login is through, as an error for a person. */
+/** Converts an error that ssh2 reports during the login into a user-facing error. */
 export function loginFailure(
   endpoint: Endpoint,
   stage: Stage,
   error: SshError,
   login: { record: LoginRecord; notes: readonly string[]; said: string },
 ): PacemakerError {
-  const { record, notes, said } = login;
+  const { record, notes, said: bannerText } = login;
   switch (error.level) {
     case "client-socket":
       return socketFailure(endpoint, stage, error);
@@ -193,15 +218,15 @@ export function loginFailure(
         endpoint.host,
       );
     case "protocol":
-      return earlyClose(endpoint, stage, said);
+      return earlyClose(endpoint, stage, bannerText);
   }
-  // A message of the server's that ends the connection; 2 and 14 are what sshd sends for too many attempts.
+  // The server sent a disconnect message. sshd uses the reason codes 2 and 14 for too many authentication attempts.
   if (stage === "authentication" && (error.code === 2 || error.code === 14)) {
     return authFailure(endpoint, record, notes, error.message);
   }
   return new PacemakerError(
     "connect",
-    `${endpoint.label}: the connection failed during ${stage}: ${error.message}. Is it sshd that listens there? ${BEFORE_LOGIN}`,
+    `${endpoint.label}: the connection failed during ${stage}: ${error.message}. Is it sshd that listens there? ${CHECK_JOURNAL_ADVICE}`,
     endpoint.host,
   );
 }

@@ -1,61 +1,62 @@
+/** Runs staggered, overlapping attempts against several hosts, and takes the first success. */
 /**
- * The first of several attempts that succeeds. Each begins when the one before has failed, or has kept us waiting for the
- * head start: a host that hangs costs no more than that.
+ * Calls `attempt` for the items in order, and resolves with the first successful result. The next attempt starts when
+ * the previous one fails or has run for `headStartMs`, so a host that hangs delays the result by at most that time.
  *
- * @throws the first final error; else all errors, in the order of the items.
+ * @throws the first error for which `isFatal` is true, or `AllFailedError` if every attempt fails.
  */
 export function firstOf<Item, Result>(
   items: readonly Item[],
-  headStart: number,
+  headStartMs: number,
   attempt: (item: Item) => Promise<Result>,
-  isFinal: (error: unknown) => boolean,
+  isFatal: (error: unknown) => boolean,
 ): Promise<Result> {
   return new Promise((resolve, reject) => {
     const errors: unknown[] = [];
     const timers = new Set<NodeJS.Timeout>();
-    let next = 0;
-    let failed = 0;
-    const settle = (): void => {
-      next = items.length;
+    let nextIndex = 0;
+    let failureCount = 0;
+    const cancelRemaining = (): void => {
+      nextIndex = items.length;
       for (const timer of timers) clearTimeout(timer);
     };
-    const start = (): void => {
-      const index = next;
+    const startNextAttempt = (): void => {
+      const index = nextIndex;
       if (index >= items.length) return;
-      next++;
-      let moved = false;
-      const moveOn = (): void => {
-        if (moved) return;
-        moved = true;
+      nextIndex++;
+      let hasAdvanced = false;
+      const advanceOnce = (): void => {
+        if (hasAdvanced) return;
+        hasAdvanced = true;
         clearTimeout(timer);
         timers.delete(timer);
-        start();
+        startNextAttempt();
       };
-      const timer = setTimeout(moveOn, headStart);
+      const timer = setTimeout(advanceOnce, headStartMs);
       timers.add(timer);
       attempt(items[index]!).then(
         (result) => {
-          settle();
+          cancelRemaining();
           resolve(result);
         },
         (error: unknown) => {
           errors[index] = error;
-          failed++;
-          if (isFinal(error)) {
-            settle();
+          failureCount++;
+          if (isFatal(error)) {
+            cancelRemaining();
             reject(error as Error);
-          } else if (failed === items.length) {
-            settle();
+          } else if (failureCount === items.length) {
+            cancelRemaining();
             reject(new AllFailedError(errors));
-          } else moveOn();
+          } else advanceOnce();
         },
       );
     };
-    start();
+    startNextAttempt();
   });
 }
 
-/** Every attempt has failed, each with its own error. */
+/** Every attempt of `firstSuccessful` failed. `errors` has the error of each attempt, in the order of the items. */
 export class AllFailedError extends Error {
   constructor(readonly errors: readonly unknown[]) {
     super();

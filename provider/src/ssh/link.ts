@@ -1,45 +1,51 @@
+/** A pooled ssh connection, which limits how many commands run on it at the same time. */
 import { CHANNELS } from "./timeouts";
 import type { Client } from "./client";
 import type { Login, Way } from "./command";
 import type { Session } from "./session";
 
-/** The pooled connection turned out closed, or hangs; the command was not sent. */
+/** The command was not sent, because the pooled connection was already closed or retired. */
 export class NotSentError extends Error {}
 
-/** A pooled connection: a client with its turns, and what was found out about its login. */
+/** A connection in the pool: the ssh client, its queue of commands, and cached facts about the login user. */
 export interface Link {
   readonly client: Client;
   /** Whether `readInSessions()` has been called on the pool that owns this connection. */
   readSessionsEnabled(): boolean;
-  /** Whether new commands must go elsewhere. */
+  /** Whether the connection is retired or closed, so that new commands need a new connection. */
   retired(): boolean;
-  /** Sends no further command this way, and closes it after those that are under way. */
+  /** Stops accepting commands, and closes the connection once the running commands have finished. */
   retire(): void;
   /**
-   * Runs a task in turn: a few at once, the others wait. Holds the process alive meanwhile.
+   * Runs a task as soon as one of the connection's channel slots is free. Keeps the process alive until the task ends.
    *
-   * @throws NotSentError when the turn comes after the link was retired.
+   * @throws NotSentError if the connection is retired before the task starts.
    */
   inTurn<T>(task: () => Promise<T>): Promise<T>;
   /**
-   * Called by a task for which the node had no session: from now on, fewer run at once. False where it is the only one, so that
-   * it would wait for nobody.
+   * Lowers the number of tasks that may run at once. A task calls this if sshd refused to open a channel for it.
+   *
+   * @returns false if the caller is the only running task, so that waiting for another task would not free a channel.
    */
   narrow(): boolean;
-  /** Who the login user is; asked once. */
+  /** The login user's uid and groups, which are queried once per connection. */
   login?: Promise<Login>;
-  /** Runs what only reads, where that was asked for; undefined in the end where the node does not do that. */
+  /**
+   * The session for read-only commands, if the pool enables it. Resolves to undefined if the session could not be
+   * started, or was closed to free its channel.
+   */
   session?: Promise<Session | undefined>;
-  /** How sudo is used there, once it has refused to keep a bound. */
+  /** The fallback way to run sudo on this node. Set once sudo has rejected its `-T` timeout option. */
   sudo?: Way;
 }
 
+/** Wraps a logged-in client for use in the pool. */
 export function linkOn(
   client: Client,
   readSessionsEnabled: () => boolean,
 ): Link {
   let running = 0;
-  let atOnce = CHANNELS;
+  let maxConcurrent = CHANNELS;
   let retired = false;
   const waiting: (() => void)[] = [];
   const closeWhenIdle = () => {
@@ -56,16 +62,17 @@ export function linkOn(
     },
     async inTurn(task) {
       client.ref();
-      // A turn that ends is handed over; so the count is right at every moment.
-      if (running >= atOnce)
+      // A finishing task hands its slot directly to the next waiting task, so `running` is always accurate.
+      if (running >= maxConcurrent)
         await new Promise<void>((resolve) => waiting.push(resolve));
       else running++;
       try {
         if (retired || client.closed) throw new NotSentError();
         return await task();
       } finally {
-        const next = running > atOnce ? undefined : waiting.shift();
-        if (next) next();
+        const wakeNextTask =
+          running > maxConcurrent ? undefined : waiting.shift();
+        if (wakeNextTask) wakeNextTask();
         else running--;
         client.unref();
         closeWhenIdle();
@@ -73,7 +80,7 @@ export function linkOn(
     },
     narrow() {
       if (running < 2) return false;
-      atOnce = Math.min(atOnce, running - 1);
+      maxConcurrent = Math.min(maxConcurrent, running - 1);
       return true;
     },
   };

@@ -1,3 +1,6 @@
+/**
+ * The pool of ssh connections. It opens one connection per host and set of credentials, and caches connection failures.
+ */
 import type { Connection } from "../common/connection";
 import { PacemakerError, type ErrorKind } from "../common/errors";
 import { BOUNDS, type Bounds } from "./timeouts";
@@ -21,11 +24,13 @@ import { loadTrust, mayHaveAnother, verifierOf, type Verifier } from "./trust";
 import { jumpWire, SilentJumpError, tcpWire, type Wire } from "./wire";
 
 export interface Pool {
-  /** A node that answers over ssh; the connection to it is shared. */
+  /**
+   * Returns a handle for running commands on a node. Connects first, unless the pool already has a connection to it.
+   */
   openHost(connection: Connection, address: string): Promise<Host>;
-  /** A byte stream to an ssh server, through the connection's jump host if it has one. */
+  /** Opens a byte stream to an ssh server, through the connection's jump host if it has one. */
   wireTo(connection: Connection, endpoint: Endpoint): Promise<Wire>;
-  /** Closes every connection, and forgets the failures. */
+  /** Closes every connection, and clears the cached failures and password results. */
   closeAll(): Promise<void>;
   /**
    * From now on, runs read-only commands in one `ReadSession` per connection, including the connections that are
@@ -35,71 +40,85 @@ export interface Pool {
   readInSessions(): void;
 }
 
-interface Entry {
+interface PoolEntry {
+  /** The connection attempt. After a failure, this promise is rejected with the cached error. */
   link: Promise<Link>;
-  /** Set once connected. */
+  /** Set while the connection is established. */
   open?: Link;
-  /** Set once connecting has failed, or the host has fallen silent. */
+  /** Set if connecting failed or the host stopped responding. `at` is a `performance.now()` time. */
   failed?: { at: number; final: boolean };
 }
 
-/** Asking again could lock an account, or find the same wrong key: these stand for the process's life. */
-const FINAL: readonly ErrorKind[] = ["auth", "trust"];
+/**
+ * Errors that stay cached until the pool is closed. Retrying a refused login could lock the account, and retrying a
+ * rejected host key would only find the same key.
+ */
+const PERMANENT_ERROR_KINDS: readonly ErrorKind[] = ["auth", "trust"];
 
-export function createPool(bounds: Bounds = BOUNDS): Pool {
-  const entries = new Map<string, Entry>();
-  const passwords = new Map<string, Password>();
+/** Creates an empty pool. Idle connections do not keep the process alive. */
+export function createPool(timeouts: Bounds = BOUNDS): Pool {
+  const entries = new Map<string, PoolEntry>();
+  const passwordGuards = new Map<string, Password>();
   const warnOnce = createWarningLogger();
   let readSessionsEnabled = false;
 
+  // Returns the pooled connection to a host, and connects if there is none. Rejects with the cached error of a recent
+  // failure.
   function acquire(connection: Connection, address: string): Promise<Link> {
     const key = endpointKey(connection, address);
-    const present = entries.get(key);
-    if (present && isUsable(present, connection, address)) return present.link;
+    const existing = entries.get(key);
+    if (existing && isEntryValid(existing, connection, address))
+      return existing.link;
 
-    const entry: Entry = { link: connect(connection, address) };
+    const entry: PoolEntry = { link: connect(connection, address) };
     entries.set(key, entry);
     entry.link.then(
       (link) => {
         entry.open = link;
         link.client.onSilence = () => {
-          // Behind a jump host it may be that one which is silent.
-          if (!connection.proxy) fail(entry, silence(link));
+          // Do not cache the failure for a host behind a jump host: it may be the jump host that stopped responding.
+          if (!connection.proxy)
+            cacheFailure(entry, unresponsiveHostError(link));
         };
       },
-      (error: unknown) => fail(entry, error),
+      (error: unknown) => cacheFailure(entry, error),
     );
     return entry.link;
   }
 
-  function fail(entry: Entry, error: unknown): void {
-    const final = error instanceof PacemakerError && FINAL.includes(error.kind);
-    entry.failed = { at: performance.now(), final };
+  function cacheFailure(entry: PoolEntry, error: unknown): void {
+    const isPermanent =
+      error instanceof PacemakerError &&
+      PERMANENT_ERROR_KINDS.includes(error.kind);
+    entry.failed = { at: performance.now(), final: isPermanent };
     delete entry.open;
     entry.link = Promise.reject(error as Error);
     entry.link.catch(() => undefined);
   }
 
-  function isUsable(
-    entry: Entry,
+  // Whether the entry is still valid: its connection is opening or usable, or its cached failure has not expired.
+  function isEntryValid(
+    entry: PoolEntry,
     connection: Connection,
     address: string,
   ): boolean {
     if (!entry.failed) return !entry.open?.retired();
     if (entry.failed.final) return true;
-    const stands = connection.hosts.some(
-      (other) => other !== address && isOpen(connection, other),
+    const cacheDurationMs = connection.hosts.some(
+      (otherAddress) =>
+        otherAddress !== address && isConnected(connection, otherAddress),
     )
-      ? bounds.failure
-      : bounds.failureAlone;
-    return performance.now() - entry.failed.at < stands;
+      ? timeouts.failure
+      : timeouts.failureAlone;
+    return performance.now() - entry.failed.at < cacheDurationMs;
   }
 
-  function isOpen(connection: Connection, address: string): boolean {
-    const open = entries.get(endpointKey(connection, address))?.open;
-    return open !== undefined && !open.retired();
+  function isConnected(connection: Connection, address: string): boolean {
+    const link = entries.get(endpointKey(connection, address))?.open;
+    return link !== undefined && !link.retired();
   }
 
+  // Loads the credentials and the trusted host keys, and connects to the host.
   async function connect(
     connection: Connection,
     address: string,
@@ -107,42 +126,52 @@ export function createPool(bounds: Bounds = BOUNDS): Pool {
     const endpoint = endpointOf(connection, address);
     const identity = identityOf(connection, endpoint);
     const trust = loadTrust(connection, endpoint);
-    const seen: string[] = [];
-    let refusal: PacemakerError | undefined;
-    // Mostly one round: another one only where the node may have the right key besides the one that it presented.
+    const rejectedKeyTypes: string[] = [];
+    let firstMismatch: PacemakerError | undefined;
+    // A pinned fingerprint does not tell the key's type. If the presented key matches no pin, reconnect and ask for a
+    // key of another type. In all other cases this loop runs once.
     for (;;) {
-      let presented: Buffer | undefined;
+      let presentedKey: Buffer | undefined;
       const { algorithms, verify } = verifierOf(
         trust,
         endpoint,
         warnOnce,
-        seen,
+        rejectedKeyTypes,
       );
-      const watched = {
+      const recordingVerifier = {
         algorithms,
-        verify: (key: Buffer) => verify((presented = key)),
+        verify: (key: Buffer) => verify((presentedKey = key)),
       };
       try {
-        return await connectOnce(connection, endpoint, identity, watched);
+        return await connectWithRetry(
+          connection,
+          endpoint,
+          identity,
+          recordingVerifier,
+        );
       } catch (error) {
         if (!(error instanceof PacemakerError)) throw error;
-        // It has none of the remaining types.
-        if (refusal && error.kind === "configuration") throw refusal;
-        const type = presented && keyType(presented);
-        const isLast =
-          !presented ||
+        // The key exchange failed because the host has no key of the remaining types. Report the first mismatch.
+        if (firstMismatch && error.kind === "configuration")
+          throw firstMismatch;
+        const type = presentedKey && keyType(presentedKey);
+        const isLastAttempt =
+          !presentedKey ||
           !type ||
-          seen.includes(type) ||
-          !mayHaveAnother(trust, presented) ||
-          algorithmsFor([], [...seen, type]).length === 0;
-        if (isLast) throw error.kind === "trust" ? (refusal ?? error) : error;
-        refusal ??= error;
-        seen.push(type);
+          rejectedKeyTypes.includes(type) ||
+          !mayHaveAnother(trust, presentedKey) ||
+          algorithmsFor([], [...rejectedKeyTypes, type]).length === 0;
+        if (isLastAttempt)
+          throw error.kind === "trust" ? (firstMismatch ?? error) : error;
+        firstMismatch ??= error;
+        rejectedKeyTypes.push(type);
       }
     }
   }
 
-  async function connectOnce(
+  // Connects and logs in. Retries if sshd drops the connection before its banner, as it does when MaxStartups is
+  // exceeded.
+  async function connectWithRetry(
     connection: Connection,
     endpoint: Endpoint,
     identity: Identity,
@@ -155,55 +184,56 @@ export function createPool(bounds: Bounds = BOUNDS): Pool {
           endpoint,
           identity,
           verifier,
-          bounds,
-          passwordOf(connection),
+          timeouts,
+          getPasswordGuard(connection),
         );
         client.unref();
         return linkOn(client, () => readSessionsEnabled);
       } catch (error) {
-        const pause = bounds.dropped[attempt];
-        if (!(error instanceof DroppedError) || pause === undefined)
+        const delayMs = timeouts.dropped[attempt];
+        if (!(error instanceof DroppedError) || delayMs === undefined)
           throw error;
-        // Not all at the same time again.
-        await sleep(pause * (0.5 + Math.random()));
+        // The random jitter keeps connections that were dropped together from retrying together.
+        await sleep(delayMs * (0.5 + Math.random()));
       }
     }
   }
 
-  function passwordOf(connection: Connection): Password {
+  function getPasswordGuard(connection: Connection): Password {
     const key = passwordKey(connection);
-    let found = passwords.get(key);
-    if (!found) passwords.set(key, (found = passwordRecord(bounds.headStart)));
-    return found;
+    let guard = passwordGuards.get(key);
+    if (!guard)
+      passwordGuards.set(key, (guard = passwordRecord(timeouts.headStart)));
+    return guard;
   }
 
-  /** The way to a host: through the first jump host that answers, where there are any. */
+  /** Opens a byte stream to a host: a direct TCP connection, or a tunnel through the first jump host that responds. */
   async function wireTo(
     { proxy }: Connection,
     endpoint: Endpoint,
   ): Promise<Wire> {
-    if (!proxy) return tcpWire(endpoint, bounds);
+    if (!proxy) return tcpWire(endpoint, timeouts);
     for (let hosts = proxy.hosts; ;) {
-      const jump = await acquireFirst(proxy, hosts);
+      const jump = await acquireJumpHost(proxy, hosts);
       try {
-        return await jumpWire(jump, endpoint, bounds, hosts.length > 1);
+        return await jumpWire(jump, endpoint, timeouts, hosts.length > 1);
       } catch (error) {
         if (!(error instanceof SilentJumpError)) throw error;
-        // Its keepalives say whether it is to be given up; meanwhile, it is left to those who are on it.
+        // Try the other jump hosts. The unresponsive one stays open for its current users until its keepalives fail.
         hosts = hosts.filter((host) => host !== jump.endpoint.host);
       }
     }
   }
 
-  /** The first jump host that answers. */
-  async function acquireFirst(
+  /** Returns the connection to the first jump host that responds. */
+  async function acquireJumpHost(
     proxy: Connection,
     hosts: readonly string[],
   ): Promise<Client> {
     try {
       const link = await firstOf(
         hosts,
-        bounds.headStart,
+        timeouts.headStart,
         (address) => acquire(proxy, address),
         (error) =>
           !(error instanceof PacemakerError && error.kind === "connect"),
@@ -217,12 +247,12 @@ export function createPool(bounds: Bounds = BOUNDS): Pool {
           error.host,
         );
       if (!(error instanceof AllFailedError)) throw error;
-      const problems = error.errors as PacemakerError[];
-      const list = problems.map((problem) => problem.message).join("\n");
+      const errors = error.errors as PacemakerError[];
+      const messages = errors.map((hostError) => hostError.message).join("\n");
       throw new PacemakerError(
         "connect",
-        `no jump host can be reached: ${list}`,
-        problems[0]?.host,
+        `no jump host can be reached: ${messages}`,
+        errors[0]?.host,
       );
     }
   }
@@ -235,18 +265,18 @@ export function createPool(bounds: Bounds = BOUNDS): Pool {
     return {
       address,
       label: endpointOf(connection, address).label,
-      exec: execOn(connection, () => acquire(connection, address), bounds),
+      exec: execOn(connection, () => acquire(connection, address), timeouts),
     };
   }
 
   async function closeAll(): Promise<void> {
-    const all = [...entries.values()];
+    const openEntries = [...entries.values()];
     entries.clear();
-    passwords.clear();
+    passwordGuards.clear();
     const links = await Promise.all(
-      all.map(({ link }) => link.catch(() => undefined)),
+      openEntries.map(({ link }) => link.catch(() => undefined)),
     );
-    // The last opened first: what runs through a jump host closes before the jump host does.
+    // Close in reverse order of opening, so that tunneled connections close before their jump host's connection.
     for (const link of links.reverse()) await link?.client.end();
   }
 
@@ -257,8 +287,10 @@ export function createPool(bounds: Bounds = BOUNDS): Pool {
   return { openHost, wireTo, closeAll, readInSessions };
 }
 
-/** What is remembered of a host that no longer answers. */
-function silence({ client: { endpoint, cause = "" } }: Link): PacemakerError {
+/** Builds the error that is cached for a host that stopped responding. */
+function unresponsiveHostError({
+  client: { endpoint, cause = "" },
+}: Link): PacemakerError {
   return new PacemakerError(
     "connect",
     `${endpoint.label}: the connection was given up: ${cause}. Is the node up, and the network between?`,

@@ -1,14 +1,18 @@
-/** Words that mean nothing to a shell. As the first word, one with a "=" would be an assignment. */
-const PLAIN_FIRST = /^[A-Za-z0-9_/:@%+,.-]+$/;
-const PLAIN = /^[A-Za-z0-9_/:@%+,.=-]+$/;
+/**
+ * Matches a command name that needs no quotes. It excludes "=", which would make the first word a variable assignment.
+ */
+const SAFE_COMMAND_NAME = /^[A-Za-z0-9_/:@%+,.-]+$/;
+/** Matches an argument that needs no quotes. */
+const SAFE_ARGUMENT = /^[A-Za-z0-9_/:@%+,.=-]+$/;
 
 /**
- * What stands outside of the quotes, behind a backslash. Within them fish, other than a POSIX shell, drops a backslash before
- * another one or a quote.
+ * Matches the characters that must be escaped outside the single quotes: a quote, and a backslash that precedes a
+ * backslash or a quote, including the closing one. Unlike POSIX shells, fish treats such a backslash as an escape even
+ * inside single quotes.
  */
-const OUTSIDE = /'|\\(?=[\\']|$)/g;
+const NEEDS_ESCAPE = /'|\\(?=[\\']|$)/g;
 
-/** The command line that makes every POSIX shell, and fish, run exactly this argv. */
+/** Quotes an argv so that every POSIX shell, and fish, runs exactly these arguments. */
 export function quoteArgv(argv: readonly string[]): string {
   if (argv.length === 0) {
     throw new TypeError("a command needs at least a program to run");
@@ -18,8 +22,10 @@ export function quoteArgv(argv: readonly string[]): string {
       if (arg.includes("\0")) {
         throw new TypeError("a command's argument cannot hold a NUL character");
       }
-      const plain = index === 0 ? PLAIN_FIRST : PLAIN;
-      return plain.test(arg) ? arg : `'${arg.replace(OUTSIDE, `'\\$&'`)}'`;
+      const safePattern = index === 0 ? SAFE_COMMAND_NAME : SAFE_ARGUMENT;
+      return safePattern.test(arg)
+        ? arg
+        : `'${arg.replace(NEEDS_ESCAPE, `'\\$&'`)}'`;
     })
     .join(" ");
 }

@@ -1,3 +1,7 @@
+/**
+ * Runs a command on a pooled connection: adds sudo and a timeout, retries if that is safe, and turns failures into
+ * errors.
+ */
 import type { Connection } from "../common/connection";
 import { PacemakerError, type ErrorKind } from "../common/errors";
 import { OUTPUT_LIMIT, seconds, type Bounds } from "./timeouts";
@@ -21,71 +25,80 @@ import type { Exec, ExecOptions, ExecResult } from "./exec";
 import { NotSentError, type Link } from "./link";
 import { openSession, type Session } from "./session";
 
-/** In seconds, for a command without a bound of its own. */
-const DEFAULT_TIMEOUT = 30;
-/** In seconds, for asking who the login user is. */
-const WHO_TIMEOUT = 10;
+/** The timeout of a command that does not set `timeoutSeconds`. */
+const DEFAULT_TIMEOUT_SECONDS = 30;
+/** The timeout of the command that queries the login user. */
+const LOGIN_USER_TIMEOUT_SECONDS = 10;
 
-const LOOKS_FIRST =
+const RERUN_ADVICE =
   "Run this again: it looks at what is there, and does what is missing.";
 
-/** The connection broke under a command that only reads; what to say of it. */
+/**
+ * The connection was lost during a read-only command. `userError` is thrown if the command is not retried, or fails
+ * again.
+ */
 class LostReadError extends Error {
   constructor(readonly told: PacemakerError) {
     super();
   }
 }
 
-/** A host's exec. `acquire` gives the pooled connection, or makes a new one. */
+/**
+ * Creates the `exec` function of a host. A command that was not sent, or a read-only command that lost its connection,
+ * is retried once on a new connection.
+ *
+ * @param acquire returns the pooled connection, and reconnects if necessary
+ */
 export function execOn(
   connection: Connection,
   acquire: () => Promise<Link>,
-  bounds: Bounds,
+  timeouts: Bounds,
 ): Exec {
   return async (argv, options = {}) => {
-    const { timeoutSeconds = DEFAULT_TIMEOUT } = options;
+    const { timeoutSeconds = DEFAULT_TIMEOUT_SECONDS } = options;
     if (!(timeoutSeconds > 0 && Number.isFinite(timeoutSeconds))) {
       throw new TypeError(
         `timeoutSeconds must be a positive number, not ${timeoutSeconds}`,
       );
     }
     const command = { ...options, argv, timeoutSeconds };
-    const first = await acquire();
+    const firstLink = await acquire();
     try {
-      return await runOn(first, command, connection, bounds);
+      return await runCommand(firstLink, command, connection, timeouts);
     } catch (error) {
-      if (!isRepeatable(error)) throw error;
-      // A new connection to a host that has fallen silent would only hang as well.
-      if (first.client.silent) throw finalError(error, first, argv);
+      if (!isRetryable(error)) throw error;
+      // Do not retry if the host stopped responding, because a new connection would hang as well.
+      if (firstLink.client.silent) throw toUserError(error, firstLink, argv);
     }
-    first.retire();
-    const second = await acquire();
+    firstLink.retire();
+    const retryLink = await acquire();
     try {
-      return await runOn(second, command, connection, bounds);
+      return await runCommand(retryLink, command, connection, timeouts);
     } catch (error) {
-      throw isRepeatable(error) ? finalError(error, second, argv) : error;
+      throw isRetryable(error) ? toUserError(error, retryLink, argv) : error;
     }
   };
 }
 
-/** Whether nothing was sent, or nothing that a repetition harms: so that once more, on a new connection, is safe. */
-function isRepeatable(error: unknown): error is NotSentError | LostReadError {
+/** Whether the command can safely run again on a new connection, because it was never sent or is read-only. */
+function isRetryable(error: unknown): error is NotSentError | LostReadError {
   return error instanceof NotSentError || error instanceof LostReadError;
 }
 
-function finalError(
+/** Converts a retryable error into the error for the user, once no retry is left. */
+function toUserError(
   error: NotSentError | LostReadError,
   link: Link,
   argv: readonly string[],
 ): PacemakerError {
   if (error instanceof LostReadError) return error.told;
-  const why = link.client.cause ? ` (${link.client.cause})` : "";
+  const causeSuffix = link.client.cause ? ` (${link.client.cause})` : "";
   return failure(
     link,
     "connect",
     link.client.silent
-      ? `the connection went silent before ${shown(argv)} was sent${why}. Nothing ran. Is the node up?`
-      : `the connection closed twice before ${shown(argv)} was sent${why}. Nothing ran.`,
+      ? `the connection went silent before ${shown(argv)} was sent${causeSuffix}. Nothing ran. Is the node up?`
+      : `the connection closed twice before ${shown(argv)} was sent${causeSuffix}. Nothing ran.`,
   );
 }
 
@@ -94,34 +107,43 @@ type Command = ExecOptions & {
   timeoutSeconds: number;
 };
 
-async function runOn(
+/**
+ * Runs a command on one connection, with sudo if the login user lacks the rights that the command needs.
+ *
+ * @throws PacemakerError if sudo refuses the command, `timeout` is not installed, or the command times out or has no
+ *   result.
+ */
+async function runCommand(
   link: Link,
   command: Command,
   connection: Connection,
-  bounds: Bounds,
+  timeouts: Bounds,
 ): Promise<ExecResult> {
   const { argv, rights = "none", timeoutSeconds } = command;
-  // Also where it is never to be sudo: a login shell that prints is found out by it.
-  const asks = connection.sudo === true || rights !== "none";
-  const sudo =
-    asks && needsSudo(rights, await whoIs(link, bounds), connection.sudo);
-  let way: Way = sudo ? (link.sudo ?? "sudo") : "plain";
-  let outcome = await send(link, command, way, bounds);
-  if (way === "sudo" && outcome.state === "ended") {
+  // Query the login user even if the connection has `sudo: false`, because the query also detects a login shell that
+  // prints text.
+  const needsLoginUser = connection.sudo === true || rights !== "none";
+  const usesSudo =
+    needsLoginUser &&
+    needsSudo(rights, await getLoginUser(link, timeouts), connection.sudo);
+  let sudoMode: Way = usesSudo ? (link.sudo ?? "sudo") : "plain";
+  let outcome = await sendCommand(link, command, sudoMode, timeouts);
+  if (sudoMode === "sudo" && outcome.state === "ended") {
     const { code, stdout, stderr } = outcome;
-    const other = wayWithoutBound(code, stdout, stderr);
-    if (other) {
-      way = link.sudo = other;
-      outcome = await send(link, command, way, bounds);
+    const fallbackMode = wayWithoutBound(code, stdout, stderr);
+    if (fallbackMode) {
+      sudoMode = link.sudo = fallbackMode;
+      outcome = await sendCommand(link, command, sudoMode, timeouts);
     }
   }
-  if (outcome.state !== "ended") throw notEnded(link, outcome, command, bounds);
+  if (outcome.state !== "ended")
+    throw missingResultError(link, outcome, command, timeouts);
 
   const { code, stdout, stderr, elapsed } = outcome;
   if (
     code === 127
       ? /^env: .*timeout/m.test(stderr)
-      : way === "sudo timeout" &&
+      : sudoMode === "sudo timeout" &&
         code === 1 &&
         /^sudo: \/usr\/bin\/timeout: command not found/m.test(stderr)
   ) {
@@ -131,24 +153,24 @@ async function runOn(
       "the command `timeout` is missing. Install coreutils on the node.",
     );
   }
-  if (sudo && sudoFoundNothing(code, stderr)) {
+  if (usesSudo && sudoFoundNothing(code, stderr)) {
     return { code: 127, stdout, stderr };
   }
-  const refused = sudo ? sudoRefusal(code, stdout, stderr) : undefined;
-  if (refused !== undefined) {
+  const refusal = usesSudo ? sudoRefusal(code, stdout, stderr) : undefined;
+  if (refusal !== undefined) {
     const { user } = link.client.endpoint;
     throw failure(
       link,
       "rights",
-      `"${user}" may not run ${argv[0]} as root: ${refused}. Let it, by these lines in /etc/sudoers.d/pacemaker on every ` +
-        `node:\n${sudoersLines(user, argv, refused, way)
+      `"${user}" may not run ${argv[0]} as root: ${refusal}. Let it, by these lines in /etc/sudoers.d/pacemaker on every ` +
+        `node:\n${sudoersLines(user, argv, refusal, sudoMode)
           .map((line) => `  ${line}`)
           .join(
             "\n",
           )}\nor log in as root. docs/security.md has all the lines that a program needs.`,
     );
   }
-  if (timedOut(code, elapsed, timeoutSeconds, way)) {
+  if (timedOut(code, elapsed, timeoutSeconds, sudoMode)) {
     throw failure(
       link,
       "timeout",
@@ -158,23 +180,29 @@ async function runOn(
   return { code, stdout, stderr };
 }
 
-/** How long a node may take to open a session, in milliseconds: after it, each command is given by itself. */
-const SESSION_TIMEOUT = 5_000;
+/** How long to wait for a read session to start. After that, each command uses its own channel. */
+const SESSION_START_TIMEOUT_MS = 5_000;
 
-function sessionOn(link: Link): Promise<Session | undefined> {
+/**
+ * Returns the connection's read session, and starts it on first use. Returns undefined if sessions are disabled or
+ * unavailable.
+ */
+function getReadSession(link: Link): Promise<Session | undefined> {
   if (!link.readSessionsEnabled()) return Promise.resolve(undefined);
-  return (link.session ??= opened(link));
+  return (link.session ??= startReadSession(link));
 }
 
-/** Out of turn: those that have one may wait for it. */
-async function opened(link: Link): Promise<Session | undefined> {
-  const started = performance.now();
+/** Starts a read session. This takes no channel slot, because tasks that hold a slot may be waiting for the session. */
+async function startReadSession(link: Link): Promise<Session | undefined> {
+  const startedAt = performance.now();
   link.client.ref();
   try {
-    const session = await openSession(link.client, SESSION_TIMEOUT);
+    const session = await openSession(link.client, SESSION_START_TIMEOUT_MS);
     debug(() => {
-      const took = ((performance.now() - started) / 1000).toFixed(3);
-      return `${link.client.endpoint.label} ${took} s, ${session ? "open" : "none"}: a session for all that only reads`;
+      const elapsedSeconds = ((performance.now() - startedAt) / 1000).toFixed(
+        3,
+      );
+      return `${link.client.endpoint.label} ${elapsedSeconds} s, ${session ? "open" : "none"}: a session for all that only reads`;
     });
     return session;
   } finally {
@@ -182,79 +210,102 @@ async function opened(link: Link): Promise<Session | undefined> {
   }
 }
 
-/** Gives a command to the node, in turn; waits while the node has no free session. */
-async function send(
+/**
+ * Runs a command once a channel slot is free: in the read session if possible, otherwise on its own channel.
+ *
+ * @throws NotSentError if the connection closed before the command was sent.
+ */
+async function sendCommand(
   link: Link,
-  { argv, stdin, environment, reads, timeoutSeconds: timeout }: Command,
-  way: Way,
-  bounds: Bounds,
+  { argv, stdin, environment, reads, timeoutSeconds }: Command,
+  sudoMode: Way,
+  timeouts: Bounds,
 ): Promise<Exclude<Outcome, { state: "not-sent" }>> {
   const line = commandLine(
     argv,
-    way,
-    timeout,
-    Math.max(1, Math.round(bounds.kill / 1000)),
+    sudoMode,
+    timeoutSeconds,
+    Math.max(1, Math.round(timeouts.kill / 1000)),
     environment,
   );
-  const limit = timeout * 1000 + bounds.kill + bounds.guard;
-  const session = reads ? await sessionOn(link) : undefined;
+  const timeoutMs = timeoutSeconds * 1000 + timeouts.kill + timeouts.guard;
+  const session = reads ? await getReadSession(link) : undefined;
   for (;;) {
     const outcome = await link.inTurn(async () => {
-      const started = performance.now();
-      const read = await session?.run(line, stdin, limit);
-      const given = read ?? (await give(link, line, stdin, limit, bounds));
-      // The node's sessions are ours: one is free when a command of ours has ended.
-      if (given.state === "no-session" && (await freeSession(link)))
+      const startedAt = performance.now();
+      const sessionOutcome = await session?.run(line, stdin, timeoutMs);
+      const result =
+        sessionOutcome ??
+        (await runOnOwnChannel(link, line, stdin, timeoutMs, timeouts));
+      // sshd's MaxSessions is used up by our own channels. Free one or wait for one, and queue the command again.
+      if (result.state === "no-session" && (await makeRoomForChannel(link)))
         return undefined;
       debug(() => {
-        const end =
-          given.state === "ended" ? `exit ${given.code}` : given.state;
-        const took = ((performance.now() - started) / 1000).toFixed(3);
-        return `${link.client.endpoint.label}${read ? " in its session," : ""} ${took} s, ${end}: ${way === "plain" ? "" : "sudo "}${shown(argv)}`;
+        const status =
+          result.state === "ended" ? `exit ${result.code}` : result.state;
+        const elapsedSeconds = ((performance.now() - startedAt) / 1000).toFixed(
+          3,
+        );
+        return `${link.client.endpoint.label}${sessionOutcome ? " in its session," : ""} ${elapsedSeconds} s, ${status}: ${sudoMode === "plain" ? "" : "sudo "}${shown(argv)}`;
       });
-      if (given.state === "not-sent") throw new NotSentError();
-      return given;
+      if (result.state === "not-sent") throw new NotSentError();
+      return result;
     });
     if (outcome) return outcome;
   }
 }
 
-/** Whether one of the node's sessions is free, or will be when a command of ours ends. */
-async function freeSession(link: Link): Promise<boolean> {
+/**
+ * Makes room for a channel by closing the read session, or else by running fewer commands at once. Returns false if
+ * neither is possible.
+ */
+async function makeRoomForChannel(link: Link): Promise<boolean> {
   const session = await link.session;
   link.session = Promise.resolve(undefined);
   session?.end();
   return session !== undefined || link.narrow();
 }
 
-/** Asks again while the node has no free session: sshd frees one a moment after its command's end. */
-async function give(
+/**
+ * Runs a command line on its own channel. Retries while sshd has no free session, because sshd releases a session
+ * shortly after its command has ended.
+ */
+async function runOnOwnChannel(
   link: Link,
   line: string,
   stdin: string | undefined,
-  limit: number,
-  bounds: Bounds,
+  timeoutMs: number,
+  timeouts: Bounds,
 ): Promise<Outcome> {
   for (let attempt = 0; ; attempt++) {
-    const outcome = await runLine(link.client, line, stdin, limit, bounds);
-    const pause = bounds.noSession[attempt];
-    if (outcome.state !== "no-session" || pause === undefined) return outcome;
-    await new Promise((resolve) => setTimeout(resolve, pause));
+    const outcome = await runLine(
+      link.client,
+      line,
+      stdin,
+      timeoutMs,
+      timeouts,
+    );
+    const delayMs = timeouts.noSession[attempt];
+    if (outcome.state !== "no-session" || delayMs === undefined) return outcome;
+    await new Promise((resolve) => setTimeout(resolve, delayMs));
   }
 }
 
-/** The error for a command that has no result. */
-function notEnded(
+/**
+ * Builds the error for a command that has no exit code. For a command that may change something, a lost result is an
+ * `unknown-outcome` error.
+ */
+function missingResultError(
   link: Link,
   outcome: Exclude<Outcome, { state: "ended" | "not-sent" }>,
   { argv, timeoutSeconds, reads = false }: Command,
-  bounds: Bounds,
+  timeouts: Bounds,
 ): PacemakerError | LostReadError {
   const command = shown(argv);
   switch (outcome.state) {
     case "no-session": {
       const waited = seconds(
-        bounds.noSession.reduce((sum, pause) => sum + pause, 0),
+        timeouts.noSession.reduce((sum, delayMs) => sum + delayMs, 0),
       );
       return failure(
         link,
@@ -271,26 +322,27 @@ function notEnded(
           "a `command=` in authorized_keys, or a login shell that refuses.",
       );
     case "lost": {
-      const why = link.client.cause ? ` (${link.client.cause})` : "";
+      const causeSuffix = link.client.cause ? ` (${link.client.cause})` : "";
       if (!reads)
         return failure(
           link,
           "unknown-outcome",
-          `the connection was lost${why} after ${command} was sent; whether it took effect is unknown. ${LOOKS_FIRST}`,
+          `the connection was lost${causeSuffix} after ${command} was sent; whether it took effect is unknown. ${RERUN_ADVICE}`,
         );
       return new LostReadError(
         failure(
           link,
           "connect",
-          `the connection was lost${why} under ${command}, which changes nothing. Is the node up?`,
+          `the connection was lost${causeSuffix} under ${command}, which changes nothing. Is the node up?`,
         ),
       );
     }
     case "overdue": {
-      // The node should have ended it long ago: it hangs, or its word does not come through.
+      // The timeout on the node should have ended the command by now. Either the node hangs or its reply is not
+      // arriving, so stop using this connection.
       link.retire();
       const waited = seconds(
-        timeoutSeconds * 1000 + bounds.kill + bounds.guard,
+        timeoutSeconds * 1000 + timeouts.kill + timeouts.guard,
       );
       return reads
         ? failure(
@@ -302,7 +354,7 @@ function notEnded(
             link,
             "unknown-outcome",
             `${command} was sent, and no word of its end came within ${waited}; it may still run, and whether it took ` +
-              `effect is unknown. ${LOOKS_FIRST}`,
+              `effect is unknown. ${RERUN_ADVICE}`,
           );
     }
     case "flood":
@@ -315,45 +367,55 @@ function notEnded(
         : failure(
             link,
             "unknown-outcome",
-            `${command} printed more than ${OUTPUT_LIMIT / 1024 / 1024} MiB and was stopped; whether it took effect is unknown. ${LOOKS_FIRST}`,
+            `${command} printed more than ${OUTPUT_LIMIT / 1024 / 1024} MiB and was stopped; whether it took effect is unknown. ${RERUN_ADVICE}`,
           );
   }
 }
 
-/** Who the login user is: asked once per connection, and only when a command's rights depend on it. */
-function whoIs(link: Link, bounds: Bounds): Promise<Login> {
-  link.login ??= ask(link, bounds).catch((error: unknown) => {
+/** Returns the login user's uid and groups. A successful query is cached for the connection. */
+function getLoginUser(link: Link, timeouts: Bounds): Promise<Login> {
+  link.login ??= queryLoginUser(link, timeouts).catch((error: unknown) => {
     delete link.login;
     throw error;
   });
   return link.login;
 }
 
-async function ask(link: Link, bounds: Bounds): Promise<Login> {
-  const session = await sessionOn(link);
+/**
+ * Queries the login user's uid and groups on the node.
+ *
+ * @throws PacemakerError (configuration) if the login shell cannot run the query, or prints text before its output.
+ */
+async function queryLoginUser(link: Link, timeouts: Bounds): Promise<Login> {
+  const session = await getReadSession(link);
   if (session) return session.login;
-  const command = { argv: WHO, timeoutSeconds: WHO_TIMEOUT, reads: true };
-  const outcome = await send(link, command, "plain", bounds);
-  if (outcome.state !== "ended") throw notEnded(link, outcome, command, bounds);
-  const who = parseWho(outcome.stdout);
-  if (!who) {
-    const said = (outcome.stderr || outcome.stdout).trim().slice(0, 200);
+  const command = {
+    argv: WHO,
+    timeoutSeconds: LOGIN_USER_TIMEOUT_SECONDS,
+    reads: true,
+  };
+  const outcome = await sendCommand(link, command, "plain", timeouts);
+  if (outcome.state !== "ended")
+    throw missingResultError(link, outcome, command, timeouts);
+  const parsed = parseWho(outcome.stdout);
+  if (!parsed) {
+    const output = (outcome.stderr || outcome.stdout).trim().slice(0, 200);
     throw failure(
       link,
       "configuration",
-      `cannot find out who the login user is: \`id\` gave ${JSON.stringify(said)}. Give it a login shell that runs plain commands, such as bash; csh is none.`,
+      `cannot find out who the login user is: \`id\` gave ${JSON.stringify(output)}. Give it a login shell that runs plain commands, such as bash; csh is none.`,
     );
   }
-  if (who.before !== "") {
+  if (parsed.before !== "") {
     throw failure(
       link,
       "configuration",
-      `the login shell of "${link.client.endpoint.user}" prints ${JSON.stringify(who.before.slice(0, 200))} before every ` +
+      `the login shell of "${link.client.endpoint.user}" prints ${JSON.stringify(parsed.before.slice(0, 200))} before every ` +
         "command's output, which cannot be told apart from it. Make ~/.bashrc on the node silent for " +
         "non-interactive shells.",
     );
   }
-  return who.login;
+  return parsed.login;
 }
 
 function failure(link: Link, kind: ErrorKind, text: string): PacemakerError {

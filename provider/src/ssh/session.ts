@@ -1,3 +1,4 @@
+/** The client side of session.py, which runs many read-only commands over a single ssh channel. */
 import type { ClientChannel } from "ssh2";
 import { pythonCommand } from "../common/python";
 import { shipped } from "../common/nodeScripts";
@@ -7,141 +8,154 @@ import type { Login } from "./command";
 import { quoteArgv } from "./quote";
 
 /**
- * One command on a node that runs others, for as long as the connection lasts. Each of these is spared a channel of its own: two ways
- * through the net and back, a login's bookkeeping, and a shell's start.
+ * A long-running helper process on a node that runs read-only commands for as long as the connection lasts. This saves
+ * each command the cost of its own ssh channel: two network round trips, sshd's session setup, and the start of a login
+ * shell.
  */
 export interface Session {
   readonly login: Login;
   /**
-   * Runs a command line. It never rejects.
+   * Runs a command line. Never rejects.
    *
-   * @param limit how long its end is waited for, in milliseconds
-   * @returns undefined where nothing is known of it, since the session has ended: one that only reads may be run again
+   * @param timeoutMs how long to wait for the command to end
+   * @returns undefined if the session ended or failed before it reported a result. The caller can then run the
+   *   read-only command again on its own channel.
    */
   run(
     line: string,
     stdin: string | undefined,
-    limit: number,
+    timeoutMs: number,
   ): Promise<Outcome | undefined>;
-  /** Frees the node's session; whoever waits has no answer. */
+  /** Closes the session's channel. Pending `run` calls resolve to undefined. */
   end(): void;
 }
 
-interface Answer {
+/**
+ * One line of JSON from session.py. The first line has `uid` and `groups`; each later line is the result of the request
+ * `id`.
+ */
+interface SessionReply {
   readonly id?: number;
   readonly uid?: number;
   readonly groups?: string[];
   readonly code?: number;
   readonly stdout?: string;
   readonly stderr?: string;
+  /** Whether the command was stopped because its output exceeded the limit. */
   readonly flood?: boolean;
 }
 
-const command = (): string =>
+const sessionCommandLine = (): string =>
   quoteArgv(pythonCommand("-u", "-c", shipped(__dirname, "session.py")));
 
 /**
- * Opens a session. Undefined where the node has none to give, no Python, or a login shell that says something else.
+ * Starts session.py on the node. Never rejects.
  *
- * @param limit how long the node may take, in milliseconds
+ * @param startTimeoutMs how long to wait for the script's first line
+ * @returns undefined if sshd has no free channel, the node has no Python, the login shell prints text of its own, or
+ *   the script does not start in time.
  */
 export function openSession(
   client: Client,
-  limit: number,
+  startTimeoutMs: number,
 ): Promise<Session | undefined> {
   return new Promise((resolve) => {
     let channel: ClientChannel | undefined;
-    let login: Login | undefined;
-    let count = 0;
-    let isOver = false;
-    const waiting = new Map<number, (answer?: Answer) => void>();
+    let loginUser: Login | undefined;
+    let lastRequestId = 0;
+    let hasEnded = false;
+    const pendingRequests = new Map<number, (reply?: SessionReply) => void>();
 
     const end = (): void => {
-      if (isOver) return;
-      isOver = true;
-      clearTimeout(late);
+      if (hasEnded) return;
+      hasEnded = true;
+      clearTimeout(startTimer);
       resolve(undefined);
-      for (const answered of waiting.values()) answered();
-      waiting.clear();
+      for (const resolveReply of pendingRequests.values()) resolveReply();
+      pendingRequests.clear();
       try {
         channel?.close();
       } catch {
-        // Closed already.
+        // The channel is already closed.
       }
     };
-    const late = setTimeout(end, limit);
+    const startTimer = setTimeout(end, startTimeoutMs);
 
-    const session = (found: Login): Session => ({
-      login: found,
+    const createSession = (user: Login): Session => ({
+      login: user,
       end,
-      async run(line, stdin = "", longest) {
-        if (isOver || !channel) return undefined;
-        const id = (count += 1);
-        const started = performance.now();
+      async run(line, stdin = "", timeoutMs) {
+        if (hasEnded || !channel) return undefined;
+        const id = (lastRequestId += 1);
+        const startedAt = performance.now();
         let timer: NodeJS.Timeout | undefined;
-        const answer = await new Promise<Answer | "overdue" | undefined>(
-          (answered) => {
-            waiting.set(id, answered);
-            timer = setTimeout(() => answered("overdue"), longest);
+        const reply = await new Promise<SessionReply | "overdue" | undefined>(
+          (resolveReply) => {
+            pendingRequests.set(id, resolveReply);
+            timer = setTimeout(() => resolveReply("overdue"), timeoutMs);
             channel!.write(`${JSON.stringify({ id, line, stdin })}\n`);
           },
         );
         clearTimeout(timer);
-        waiting.delete(id);
-        if (answer === "overdue") return { state: "overdue" };
-        if (answer?.flood) return { state: "flood" };
-        if (answer?.code === undefined) return undefined;
-        const { code, stdout = "", stderr = "" } = answer;
-        const elapsed = performance.now() - started;
-        return { state: "ended", code, stdout, stderr, elapsed };
+        pendingRequests.delete(id);
+        if (reply === "overdue") return { state: "overdue" };
+        if (reply?.flood) return { state: "flood" };
+        if (reply?.code === undefined) return undefined;
+        const { code, stdout = "", stderr = "" } = reply;
+        const elapsedMs = performance.now() - startedAt;
+        return { state: "ended", code, stdout, stderr, elapsed: elapsedMs };
       },
     });
 
-    const hear = (text: string): void => {
-      const answer = parsed(text);
-      if (login) {
-        if (answer?.id !== undefined) waiting.get(answer.id)?.(answer);
+    const handleLine = (text: string): void => {
+      const reply = parseReply(text);
+      if (loginUser) {
+        if (reply?.id !== undefined) pendingRequests.get(reply.id)?.(reply);
         return;
       }
-      // What a login shell prints stands in front of everything, and is found out by who needs to know.
-      if (answer?.uid === undefined) return end();
-      login = { uid: answer.uid, groups: answer.groups ?? [] };
-      clearTimeout(late);
-      resolve(session(login));
+      // The first line must identify the login user. Anything else is output of the login shell: end the session, and
+      // leave it to `queryLoginUser` in run.ts to report that problem.
+      if (reply?.uid === undefined) return end();
+      loginUser = { uid: reply.uid, groups: reply.groups ?? [] };
+      clearTimeout(startTimer);
+      resolve(createSession(loginUser));
     };
 
     try {
-      client.ssh.exec(command(), (error, opened) => {
+      client.ssh.exec(sessionCommandLine(), (error, openedChannel) => {
         if (error) return end();
-        channel = opened;
-        opened.on("error", end);
-        // It has come too late.
-        if (isOver) return void opened.close();
-        let rest: Buffer[] = [];
-        opened.stderr.on("error", () => {}).resume();
-        opened.on("data", (chunk: Buffer) => {
-          for (let from = 0; ;) {
-            const to = chunk.indexOf(10, from);
-            rest.push(chunk.subarray(from, to < 0 ? undefined : to));
-            if (to < 0) return;
-            const line = Buffer.concat(rest).toString("utf8");
-            rest = [];
-            from = to + 1;
-            hear(line);
+        channel = openedChannel;
+        openedChannel.on("error", end);
+        // The channel opened after the start timeout had expired.
+        if (hasEnded) return void openedChannel.close();
+        let lineChunks: Buffer[] = [];
+        openedChannel.stderr.on("error", () => {}).resume();
+        openedChannel.on("data", (chunk: Buffer) => {
+          // Split the stream at newlines (byte 10). A line can span several chunks.
+          for (let lineStart = 0; ;) {
+            const lineEnd = chunk.indexOf(10, lineStart);
+            lineChunks.push(
+              chunk.subarray(lineStart, lineEnd < 0 ? undefined : lineEnd),
+            );
+            if (lineEnd < 0) return;
+            const line = Buffer.concat(lineChunks).toString("utf8");
+            lineChunks = [];
+            lineStart = lineEnd + 1;
+            handleLine(line);
           }
         });
-        opened.on("close", end);
+        openedChannel.on("close", end);
       });
     } catch {
-      // ssh2 throws when the connection is closed already.
+      // ssh2 throws if the connection is already closed.
       end();
     }
   });
 }
 
-function parsed(text: string): Answer | undefined {
+function parseReply(text: string): SessionReply | undefined {
   try {
-    return JSON.parse(text) as Answer;
+    return JSON.parse(text) as SessionReply;
   } catch {
     return undefined;
   }

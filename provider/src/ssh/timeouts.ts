@@ -1,39 +1,48 @@
-/** Every wait of this layer, in milliseconds. Tests shorten them; nothing else sets them. */
+/** All timeouts and retry delays of the ssh layer, in milliseconds. Only tests override the defaults. */
 export interface Bounds {
-  /** Until the TCP connection stands, or the jump host has opened the way. */
+  /** The time allowed for the TCP connection to be established, or for the jump host to open the tunnel. */
   tcp: number;
-  /** Of that, for each address of a name but the last; enough for a packet that is sent twice. */
+  /** The part of `tcp` allowed for each address of a host name except the last. It covers one retransmitted packet. */
   address: number;
-  /** From there until login: banner, key exchange, authentication. */
+  /** The time allowed from the TCP connection to the completed login: banner, key exchange and authentication. */
   ready: number;
-  /** How long a jump host may keep us waiting before the next one is tried beside it. */
+  /** How long to wait for a jump host before the next one is tried in parallel. */
   headStart: number;
-  /** Pauses before connecting again when sshd dropped the connection before it said anything (MaxStartups). */
+  /** The delays before reconnecting after sshd dropped the connection without a banner (MaxStartups). */
   dropped: readonly number[];
   /**
-   * How long a failure to connect is remembered while another host of the connection works, so that not every resource
-   * waits for a dead node: nearly every operation is over by then. Not for ever, since the work on every node needs also
-   * the one that has come back in a long operation.
+   * How long a connection failure is cached while another host of the connection is reachable, so that not every
+   * resource waits for a dead node. Most operations finish within this time. The failure must expire, because work that
+   * runs on every node also needs a node that recovers during a long operation.
    */
   failure: number;
-  /** The same while no other host works: one that comes back must not be shut out then. */
+  /**
+   * How long a connection failure is cached while no other host is reachable. It is short, so that a node that recovers
+   * is used soon.
+   */
   failureAlone: number;
   /**
-   * Between two keepalives; three of them without an answer, nor any other byte, and the connection counts as lost, 6 to
-   * 8 s after the last sign of life. sshd answers them while a command runs, in milliseconds. A node too busy to do that
-   * for so long has been given up by the cluster itself: corosync waits 3 to 4 s for a node. To be wrong costs little:
-   * another node is asked, and a change that was under way is looked at there.
+   * The interval between keepalives. The connection counts as lost after three keepalives during which no data arrived,
+   * which is 6 to 8 s after the last byte. sshd answers keepalives within milliseconds, even while a command runs. A
+   * node that is too busy to answer for so long has already left the cluster, because corosync waits only 3 to 4 s. A
+   * false alarm is cheap: another node is used, and the result of an interrupted change is checked on that node.
    */
   keepalive: number;
-  /** Pauses before a channel is asked for again when the node has no free session. */
+  /** The delays before requesting a channel again while sshd has no free session (MaxSessions). */
   noSession: readonly number[];
-  /** From SIGTERM to SIGKILL on the node, when a command exceeds its bound; rounded up to seconds. */
+  /**
+   * The time between SIGTERM and SIGKILL on the node for a command that exceeds its timeout. It is rounded to whole
+   * seconds.
+   */
   kill: number;
-  /** Beyond that, until this side stops waiting for the node's word. */
+  /** How much longer the client waits for the exit status after the node should have sent SIGKILL. */
   guard: number;
-  /** From a command's exit until its output is taken as complete, where a process left behind holds it open. */
+  /**
+   * How long to wait for more output after a command has exited, if a background process keeps its stdout or stderr
+   * open.
+   */
   linger: number;
-  /** For closing a connection in good order. */
+  /** The time allowed for a clean disconnect before the socket is destroyed. */
   close: number;
 }
 
@@ -53,13 +62,16 @@ export const BOUNDS: Bounds = {
   close: 1_000,
 };
 
-/** Channels open at once on one connection; sshd's MaxSessions is 10 by default, and rolling use fails from 6 on. */
+/**
+ * The maximum number of commands that run at once on one connection. sshd's MaxSessions is 10 by default, but with
+ * channels constantly opening and closing, requests start to fail at 6.
+ */
 export const CHANNELS = 4;
 
-/** The most that a command may print on stdout, and on stderr. */
+/** The maximum size of a command's stdout, and separately of its stderr. */
 export const OUTPUT_LIMIT = 16 * 1024 * 1024;
 
-/** "5 s", "0.3 s". */
+/** Formats a duration for messages, such as "5 s" or "0.3 s". */
 export function seconds(milliseconds: number): string {
   return `${Number((milliseconds / 1000).toFixed(1))} s`;
 }
