@@ -1,77 +1,89 @@
-/** What the command line of Pulumi's CLI says of a run: which command it is, and which resources it is about. */
+/** Parses the command line of the Pulumi CLI, to find out which command is running and which resources it targets. */
 
-/** Options whose next word is their value, and no command: a stack may be called "pre". */
-const valued = ["--stack", "-s", "--message", "-m", "--cwd", "-C"];
+/**
+ * Options that take the next argument as their value. Such a value is not a command, even if a stack is named "pre".
+ */
+const optionsWithValue = ["--stack", "-s", "--message", "-m", "--cwd", "-C"];
 
-/** Whether a command line of the CLI, without its first word, is that of a preview. */
-export const isPreviewCommand = (words: readonly string[]): boolean =>
-  holdsCommand(words, ["preview", "pre"]);
+/** Whether the CLI's arguments, without the program name, are those of `pulumi preview`. */
+export const isPreviewCommand = (args: readonly string[]): boolean =>
+  containsCommand(args, ["preview", "pre"]);
 
-export const isDestroyCommand = (words: readonly string[]): boolean =>
-  holdsCommand(words, ["destroy", "down", "dn"]);
+/** Whether the CLI's arguments are those of `pulumi destroy`. */
+export const isDestroyCommand = (args: readonly string[]): boolean =>
+  containsCommand(args, ["destroy", "down", "dn"]);
 
-/** Whether a command line has one of the CLI's commands that run providers. */
-export const isEngineCommand = (words: readonly string[]): boolean =>
-  isPreviewCommand(words) ||
-  isDestroyCommand(words) ||
-  holdsCommand(words, ["up", "update", "refresh", "import", "watch"]);
+/** Whether the CLI's arguments contain one of the commands that run providers. */
+export const isEngineCommand = (args: readonly string[]): boolean =>
+  isPreviewCommand(args) ||
+  isDestroyCommand(args) ||
+  containsCommand(args, ["up", "update", "refresh", "import", "watch"]);
 
-/** Whether it is that of an update which shows a preview first. */
-export const isUpdateWithPreview = (words: readonly string[]): boolean =>
-  holdsCommand(words, ["up", "update"]) &&
-  !words.some((word) => /^(--skip-preview|-\w*f)/.test(word));
+/**
+ * Whether the CLI's arguments are those of a `pulumi up` that runs a preview first: without `--skip-preview` or `-f`.
+ */
+export const isUpdateWithPreview = (args: readonly string[]): boolean =>
+  containsCommand(args, ["up", "update"]) &&
+  !args.some((arg) => /^(--skip-preview|-\w*f)/.test(arg));
 
-function holdsCommand(
-  words: readonly string[],
+function containsCommand(
+  args: readonly string[],
   names: readonly string[],
 ): boolean {
-  return words.some(
-    (word, at) => names.includes(word) && !valued.includes(words[at - 1] ?? ""),
+  return args.some(
+    (arg, index) =>
+      names.includes(arg) && !optionsWithValue.includes(args[index - 1] ?? ""),
   );
 }
 
 /**
- * Whether these words of a command line name a resource in `--replace` or `--target-replace`, wildcards included.
+ * Whether the command line names a resource in `--replace` or `--target-replace`, directly or through a wildcard.
  *
- * @param type the end of its type token, with a small letter
- * @param urn where it is not known, any of the type counts
+ * @param type the last part of the resource's type token, in any letter case
+ * @param urn the resource's URN. If it is undefined, any wildcard and any URN of the same type counts as a match.
  */
 export function namesReplacement(
   argv: readonly string[],
   type: string,
   urn: string | undefined,
 ): boolean {
-  const named = givenTo(argv, ["--replace", "--target-replace"]);
+  const patterns = optionValues(argv, ["--replace", "--target-replace"]);
   if (urn === undefined)
-    return named.some(
-      (name) =>
-        name.includes("*") ||
-        name.toLowerCase().includes(`:${type.toLowerCase()}::`),
+    return patterns.some(
+      (pattern) =>
+        pattern.includes("*") ||
+        pattern.toLowerCase().includes(`:${type.toLowerCase()}::`),
     );
-  return named.some((name) => patternOf(name).test(urn));
+  return patterns.some((pattern) => urnPatternToRegExp(pattern).test(urn));
 }
 
 const targetOptions = ["--target", "-t", "--target-replace"];
 const excludeOptions = ["--exclude", "-x"];
 
 /**
- * Whether a command line includes the group of a member in the run. Only the member's URN is known, so the patterns are matched
- * against the URN of a sibling whose Pulumi name is the group's id.
+ * Whether the command line includes a member's group in the run. Only the member's URN is known, so the patterns are
+ * matched against the URN of a sibling ResourceGroup whose Pulumi name is the group's id.
  *
- * @returns undefined if the command line does not settle it: the group may have another name, or may be a dependent.
+ * @returns undefined if the command line is inconclusive: the group may have another Pulumi name, or may be included or
+ *   excluded as a dependent.
  */
 export function includesGroup(
   argv: readonly string[],
-  group: string,
-  member: string | undefined,
+  groupId: string,
+  memberUrn: string | undefined,
 ): boolean | undefined {
-  const targets = givenTo(argv, targetOptions);
-  const excludes = givenTo(argv, excludeOptions);
+  const targets = optionValues(argv, targetOptions);
+  const excludes = optionValues(argv, excludeOptions);
   if (targets.length + excludes.length === 0) return true;
-  if (member === undefined) return undefined;
-  const urn = member.replace(/\w+::(?:(?!::).)*$/, `ResourceGroup::${group}`);
-  const matches = (name: string): boolean => patternOf(name).test(urn);
-  const hasGroupType = (name: string): boolean => /ResourceGroup::/.test(name);
+  if (memberUrn === undefined) return undefined;
+  const groupUrn = memberUrn.replace(
+    /\w+::(?:(?!::).)*$/,
+    `ResourceGroup::${groupId}`,
+  );
+  const matches = (pattern: string): boolean =>
+    urnPatternToRegExp(pattern).test(groupUrn);
+  const hasGroupType = (pattern: string): boolean =>
+    /ResourceGroup::/.test(pattern);
   if (targets.length === 0) {
     if (excludes.some(matches)) return false;
     return hasFlag(argv, "--exclude-dependents") || excludes.some(hasGroupType)
@@ -79,31 +91,36 @@ export function includesGroup(
       : true;
   }
   if (targets.some(matches)) return true;
-  // The group of an SmtpStack depends on its members. Another group may name them as plain strings.
+  // The group of an SmtpStack depends on its members. Another group may list its members as plain strings, with no
+  // dependency.
   if (hasFlag(argv, "--target-dependents"))
-    return member.includes(":SmtpStack$") ? true : undefined;
+    return memberUrn.includes(":SmtpStack$") ? true : undefined;
   return targets.some(hasGroupType) ? undefined : false;
 }
 
-/** Whether a command line limits the run to some of the resources. */
+/**
+ * Whether the command line limits the run to some of the resources, with `--target`, `--exclude` or a related option.
+ */
 export function namesPart(argv: readonly string[]): boolean {
   return (
-    givenTo(argv, [...targetOptions, ...excludeOptions]).length > 0 ||
+    optionValues(argv, [...targetOptions, ...excludeOptions]).length > 0 ||
     hasFlag(argv, "--exclude-protected")
   );
 }
 
-/** Whether a command line may leave a resource out of the run. Its Pulumi name is assumed to be its id. */
+/**
+ * Whether the command line may leave the resource with this id out of the run. Its Pulumi name is assumed to be its id.
+ */
 export function namesOthers(argv: readonly string[], id: string): boolean {
-  const isIts = (name: string): boolean =>
-    patternOf(name.split("::").at(-1)!).test(id) ||
-    patternOf(name).test(`urn:pulumi:stack::project::type::${id}`);
-  const targets = givenTo(argv, targetOptions);
-  if (targets.length > 0) return !targets.some(isIts);
-  const excludes = givenTo(argv, excludeOptions);
+  const matchesResource = (pattern: string): boolean =>
+    urnPatternToRegExp(pattern.split("::").at(-1)!).test(id) ||
+    urnPatternToRegExp(pattern).test(`urn:pulumi:stack::project::type::${id}`);
+  const targets = optionValues(argv, targetOptions);
+  if (targets.length > 0) return !targets.some(matchesResource);
+  const excludes = optionValues(argv, excludeOptions);
   return hasFlag(argv, "--exclude-dependents")
     ? excludes.length > 0
-    : excludes.some(isIts);
+    : excludes.some(matchesResource);
 }
 
 /** Whether a command line has targets, and each of them is the given clone, another clone or a constraint. */
@@ -129,7 +146,7 @@ function targetsOnly(
   types: RegExp,
   name: string,
 ): boolean {
-  const targets = givenTo(argv, targetOptions);
+  const targets = optionValues(argv, targetOptions);
   return (
     targets.length > 0 &&
     targets.every(
@@ -141,45 +158,51 @@ function targetsOnly(
 /** Whether a boolean option is on. The values are those of Go's `strconv.ParseBool`. */
 const hasFlag = (argv: readonly string[], option: string): boolean =>
   argv.some(
-    (word) =>
-      word.startsWith(option) &&
-      /^(=(1|t|true))?$/i.test(word.slice(option.length)),
+    (arg) =>
+      arg.startsWith(option) &&
+      /^(=(1|t|true))?$/i.test(arg.slice(option.length)),
   );
 
-/** What a command line gives to these options, each as the next word, behind "=", or right behind a single letter. */
-function givenTo(argv: readonly string[], options: string[]): string[] {
-  return argv.flatMap((word, at) => {
-    const [option = "", ...value] = word
-      // Letters that take no value may stand before it.
+/** Returns the values of the given options. Accepts the forms `--target URN`, `--target=URN`, `-t URN` and `-tURN`. */
+function optionValues(argv: readonly string[], options: string[]): string[] {
+  return argv.flatMap((arg, index) => {
+    const [option = "", ...value] = arg
+      // Drop the boolean short flags that are combined with `-t` or `-x`, as in `-yt URN`.
       .replace(/^-[yrfdj]+(?=[tx])/, "-")
       .replace(/^(-\w)(?=[^=])/, "$1=")
       .split("=");
     if (!options.includes(option)) return [];
-    return [value.length > 0 ? value.join("=") : (argv[at + 1] ?? "")];
+    return [value.length > 0 ? value.join("=") : (argv[index + 1] ?? "")];
   });
 }
 
-/** One star stands for what holds no colon, two for anything. */
-function patternOf(name: string): RegExp {
-  const text = name
+/** Converts a URN pattern to a regular expression. `*` matches any text without a colon, and `**` matches any text. */
+function urnPatternToRegExp(pattern: string): RegExp {
+  const source = pattern
     .replace(/[.+?^${}()|[\]\\]/g, "\\$&")
     .replace(/\*+/g, (stars) => (stars === "*" ? "[^:]*" : ".*"));
-  return new RegExp(`^${text}$`);
+  return new RegExp(`^${source}$`);
 }
 
-/** Whether the command line of a program does not rule out a preview. Python's host has its own spelling, in an update too. */
+/**
+ * Whether the run may be a preview, judging by the arguments of the Pulumi program's process. The Python language host
+ * passes `--dry_run` in updates too, so for a Python program this is always true.
+ */
 export const mayBePreview = (argv: readonly string[]): boolean =>
   argv.includes("--dry-run") || argv.includes("--dry_run");
 
-/** A command line with the options that choose among the resources, where the environment gives them in its place. */
+/**
+ * Appends the targeting options that are set through `PULUMI_OPTION_*` environment variables to a command line. A list
+ * option, such as `--target`, is appended only if the command line does not already have it.
+ */
 export function withOptionsOf(
   env: NodeJS.ProcessEnv,
   argv: readonly string[],
 ): readonly string[] {
   if (argv.length === 0) return argv;
-  const variable = (option: string) =>
+  const readOptionVariable = (option: string) =>
     env[`PULUMI_OPTION_${option.slice(2).replace("-", "_").toUpperCase()}`];
-  const lists = [
+  const listOptions = [
     ["--target", "-t"],
     ["--exclude", "-x"],
     ["--replace"],
@@ -187,10 +210,10 @@ export function withOptionsOf(
   ];
   return [
     ...argv,
-    ...lists
-      .filter((spellings) => givenTo(argv, spellings).length === 0)
+    ...listOptions
+      .filter((spellings) => optionValues(argv, spellings).length === 0)
       .flatMap(([option = ""]) =>
-        (variable(option)?.split(",") ?? [])
+        (readOptionVariable(option)?.split(",") ?? [])
           .filter(Boolean)
           .map((urn) => `${option}=${urn}`),
       ),
@@ -198,9 +221,9 @@ export function withOptionsOf(
       "--target-dependents",
       "--exclude-dependents",
       "--exclude-protected",
-    ].filter((option) => isYes(variable(option))),
+    ].filter((option) => isYes(readOptionVariable(option))),
   ];
 }
 
-/** Whether Pulumi takes the value of a variable of the environment for a yes. */
+/** Whether Pulumi treats the value of an environment variable as true. */
 export const isYes = (value = ""): boolean => /^(1|true)$/i.test(value);

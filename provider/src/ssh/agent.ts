@@ -1,33 +1,36 @@
+/** Wraps ssh2's client for the ssh agent, to select one key and to report the keys that cannot be used. */
 import { Socket } from "node:net";
 import { createAgent, utils, type BaseAgent, type ParsedKey } from "ssh2";
 import { fingerprint } from "./hostKey";
 import { securityKeysIn } from "./unsupportedKeys";
 
 /**
- * An ssh agent.
+ * Creates a client for the ssh agent at `socket`.
  *
- * @param only the one key that it shall offer: sshd counts every key that is offered as a failed login
- * @param lacks called where it has nothing to offer: the node's refusal alone would send the reader to the node
- * @param skips called with the types of the security keys that it holds, which cannot be offered
+ * @param selectedKey if set, the only key to offer. sshd counts every rejected key as a failed login attempt.
+ * @param onNoKey called with a description of the missing key if the agent has none to offer. Without this, the error
+ *   would point the user to the node instead of the agent.
+ * @param onSecurityKeys called with the types of the agent's FIDO security keys, which cannot be offered
  */
 export function agentOf(
   socket: string,
-  only: ParsedKey | undefined,
-  lacks: (what: string) => void,
-  skips?: (types: string[]) => void,
+  selectedKey: ParsedKey | undefined,
+  onNoKey: (description: string) => void,
+  onSecurityKeys?: (types: string[]) => void,
 ): BaseAgent<ParsedKey> {
   const agent = createAgent(socket) as BaseAgent<ParsedKey>;
-  // ssh2 silently drops the keys that it cannot parse, so they are read from the agent's own answer.
-  let received: Buffer[] = [];
-  // It may wait for a person, long after the login was given up: the process does not wait for that.
+  // ssh2 silently drops the keys that it cannot parse, so keep the agent's raw response to find them.
+  let responseChunks: Buffer[] = [];
+  // The agent may still be waiting for a PIN or a touch long after the login has timed out. Unref its socket, so that
+  // it does not keep the process alive.
   const getStream = agent.getStream?.bind(agent);
   if (getStream)
     agent.getStream = (callback) =>
       getStream((error, stream) => {
         if (stream instanceof Socket) stream.unref();
-        received = [];
+        responseChunks = [];
         stream?.prependListener("data", (chunk: Buffer) =>
-          received.push(chunk),
+          responseChunks.push(chunk),
         );
         callback(error, stream);
       });
@@ -35,14 +38,15 @@ export function agentOf(
   agent.getIdentities = (callback) =>
     getIdentities((error, keys) => {
       if (error || !keys) return callback(error);
-      if (!only) skips?.(securityKeysIn(Buffer.concat(received)));
-      const offered = only
-        ? keys.filter((key) => isSame(key as ParsedKey, only))
+      if (!selectedKey)
+        onSecurityKeys?.(securityKeysIn(Buffer.concat(responseChunks)));
+      const offered = selectedKey
+        ? keys.filter((key) => isSameKey(key as ParsedKey, selectedKey))
         : keys;
       if (offered.length === 0)
-        lacks(
-          only
-            ? `the chosen key (${fingerprint(only.getPublicSSH())})`
+        onNoKey(
+          selectedKey
+            ? `the chosen key (${fingerprint(selectedKey.getPublicSSH())})`
             : "any key that can be used",
         );
       callback(undefined, offered);
@@ -50,7 +54,7 @@ export function agentOf(
   return agent;
 }
 
-function isSame(key: ParsedKey, wanted: ParsedKey): boolean {
+function isSameKey(key: ParsedKey, wanted: ParsedKey): boolean {
   const parsed = utils.parseKey(key);
   return (
     !(parsed instanceof Error) &&

@@ -1,25 +1,29 @@
+/** Repairs the text of a PEM or OpenSSH private key whose line breaks were damaged. */
+
 /**
- * The text of a private key with the lines of its file. A key that goes through a variable, a template or a form often arrives
- * with blanks, indentation or "\n" in place of its line breaks: between the first and the last line these mean nothing. Any other
- * text stays as it is.
+ * Restores the line breaks of a private key. A key that passed through a variable, a template or a form often has
+ * spaces, indentation or a literal "\n" in their place. Text without a BEGIN and an END line is returned unchanged.
  */
 export function withLines(text: string): string {
-  // openssl writes the parameters of an EC key in front of it, in a block of their own.
-  const found =
+  // Match only the private key block, because openssl writes a separate block of parameters before an EC key.
+  const match =
     /(-----BEGIN (?:[A-Z]+ )*PRIVATE KEY-----)([^]+?)(-----END [A-Z ]+-----)/.exec(
       text,
     );
-  if (!found) return text;
-  const [, first = "", inside = "", last = ""] = found;
-  const body = inside.replace(/\\[rn]/g, "\n");
-  // Those of an encrypted key in PEM: "Proc-Type: 4,ENCRYPTED", "DEK-Info: AES-128-CBC,0123...".
+  if (!match) return text;
+  const [, beginLine = "", rawBody = "", endLine = ""] = match;
+  const body = rawBody.replace(/\\[rn]/g, "\n");
+  // An encrypted PEM key has headers, such as "Proc-Type: 4,ENCRYPTED" and "DEK-Info: AES-128-CBC,0123...".
   const headers = body.match(/[A-Za-z-]+: \S+/g) ?? [];
-  const data = headers.reduce((rest, one) => rest.replace(one, ""), body);
+  const base64 = headers.reduce(
+    (rest, header) => rest.replace(header, ""),
+    body,
+  );
   return [
-    first,
+    beginLine,
     ...(headers.length > 0 ? [...headers, ""] : []),
-    ...(data.replace(/\s/g, "").match(/.{1,64}/g) ?? []),
-    last,
+    ...(base64.replace(/\s/g, "").match(/.{1,64}/g) ?? []),
+    endLine,
     "",
   ].join("\n");
 }

@@ -1,4 +1,6 @@
 /** Debug output and warnings of the ssh layer, which go to stderr. */
+
+/** Whether PACEMAKER_DEBUG=1 is set, which logs one line per remote command. */
 export function debugging(): boolean {
   return process.env.PACEMAKER_DEBUG === "1";
 }

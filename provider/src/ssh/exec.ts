@@ -1,4 +1,5 @@
 /** The interface through which the other layers run commands on a node. */
+
 /** The privileges that a remote command needs. */
 export type Rights =
   /** Any login user can run the command. */

@@ -1,4 +1,5 @@
 /** Runs staggered, overlapping attempts against several hosts, and takes the first success. */
+
 /**
  * Calls `attempt` for the items in order, and resolves with the first successful result. The next attempt starts when
  * the previous one fails or has run for `headStartMs`, so a host that hangs delays the result by at most that time.

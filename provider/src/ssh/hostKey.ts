@@ -1,16 +1,17 @@
+/** Parses, formats and compares ssh host keys and their fingerprints. */
 import { createHash } from "node:crypto";
 
-/** A host's public key as ssh sends it, and its type: the first field inside. */
+/** A host's public key. `blob` is the key in ssh's wire format, and `type` is the first field of the blob. */
 export interface HostKey {
   type: string;
   blob: Buffer;
 }
 
-/** What a user may pin: the whole key, or its SHA-256 fingerprint. */
+/** An entry of the connection's `hostKeys`: a complete public key, or its SHA-256 fingerprint. */
 export type Pin = { key: HostKey } | { fingerprint: string };
 
-/** The key types that ssh2 can verify, with the signature algorithms of each, in its order of preference. */
-const ALGORITHMS: Readonly<Record<string, readonly string[]>> = {
+/** The key types that ssh2 can verify, each with its signature algorithms, in ssh2's order of preference. */
+const ALGORITHMS_BY_KEY_TYPE: Readonly<Record<string, readonly string[]>> = {
   "ssh-ed25519": ["ssh-ed25519"],
   "ecdsa-sha2-nistp256": ["ecdsa-sha2-nistp256"],
   "ecdsa-sha2-nistp384": ["ecdsa-sha2-nistp384"],
@@ -19,29 +20,32 @@ const ALGORITHMS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * The host key algorithms to offer: those of the known keys first, so that the node presents a key that can be
- * compared; the others after them, so that a replaced key is reported as such and not as "no common algorithm".
+ * Returns the host key algorithms to offer. The algorithms of the known keys come first, so that the node presents a
+ * key that can be compared. The others follow, so that a replaced key is reported as a key mismatch and not as "no
+ * common algorithm".
  *
- * @param without types that the host shall not present
+ * @param excludedTypes key types whose algorithms are left out
  */
 export function algorithmsFor(
   knownTypes: readonly string[],
-  without: readonly string[] = [],
+  excludedTypes: readonly string[] = [],
 ): string[] {
-  const types = Object.keys(ALGORITHMS).filter(
-    (type) => !without.includes(type),
+  const types = Object.keys(ALGORITHMS_BY_KEY_TYPE).filter(
+    (type) => !excludedTypes.includes(type),
   );
   const known = types.filter((type) => knownTypes.includes(type));
   const others = types.filter((type) => !knownTypes.includes(type));
-  return [...known, ...others].flatMap((type) => ALGORITHMS[type] ?? []);
+  return [...known, ...others].flatMap(
+    (type) => ALGORITHMS_BY_KEY_TYPE[type] ?? [],
+  );
 }
 
-/** The fingerprint as `ssh-keygen -l` prints it. */
+/** Returns the SHA-256 fingerprint of a key, as `ssh-keygen -l` prints it. */
 export function fingerprint(blob: Buffer): string {
   return `SHA256:${createHash("sha256").update(blob).digest("base64").replace(/=+$/, "")}`;
 }
 
-/** The type that a key blob says it is of, or undefined when it is not a key. */
+/** Returns the key type from the first field of a key blob, or undefined if that field is malformed. */
 export function keyType(blob: Buffer): string | undefined {
   if (blob.length < 4) return undefined;
   const length = blob.readUInt32BE(0);
@@ -49,8 +53,8 @@ export function keyType(blob: Buffer): string | undefined {
   return blob.toString("latin1", 4, 4 + length);
 }
 
-/** How many fields a key of a type has; sshd's other types have two at least. */
-const FIELDS: Readonly<Record<string, number>> = {
+/** The number of fields in the blob of each key type. The other types that sshd supports have at least two. */
+const FIELD_COUNTS: Readonly<Record<string, number>> = {
   "ssh-ed25519": 2,
   "ecdsa-sha2-nistp256": 3,
   "ecdsa-sha2-nistp384": 3,
@@ -59,37 +63,44 @@ const FIELDS: Readonly<Record<string, number>> = {
   "ssh-dss": 5,
 };
 
-/** Whether a key blob is whole: fields of which each says its length, the last one ending where the blob does. */
-function isWhole(type: string, blob: Buffer): boolean {
-  let at = 0;
-  let fields = 0;
-  while (at + 4 <= blob.length) {
-    at += 4 + blob.readUInt32BE(at);
-    fields++;
+/**
+ * Whether a key blob is complete: it has the right number of length-prefixed fields, and the last field ends with the
+ * blob.
+ */
+function isCompleteBlob(type: string, blob: Buffer): boolean {
+  let offset = 0;
+  let fieldCount = 0;
+  while (offset + 4 <= blob.length) {
+    offset += 4 + blob.readUInt32BE(offset);
+    fieldCount++;
   }
-  const wanted = FIELDS[type];
+  const expectedCount = FIELD_COUNTS[type];
   return (
-    at === blob.length &&
-    (wanted === undefined ? fields >= 2 : fields === wanted)
+    offset === blob.length &&
+    (expectedCount === undefined
+      ? fieldCount >= 2
+      : fieldCount === expectedCount)
   );
 }
 
-/** A key from its type and base64 text; undefined when the two do not fit, or when the key was cut off. */
+/**
+ * Parses a key from its type and base64 text. Returns undefined if the key is malformed, truncated or of another type.
+ */
 export function parseKey(type: string, base64: string): HostKey | undefined {
   if (!/^[A-Za-z0-9+/]+={0,2}$/.test(base64) || base64.length % 4 !== 0)
     return undefined;
   const blob = Buffer.from(base64, "base64");
-  return keyType(blob) === type && isWhole(type, blob)
+  return keyType(blob) === type && isCompleteBlob(type, blob)
     ? { type, blob }
     : undefined;
 }
 
-/** The key as a line of a `.pub` file, without comment. */
+/** Formats a key as the line of a `.pub` file, without a comment. */
 export function keyLine(key: HostKey): string {
   return `${key.type} ${key.blob.toString("base64")}`;
 }
 
-/** Reads what a user pins; the reason in words when it cannot be read. */
+/** Parses an entry of the connection's `hostKeys`. Returns a `problem` for the user if the entry is invalid. */
 export function parsePin(text: string): Pin | { problem: string } {
   const words = text.trim().split(/\s+/);
   const [first = "", second] = words;
@@ -119,8 +130,8 @@ export function parsePin(text: string): Pin | { problem: string } {
         "is a FIDO security key (sk-), which is not supported; give the host's Ed25519, EC or RSA key",
     };
   }
-  if (!(first in ALGORITHMS)) {
-    return second !== undefined && second in ALGORITHMS
+  if (!(first in ALGORITHMS_BY_KEY_TYPE)) {
+    return second !== undefined && second in ALGORITHMS_BY_KEY_TYPE
       ? {
           problem:
             'give the key line without the host in front: "ssh-ed25519 AAAA..."',
@@ -136,9 +147,9 @@ export function parsePin(text: string): Pin | { problem: string } {
     : { problem: `the text after ${first} is not a whole key of that type` };
 }
 
-/** Whether the presented key is the pinned one. */
-export function pinMatches(pin: Pin, presented: Buffer): boolean {
+/** Whether the key that the host presented matches the pinned key or fingerprint. */
+export function pinMatches(pin: Pin, presentedKey: Buffer): boolean {
   return "key" in pin
-    ? pin.key.blob.equals(presented)
-    : pin.fingerprint === fingerprint(presented);
+    ? pin.key.blob.equals(presentedKey)
+    : pin.fingerprint === fingerprint(presentedKey);
 }

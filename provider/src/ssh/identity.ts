@@ -1,3 +1,4 @@
+/** Reads a connection's credentials, and decides which authentication methods a login tries and in which order. */
 import {
   utils,
   type AgentAuthMethod,
@@ -13,21 +14,26 @@ import type { Password } from "./passwords";
 import { fromPkcs8, isPkcs8 } from "./pkcs8";
 import { unsupportedKey } from "./unsupportedKeys";
 
-/** The identities that a login may try. */
+/** The credentials that a login may try. */
 export interface Identity {
   key?: ParsedKey;
+  /** The ssh agent's socket. If `selectedKey` is set, only that key of the agent is offered. */
   agent?: { socket: string; only?: ParsedKey };
   password?: string;
 }
 
-/** Reads the connection's identities. An unusable key is said here, before anything is sent. */
+/**
+ * Reads the credentials of a connection, before anything is sent to the host.
+ *
+ * @throws PacemakerError (configuration) if the key is unusable, or if the connection has no credentials.
+ */
 export function identityOf(
   connection: Connection,
   endpoint: Endpoint,
 ): Identity {
   const { privateKey } = connection;
-  const privateKeyPassword = asTyped(connection.privateKeyPassword);
-  const password = asTyped(connection.password);
+  const privateKeyPassword = normalizePassword(connection.privateKeyPassword);
+  const password = normalizePassword(connection.password);
   const socket = agentSocketOf(connection);
   const fail = (message: string): never => {
     throw new PacemakerError(
@@ -42,8 +48,9 @@ export function identityOf(
       ? undefined
       : readKey(withLines(privateKey), privateKeyPassword);
   if (typeof parsed === "string") return fail(parsed);
-  const chosen = parsed && !parsed.isPrivateKey() ? parsed : undefined;
-  if (chosen && socket === undefined) {
+  const selectedAgentKey =
+    parsed && !parsed.isPrivateKey() ? parsed : undefined;
+  if (selectedAgentKey && socket === undefined) {
     return fail(
       "connection.privateKey holds a public key, which chooses a key of the ssh agent, but there is no agent. " +
         "Give the private key's text, or set agentSocketPath (or SSH_AUTH_SOCK).",
@@ -55,62 +62,68 @@ export function identityOf(
     );
   }
   return {
-    ...(parsed && !chosen && { key: parsed }),
+    ...(parsed && !selectedAgentKey && { key: parsed }),
     ...(socket !== undefined && {
-      agent: { socket, ...(chosen && { only: chosen }) },
+      agent: { socket, ...(selectedAgentKey && { only: selectedAgentKey }) },
     }),
     ...(password !== undefined && { password }),
   };
 }
 
-/** A password without the line break of the file that it was read from. An empty one is none, but a variable that is not set. */
-function asTyped(password: string | undefined): string | undefined {
+/**
+ * Removes the trailing newline that a password read from a file has. An empty password, typically from an unset
+ * variable, counts as no password.
+ */
+function normalizePassword(password: string | undefined): string | undefined {
   return password?.replace(/[\r\n]+$/, "") || undefined;
 }
 
-const ENCRYPTED =
+const KEY_ENCRYPTED_MESSAGE =
   "connection.privateKey is encrypted. Set `privateKeyPassword` to its passphrase, or add the key to an ssh agent instead.";
-const NOT_OPENED =
+const WRONG_PASSPHRASE_MESSAGE =
   "connection.privateKeyPassword does not open privateKey. Check the passphrase: `ssh-keygen -y -f <file>` asks for it.";
 
-/** The parsed key, or the reason in words; never any of the key's text. */
+/**
+ * Parses a private key or a public key line. Returns an error message if that fails; the message never contains key
+ * material.
+ */
 export function readKey(
   text: string,
   passphrase: string | undefined,
 ): ParsedKey | string {
   const unsupported = unsupportedKey(text);
-  // Before the passphrase is asked for: the right one would not help.
+  // Check this before the passphrase, because even the right passphrase would not make a security key usable.
   if (unsupported?.kind === "security key") {
     return `connection.privateKey is a FIDO security key (${unsupported.type}), which is not supported, not even through an ssh agent. Use an Ed25519, EC or RSA key.`;
   }
-  const given = isPkcs8(text)
+  const converted = isPkcs8(text)
     ? fromPkcs8(text, passphrase)
     : { text, passphrase };
-  if ("problem" in given) {
-    switch (given.problem) {
+  if ("problem" in converted) {
+    switch (converted.problem) {
       case "no passphrase":
-        return ENCRYPTED;
+        return KEY_ENCRYPTED_MESSAGE;
       case "wrong passphrase":
-        return NOT_OPENED;
+        return WRONG_PASSPHRASE_MESSAGE;
       case "type":
         return "connection.privateKey (PKCS#8) holds no RSA, EC or Ed25519 key that can be read. Give the whole text, or convert the file: `ssh-keygen -p -f <file>`.";
     }
   }
-  const found: ParsedKey | ParsedKey[] | Error = utils.parseKey(
-    given.text,
-    given.passphrase,
+  const parseResult: ParsedKey | ParsedKey[] | Error = utils.parseKey(
+    converted.text,
+    converted.passphrase,
   );
-  const key = Array.isArray(found) ? found[0] : found;
+  const key = Array.isArray(parseResult) ? parseResult[0] : parseResult;
   if (key !== undefined && !(key instanceof Error)) return key;
   const reason = key?.message ?? "";
   if (/no passphrase given/.test(reason)) {
-    return ENCRYPTED;
+    return KEY_ENCRYPTED_MESSAGE;
   }
   if (
     /passphrase|integrity check|bad decrypt/i.test(reason) ||
     (passphrase !== undefined && /Malformed/.test(reason))
   ) {
-    return NOT_OPENED;
+    return WRONG_PASSPHRASE_MESSAGE;
   }
   // This comes last because ssh2 does read one kind of PuTTY file: an RSA key in format 2.
   if (unsupported?.kind === "PuTTY") {
@@ -122,70 +135,77 @@ export function readKey(
   return `connection.privateKey cannot be read (${reason || "no key in it"}). Give the whole text of an OpenSSH private key file.`;
 }
 
-/** What a login has tried, for the message when it fails. */
+/** Records what a login has tried, for the error message if it fails. */
 export interface LoginRecord {
   tried: string[];
-  /** The methods that the node would let continue, as it last said. */
+  /** The authentication methods that the server listed in its latest reply. */
   allowed: string[];
-  /** What the ssh agent would have had to hold. */
+  /** Describes the key that the ssh agent lacks, if the agent had no key to offer. */
   agentLacks?: string;
-  /** The types of the agent's security keys, which were not offered. */
+  /** The types of the agent's FIDO security keys, which were not offered. */
   agentSkipped?: string[];
-  /** The host that has refused the password, so that it was not sent to this one. */
+  /** Set if the password was not sent to this host: the label of the other host that had already refused it. */
   withheldFor?: string;
 }
 
-/** What ssh2 asks before each attempt, with what was achieved so far; `false` ends the login. */
+/** Returns the next authentication method to try, or `false` to end the login. ssh2 calls this before each attempt. */
 export type NextAuth = (
   methodsLeft: string[] | null,
   partialSuccess: boolean | null,
 ) => Promise<AnyAuthMethod | false>;
 
+/** Drives the authentication of one login. */
 export interface LoginSteps {
   next: NextAuth;
-  /** How the login as a whole has ended, for the password that may have been sent last. */
+  /**
+   * This method and the next two report the result of the login to the `PasswordGuard`, if a password attempt is still
+   * pending.
+   */
   accepted(): void;
   refused(): void;
   undecided(): void;
 }
 
-interface Step {
+interface AuthAttempt {
   method: string;
   name: string;
   make: () => AnyAuthMethod;
 }
 
 /**
- * Private key, agent, password, keyboard-interactive with the password: each once, and only what the node allows. The
- * password is sent once at most, and to no host after another of the connection has refused it: a second try could lock
- * the account.
+ * Creates the authentication sequence of one login: private key, agent, password, and keyboard-interactive with the
+ * password. Each method is tried once, and only if the server allows it. Because a second failure could lock the
+ * account, the password is sent at most once, and not at all if another host of the connection has refused it.
  */
 export function loginSteps(
-  identity: Identity,
+  credentials: Identity,
   { user, label }: Endpoint,
   record: LoginRecord,
-  shared: Password,
+  passwordGuard: Password,
 ): LoginSteps {
   let passwordSent = false;
-  let inDoubt = false;
-  const steps = stepsOf(identity, user, record, () => {
+  let isPasswordPending = false;
+  const steps = listAuthAttempts(credentials, user, record, () => {
     passwordSent = true;
   });
-  const settle = (tell: () => void): void => {
-    if (inDoubt && passwordSent) tell();
-    else if (inDoubt) shared.undecided();
-    inDoubt = false;
+  // Reports the result of a pending password attempt to the guard. The result is undecided if no password was sent.
+  const settlePasswordAttempt = (reportResult: () => void): void => {
+    if (isPasswordPending && passwordSent) reportResult();
+    else if (isPasswordPending) passwordGuard.undecided();
+    isPasswordPending = false;
   };
-  let asked = false;
-  let isAgentDone = false;
+  let hasListedMethods = false;
+  let wasAgentLastStep = false;
 
   const next: NextAuth = async (methodsLeft, partialSuccess) => {
-    if (!asked) {
-      // Asks which methods there are; sshd does not count it as an attempt.
-      asked = true;
+    if (!hasListedMethods) {
+      // The "none" method makes the server list its methods. sshd does not count it as an attempt.
+      hasListedMethods = true;
       return { type: "none", username: user };
     }
-    settle(() => (partialSuccess ? shared.accepted() : shared.refused(label)));
+    settlePasswordAttempt(() =>
+      partialSuccess ? passwordGuard.accepted() : passwordGuard.refused(label),
+    );
     record.allowed = methodsLeft ?? [];
     for (;;) {
       const index = steps.findIndex(
@@ -195,46 +215,51 @@ export function loginSteps(
       );
       const [step] = index < 0 ? [] : steps.splice(index, 1);
       if (!step) {
-        // ssh2 does not pass on what the node asks for after a key of the agent: it says that again.
-        if (!isAgentDone || steps.length === 0) return false;
-        isAgentDone = false;
+        // After an agent key is partially accepted, ssh2 does not pass on the methods that the server requires next.
+        // Send "none" to make the server list them again.
+        if (!wasAgentLastStep || steps.length === 0) return false;
+        wasAgentLastStep = false;
         return { type: "none", username: user };
       }
-      isAgentDone = step.name === "publickey (agent)";
+      wasAgentLastStep = step.name === "publickey (agent)";
       if (step.method !== "publickey") {
-        const refusedBy = await shared.ask();
+        const refusedBy = await passwordGuard.ask();
         if (refusedBy !== undefined) {
           record.withheldFor = refusedBy;
           continue;
         }
       }
-      // Given back at the next step, or at the end, also where the node asks for no password after all.
-      if (step.method !== "publickey") inDoubt = true;
+      // The attempt stays pending until the next step or the end of the login, even if the server never prompts for the
+      // password.
+      if (step.method !== "publickey") isPasswordPending = true;
       record.tried.push(step.name);
       return step.make();
     }
   };
   return {
     next,
-    accepted: () => settle(() => shared.accepted()),
-    refused: () => settle(() => shared.refused(label)),
-    undecided: () => settle(() => shared.undecided()),
+    accepted: () => settlePasswordAttempt(() => passwordGuard.accepted()),
+    refused: () => settlePasswordAttempt(() => passwordGuard.refused(label)),
+    undecided: () => settlePasswordAttempt(() => passwordGuard.undecided()),
   };
 }
 
-/** The attempts that the identities allow, in order. `sent` is called when the password goes out. */
-function stepsOf(
+/**
+ * Returns the authentication attempts that the credentials allow, in order. `onPasswordSent` is called when the
+ * password is sent.
+ */
+function listAuthAttempts(
   { key, agent, password }: Identity,
   user: string,
   record: LoginRecord,
-  sent: () => void,
-): Step[] {
-  const steps: Step[] = [];
+  onPasswordSent: () => void,
+): AuthAttempt[] {
+  const steps: AuthAttempt[] = [];
   if (key) {
     steps.push({
       method: "publickey",
       name: `publickey (privateKey, ${key.type})`,
-      // The types lack that a parsed key is taken as it is.
+      // ssh2 accepts a parsed key here, although its types do not declare that.
       make: () => ({
         type: "publickey",
         username: user,
@@ -252,23 +277,27 @@ function stepsOf(
         agent: agentOf(
           agent.socket,
           agent.only,
-          (what) => (record.agentLacks = what),
+          (description) => (record.agentLacks = description),
           (types) => (record.agentSkipped = types),
         ) as AgentAuthMethod["agent"],
       }),
     });
   }
   if (password !== undefined) {
-    let left = true;
-    const once = () => {
-      left = false;
-      sent();
+    let isPasswordUnsent = true;
+    const takePassword = () => {
+      isPasswordUnsent = false;
+      onPasswordSent();
       return password;
     };
     steps.push({
       method: "password",
       name: "password",
-      make: () => ({ type: "password", username: user, password: once() }),
+      make: () => ({
+        type: "password",
+        username: user,
+        password: takePassword(),
+      }),
     });
     steps.push({
       method: "keyboard-interactive",
@@ -277,7 +306,11 @@ function stepsOf(
         type: "keyboard-interactive",
         username: user,
         prompt: (_name, _instructions, _lang, prompts, finish) =>
-          finish(prompts.map((prompt) => (prompt.echo || !left ? "" : once()))),
+          finish(
+            prompts.map((prompt) =>
+              prompt.echo || !isPasswordUnsent ? "" : takePassword(),
+            ),
+          ),
       }),
     });
   }

@@ -1,18 +1,21 @@
+/** Parses OpenSSH's known_hosts format, and matches its entries against host names. */
 import { createHmac } from "node:crypto";
 import { isIPv6, SocketAddress } from "node:net";
 import { parseKey, type HostKey } from "./hostKey";
 
 /** A line of a known_hosts file (sshd(8), "SSH_KNOWN_HOSTS FILE FORMAT"). */
 export interface KnownHost {
-  /** The line's number, from 1. */
+  /** The line number, starting at 1. */
   line: number;
   marker: "none" | "revoked" | "cert-authority";
-  /** The first field as written: patterns separated by commas, or one hashed name. */
+  /** The host field as written: comma-separated patterns, or one hashed name. */
   hosts: string;
   key: HostKey;
 }
 
-/** The entries of a known_hosts text. Lines that ssh would skip are skipped. */
+/**
+ * Parses the text of a known_hosts file. Skips the lines that ssh would skip, such as comments and malformed entries.
+ */
 export function parseKnownHosts(text: string): KnownHost[] {
   return text.split("\n").flatMap((line, index) => {
     const entry = parseLine(line, index + 1);
@@ -21,7 +24,7 @@ export function parseKnownHosts(text: string): KnownHost[] {
 }
 
 function parseLine(text: string, line: number): KnownHost | undefined {
-  // Blanks as ssh knows them; any other character belongs to a name.
+  // As in ssh, only spaces and tabs separate fields. Any other whitespace is part of a field.
   const words = text.replace(/^[ \t]+|[ \t\r]+$/g, "").split(/[ \t]+/);
   if (words[0] === "" || words[0]?.startsWith("#")) return undefined;
   let marker: KnownHost["marker"] = "none";
@@ -38,28 +41,38 @@ function parseLine(text: string, line: number): KnownHost | undefined {
   return key && { line, marker, hosts, key };
 }
 
-/** The name under which known_hosts files list a host. As ssh does, it writes an IPv6 address in its one short form. */
+/**
+ * Returns the name under which known_hosts lists a host, such as "node-01" or "[node-01]:2222". As in ssh, an IPv6
+ * address is written in its canonical short form.
+ */
 export function knownHostsName(host: string, port: number): string {
-  const name = isIPv6(host) ? shortest(host) : host.toLowerCase();
+  const name = isIPv6(host) ? canonicalIpv6(host) : host.toLowerCase();
   return port === 22 ? name : `[${name}]:${port}`;
 }
 
-function shortest(ipv6: string): string {
+function canonicalIpv6(ipv6: string): string {
   const [address = "", ...zone] = ipv6.split("%");
   const short = new SocketAddress({ address, family: "ipv6" }).address;
   return [short, ...zone].join("%");
 }
 
-/** Whether an entry is about the host of this name (see knownHostsName). */
+/** Whether the host field of a known_hosts entry matches a name from `knownHostsName`. */
 export function entryMatches(hosts: string, name: string): boolean {
   return hosts.startsWith("|")
     ? hashMatches(hosts, name)
     : patternsMatch(hosts, name);
 }
 
+/** Whether a hashed host field, "|1|salt|hash" as written by HashKnownHosts, matches the name. */
 function hashMatches(field: string, name: string): boolean {
-  const [empty, magic, salt, hash, rest] = field.split("|");
-  if (empty !== "" || magic !== "1" || !salt || !hash || rest !== undefined)
+  const [empty, hashVersion, salt, hash, rest] = field.split("|");
+  if (
+    empty !== "" ||
+    hashVersion !== "1" ||
+    !salt ||
+    !hash ||
+    rest !== undefined
+  )
     return false;
   const key = Buffer.from(salt, "base64");
   if (key.length !== 20) return false;
@@ -69,7 +82,9 @@ function hashMatches(field: string, name: string): boolean {
     .equals(Buffer.from(hash, "base64"));
 }
 
-/** ssh's pattern list: some pattern must match, and no negated one. */
+/**
+ * Whether the name matches a comma-separated pattern list: at least one pattern must match, and no negated pattern may.
+ */
 function patternsMatch(list: string, name: string): boolean {
   let matched = false;
   for (const pattern of list.toLowerCase().split(",")) {
@@ -81,29 +96,33 @@ function patternsMatch(list: string, name: string): boolean {
   return matched;
 }
 
-/** `*` is any run of characters, `?` is any one; linear in time for every pattern. */
+/**
+ * Matches a glob in which `*` is any sequence of characters and `?` is one character. Only the latest `*` is
+ * backtracked to, so no pattern takes exponential time.
+ */
 function globMatches(pattern: string, text: string): boolean {
-  let p = 0;
-  let t = 0;
-  let star = -1;
-  let mark = 0;
-  while (t < text.length) {
-    if (pattern[p] === "*") {
-      star = p++;
-      mark = t;
+  let patternIndex = 0;
+  let textIndex = 0;
+  let lastStarIndex = -1;
+  let starMatchEnd = 0;
+  while (textIndex < text.length) {
+    if (pattern[patternIndex] === "*") {
+      lastStarIndex = patternIndex++;
+      starMatchEnd = textIndex;
     } else if (
-      p < pattern.length &&
-      (pattern[p] === "?" || pattern[p] === text[t])
+      patternIndex < pattern.length &&
+      (pattern[patternIndex] === "?" ||
+        pattern[patternIndex] === text[textIndex])
     ) {
-      p++;
-      t++;
-    } else if (star >= 0) {
-      p = star + 1;
-      t = ++mark;
+      patternIndex++;
+      textIndex++;
+    } else if (lastStarIndex >= 0) {
+      patternIndex = lastStarIndex + 1;
+      textIndex = ++starMatchEnd;
     } else {
       return false;
     }
   }
-  while (pattern[p] === "*") p++;
-  return p === pattern.length;
+  while (pattern[patternIndex] === "*") patternIndex++;
+  return patternIndex === pattern.length;
 }

@@ -1,11 +1,12 @@
+/** Looks up the trusted host keys of a connection, without contacting the hosts. */
 import type { Connection } from "../common/connection";
 import { endpointOf } from "./endpoint";
 import { algorithmsFor, keyLine } from "./hostKey";
 import { knownTypes, loadTrust } from "./trust";
 
 /**
- * The keys by which the hosts of a connection are known, by host: those that are pinned, or else of those in known_hosts the one
- * that a login asks for first.
+ * Returns the trusted keys of each host, in the format of `hostKeys`: the host's pinned keys, or else its known_hosts
+ * key of the type that a login prefers. Hosts without a known key are omitted.
  */
 export function knownKeys(
   connection: Connection,
@@ -15,14 +16,14 @@ export function knownKeys(
       const pinned = connection.hostKeys?.[host];
       if (pinned !== undefined) return [[host, pinned]];
       const trust = loadTrust(connection, endpointOf(connection, host));
-      const [type] = algorithmsFor(knownTypes(trust));
-      const found = trust.known.find(
+      const [preferredAlgorithm] = algorithmsFor(knownTypes(trust));
+      const entry = trust.known.find(
         ({ marker, key }) =>
           marker === "none" &&
-          // The key of an algorithm such as "rsa-sha2-512" is of the type "ssh-rsa".
-          algorithmsFor([key.type])[0] === type,
+          // Compare algorithms, not key types: a key of the type "ssh-rsa" has algorithms such as "rsa-sha2-512".
+          algorithmsFor([key.type])[0] === preferredAlgorithm,
       );
-      return found ? [[host, keyLine(found.key)]] : [];
+      return entry ? [[host, keyLine(entry.key)]] : [];
     }),
   );
 }

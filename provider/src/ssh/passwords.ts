@@ -1,62 +1,71 @@
+/** Keeps a wrong password from being sent to several hosts, which could lock the account. */
 import { deferred, type Deferred } from "../common/deferred";
 
-/** What became of one password of one user, for all hosts of a connection: they often share accounts, and those lock. */
+/**
+ * Tracks whether one user's password has been accepted or refused, across all hosts of a connection. The hosts often
+ * share their accounts, so failed attempts on different hosts add up to a lockout.
+ */
 export interface Password {
   /**
-   * Asks whether it may be sent now. While it is on the way to another host, that one's word is waited for, though not
-   * for long: that host may hang.
+   * Call this before sending the password. If an attempt on another host is pending, waits for its result, but only for
+   * a limited time, because that host may hang.
    *
-   * @returns the host that has refused it, where one has: then it must not be sent.
+   * @returns the label of a host that has refused the password, in which case the password must not be sent.
    */
   ask(): Promise<string | undefined>;
-  /** A host took it. A refusal by another one is that one's own matter from then on. */
+  /** Records that a host accepted the password. From then on, a refusal by one host no longer blocks the others. */
   accepted(): void;
-  refused(by: string): void;
-  /** The host to which it was sent has said neither. */
+  /** Records that the host with this label refused the password. */
+  refused(hostLabel: string): void;
+  /** Records that the attempt ended without the host accepting or refusing the password. */
   undecided(): void;
 }
 
-/** @param patience how long to wait for another host's word, in milliseconds */
-export function passwordRecord(patience: number): Password {
+/**
+ * Creates a guard for a password that has not been tried yet.
+ *
+ * @param maxWaitMs how long `waitForPermission` waits for the result of another host's attempt
+ */
+export function passwordRecord(maxWaitMs: number): Password {
   let wasAccepted = false;
   let refusedBy: string | undefined;
-  let underWay: Deferred<void> | undefined;
+  let pendingAttempt: Deferred<void> | undefined;
 
-  const end = (): void => {
-    underWay?.resolve();
-    underWay = undefined;
+  const endAttempt = (): void => {
+    pendingAttempt?.resolve();
+    pendingAttempt = undefined;
   };
   return {
     async ask() {
-      const until = performance.now() + patience;
-      while (underWay && refusedBy === undefined && !wasAccepted) {
-        const left = until - performance.now();
-        if (left <= 0) return undefined;
-        await atMost(left, underWay.promise);
+      const deadline = performance.now() + maxWaitMs;
+      while (pendingAttempt && refusedBy === undefined && !wasAccepted) {
+        const remainingMs = deadline - performance.now();
+        if (remainingMs <= 0) return undefined;
+        await waitAtMost(remainingMs, pendingAttempt.promise);
       }
-      if (refusedBy === undefined && !wasAccepted) underWay = deferred();
+      if (refusedBy === undefined && !wasAccepted) pendingAttempt = deferred();
       return refusedBy;
     },
     accepted() {
       wasAccepted = true;
-      end();
+      endAttempt();
     },
-    refused(by) {
-      if (!wasAccepted) refusedBy ??= by;
-      end();
+    refused(hostLabel) {
+      if (!wasAccepted) refusedBy ??= hostLabel;
+      endAttempt();
     },
-    undecided: end,
+    undecided: endAttempt,
   };
 }
 
-async function atMost(
+async function waitAtMost(
   milliseconds: number,
   promise: Promise<void>,
 ): Promise<void> {
   let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<void>((resolve) => {
+  const timedOut = new Promise<void>((resolve) => {
     timer = setTimeout(resolve, milliseconds);
   });
-  await Promise.race([promise, late]);
+  await Promise.race([promise, timedOut]);
   clearTimeout(timer);
 }

@@ -1,15 +1,20 @@
+/** Converts private keys from PKCS#8, which ssh2 cannot read, to formats that it can. */
 import { createPrivateKey, type KeyObject } from "node:crypto";
 
-/** Whether a text is a private key in PKCS#8 format, which ssh2 does not read. */
+/** Whether the text is a PEM-encoded PKCS#8 private key, encrypted or not. */
 export function isPkcs8(text: string): boolean {
   return /-----BEGIN (ENCRYPTED )?PRIVATE KEY-----/.test(text);
 }
 
+/**
+ * The converted key, or why the conversion failed. The problem "type" means an unreadable key or an unsupported
+ * algorithm.
+ */
 export type Converted =
   | { readonly text: string; readonly passphrase?: undefined }
   | { readonly problem: "no passphrase" | "wrong passphrase" | "type" };
 
-/** The same key, without its passphrase, in a format that ssh2 reads. */
+/** Decrypts a PKCS#8 key if necessary, and converts it to a format that ssh2 reads. */
 export function fromPkcs8(text: string, passphrase?: string): Converted {
   if (/BEGIN ENCRYPTED/.test(text) && passphrase === undefined)
     return { problem: "no passphrase" };
@@ -26,56 +31,56 @@ export function fromPkcs8(text: string, passphrase?: string): Converted {
   }
   switch (key.asymmetricKeyType) {
     case "rsa":
-      return { text: pem(key, "pkcs1") };
+      return { text: exportPem(key, "pkcs1") };
     case "ec":
-      return { text: pem(key, "sec1") };
+      return { text: exportPem(key, "sec1") };
     case "ed25519":
-      return { text: openSsh(key) };
+      return { text: encodeOpenSshKey(key) };
     default:
       return { problem: "type" };
   }
 }
 
-function pem(key: KeyObject, type: "pkcs1" | "sec1"): string {
+function exportPem(key: KeyObject, type: "pkcs1" | "sec1"): string {
   return String(key.export({ format: "pem", type }));
 }
 
-/** An Ed25519 key in OpenSSH's format: openssh-portable, PROTOCOL.key. */
-function openSsh(key: KeyObject): string {
+/** Encodes an Ed25519 key in OpenSSH's private key format, which is specified in PROTOCOL.key in OpenSSH's source. */
+function encodeOpenSshKey(key: KeyObject): string {
   const { x = "", d = "" } = key.export({ format: "jwk" });
-  const [publicPart, seed] = [x, d].map((part) =>
+  const [publicKey, seed] = [x, d].map((part) =>
     Buffer.from(part, "base64url"),
   ) as [Buffer, Buffer];
-  const field = (value: Buffer | string): Buffer => {
+  const encodeString = (value: Buffer | string): Buffer => {
     const bytes = Buffer.from(value as string);
-    return Buffer.concat([number(bytes.length), bytes]);
+    return Buffer.concat([encodeUint32(bytes.length), bytes]);
   };
-  const number = (value: number): Buffer => {
+  const encodeUint32 = (value: number): Buffer => {
     const bytes = Buffer.alloc(4);
     bytes.writeUInt32BE(value);
     return bytes;
   };
   const type = "ssh-ed25519";
-  const secret = Buffer.concat([
-    // Twice the same number, by which a reader sees that it has deciphered the rest rightly.
-    number(0),
-    number(0),
-    field(type),
-    field(publicPart),
-    field(Buffer.concat([seed, publicPart])),
-    field(""),
+  const privateSection = Buffer.concat([
+    // The two check integers. A parser compares them to verify that it has decrypted the section correctly.
+    encodeUint32(0),
+    encodeUint32(0),
+    encodeString(type),
+    encodeString(publicKey),
+    encodeString(Buffer.concat([seed, publicKey])),
+    encodeString(""),
   ]);
   const padding = Buffer.from(
-    Array.from({ length: -secret.length & 7 }, (_, index) => index + 1),
+    Array.from({ length: -privateSection.length & 7 }, (_, index) => index + 1),
   );
-  const whole = Buffer.concat([
+  const keyFile = Buffer.concat([
     Buffer.from("openssh-key-v1\0"),
-    ...["none", "none", ""].map(field),
-    number(1),
-    field(Buffer.concat([field(type), field(publicPart)])),
-    field(Buffer.concat([secret, padding])),
+    ...["none", "none", ""].map(encodeString),
+    encodeUint32(1),
+    encodeString(Buffer.concat([encodeString(type), encodeString(publicKey)])),
+    encodeString(Buffer.concat([privateSection, padding])),
   ]);
-  const lines = whole.toString("base64").match(/.{1,70}/g) ?? [];
+  const lines = keyFile.toString("base64").match(/.{1,70}/g) ?? [];
   return [
     "-----BEGIN OPENSSH PRIVATE KEY-----",
     ...lines,

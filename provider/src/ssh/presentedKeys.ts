@@ -1,3 +1,4 @@
+/** Fetches a host's public key without logging in, like ssh-keyscan. */
 import { PacemakerError } from "../common/errors";
 import { BOUNDS, type Bounds } from "./timeouts";
 import { login } from "./client";
@@ -5,41 +6,41 @@ import type { Endpoint } from "./endpoint";
 import { algorithmsFor, fingerprint, keyLine, keyType } from "./hostKey";
 import { tcpWire, type Wire } from "./wire";
 
-/** The key that a host presents: nothing but what it says of itself. */
+/** The key that a host presented. It has not been verified. */
 export interface PresentedKey {
   readonly type: string;
-  /** "ssh-ed25519 AAAA...", as `hostKeys` takes it. */
+  /** The public key line, such as "ssh-ed25519 AAAA...", in the format that `hostKeys` accepts. */
   readonly line: string;
   readonly fingerprint: string;
 }
 
 /**
- * Asks a host for its key, of the type that a login would prefer. The connection ends within the key exchange: no user
- * name and no identity is sent.
+ * Fetches the host's key of the type that a login would prefer. The connection is closed during the key exchange, so no
+ * user name and no credentials are sent.
  *
- * @throws PacemakerError of kind connect or configuration.
+ * @throws PacemakerError (connect or configuration) if the host is unreachable or presents no usable key.
  */
 export async function presentedKey(
   endpoint: Endpoint,
-  bounds: Bounds = BOUNDS,
-  openWire: () => Promise<Wire> = () => tcpWire(endpoint, bounds),
+  timeouts: Bounds = BOUNDS,
+  openWire: () => Promise<Wire> = () => tcpWire(endpoint, timeouts),
 ): Promise<PresentedKey> {
-  let presented: Buffer | undefined;
-  // Every key is refused, so that the login goes no further.
-  const seen = new PacemakerError("trust", "the key has been seen");
+  let keyBlob: Buffer | undefined;
+  // Reject every key with this sentinel error, so that the login stops after the key is received.
+  const keyReceived = new PacemakerError("trust", "the key has been seen");
   const verify = (key: Buffer): PacemakerError => {
-    presented = key;
-    return seen;
+    keyBlob = key;
+    return keyReceived;
   };
   const wire = await openWire();
   try {
     const algorithms = algorithmsFor([]);
-    await login(wire, endpoint, {}, { algorithms, verify }, bounds);
+    await login(wire, endpoint, {}, { algorithms, verify }, timeouts);
   } catch (error) {
-    if (error !== seen) throw error;
+    if (error !== keyReceived) throw error;
   }
-  const type = presented && keyType(presented);
-  if (!presented || !type)
+  const type = keyBlob && keyType(keyBlob);
+  if (!keyBlob || !type)
     throw new PacemakerError(
       "configuration",
       `${endpoint.label}: the host presented no key that can be read.`,
@@ -47,7 +48,7 @@ export async function presentedKey(
     );
   return {
     type,
-    line: keyLine({ type, blob: presented }),
-    fingerprint: fingerprint(presented),
+    line: keyLine({ type, blob: keyBlob }),
+    fingerprint: fingerprint(keyBlob),
   };
 }

@@ -1,3 +1,5 @@
+/** Quotes commands for the login shell of a node. */
+
 /**
  * Matches a command name that needs no quotes. It excludes "=", which would make the first word a variable assignment.
  */

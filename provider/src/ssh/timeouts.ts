@@ -1,3 +1,5 @@
+/** The timeouts and limits of the ssh layer. */
+
 /** All timeouts and retry delays of the ssh layer, in milliseconds. Only tests override the defaults. */
 export interface Bounds {
   /** The time allowed for the TCP connection to be established, or for the jump host to open the tunnel. */

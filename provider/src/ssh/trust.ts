@@ -1,3 +1,4 @@
+/** Verifies a host's key against the connection's `hostKeys` and the known_hosts files. */
 import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
@@ -20,58 +21,69 @@ import {
 } from "./knownHosts";
 import type { Endpoint } from "./endpoint";
 
-/** What is known of one host's keys before it presents one. */
+/** The information against which one host's key is verified. */
 export interface Trust {
-  /** Pinned in `hostKeys`; where there are any, only these count. */
+  /** The keys and fingerprints pinned in `hostKeys`. If there are any, only a pinned key is accepted. */
   pins: readonly Pin[];
-  /** The known_hosts entries about this host, with the place of each. */
+  /** The known_hosts entries that match this host, each with the file or setting that it came from. */
   known: readonly (KnownHost & { source: string })[];
-  /** Files that could not be read, with the reason; only where there are pins, which do without them. */
+  /**
+   * The known_hosts files that could not be read, each with its error code. These are tolerated only for a host with
+   * pins.
+   */
   unread?: readonly string[];
+  /** Whether the connection sets `insecureIgnoreHostKey`. */
   insecure: boolean;
 }
 
+/** The result of checking the key that a host presented. */
 export type Verdict =
-  /** `insecure`: accepted only because the user turned the check off. */
+  /** `insecure` is true if the key was accepted only because the user set `insecureIgnoreHostKey`. */
   | { accepted: true; insecure: boolean }
   | {
       accepted: false;
       reason: "unknown" | "changed" | "revoked" | "pin-mismatch";
-      /** Where the entry stands that speaks against the key. */
+      /** The file and line of the known_hosts entry that revokes or contradicts the key. */
       at?: string;
-      /** Keys of other types that are known for the host. */
+      /** The types of the host's known keys, other than the type of the presented key. */
       otherTypes: string[];
-      /** Only a certificate authority is known for the host. */
+      /** Whether known_hosts has a @cert-authority line for the host. */
       authority: boolean;
     };
 
-const SYSTEM_FILES = ["/etc/ssh/ssh_known_hosts", "/etc/ssh/ssh_known_hosts2"];
+const SYSTEM_KNOWN_HOSTS_FILES = [
+  "/etc/ssh/ssh_known_hosts",
+  "/etc/ssh/ssh_known_hosts2",
+];
 
-/** The known_hosts files that `ssh` reads, the user's first. */
+/** Returns the known_hosts files that `ssh` reads by default, starting with the user's own. */
 export function usualFiles(): string[] {
   return [
     join(homedir(), ".ssh", "known_hosts"),
     join(homedir(), ".ssh", "known_hosts2"),
-    ...SYSTEM_FILES,
+    ...SYSTEM_KNOWN_HOSTS_FILES,
   ];
 }
 
 /**
- * Collects what is known of a host; reads the usual files when the connection brings no known_hosts text. A file that
- * cannot be read is an error, but for a host with pins: those say all that a file could, except that a key is revoked.
+ * Collects the pins and known_hosts entries for a host. Reads `files` unless the connection sets `knownHosts`.
+ *
+ * @throws PacemakerError (configuration) if a file is unreadable and the host has no pins. With pins, a file could only
+ *   add that a key is revoked.
  */
 export function loadTrust(
   connection: Connection,
   endpoint: Endpoint,
   files: readonly string[] = usualFiles(),
 ): Trust {
-  const pins = pinsOf(connection, endpoint.host);
-  const unread: string[] = [];
+  const pins = parsePinsForHost(connection, endpoint.host);
+  const unreadableFiles: string[] = [];
   const read = (file: string): string => {
-    const found = readKnownHosts(file);
-    if ("text" in found) return found.text;
-    if (pins.length === 0) throw unreadable(file, found.code, endpoint);
-    unread.push(`${file} (${found.code})`);
+    const result = readKnownHosts(file);
+    if ("text" in result) return result.text;
+    if (pins.length === 0)
+      throw unreadableFileError(file, result.code, endpoint);
+    unreadableFiles.push(`${file} (${result.code})`);
     return "";
   };
   const texts =
@@ -86,16 +98,16 @@ export function loadTrust(
         .filter((entry) => entryMatches(entry.hosts, name))
         .map((entry) => ({ ...entry, source })),
     ),
-    unread,
+    unread: unreadableFiles,
     insecure: connection.insecureIgnoreHostKey === true,
   };
 }
 
-function pinsOf(connection: Connection, host: string): Pin[] {
-  const found = Object.entries(connection.hostKeys ?? {}).filter(
-    ([key]) => key.toLowerCase() === host.toLowerCase(),
+function parsePinsForHost(connection: Connection, host: string): Pin[] {
+  const hostEntries = Object.entries(connection.hostKeys ?? {}).filter(
+    ([pinnedHost]) => pinnedHost.toLowerCase() === host.toLowerCase(),
   );
-  return found
+  return hostEntries
     .flatMap(([, value]) => value)
     .map((text) => {
       const pin = parsePin(text);
@@ -110,7 +122,10 @@ function pinsOf(connection: Connection, host: string): Pin[] {
     });
 }
 
-/** A file's text, "" when there is no such file; or why it cannot be read, which must not pass as "nothing known". */
+/**
+ * Returns the text of a known_hosts file, which is empty if the file does not exist. Returns the code of any other
+ * error, so that an unreadable file is not mistaken for an empty one.
+ */
 export function readKnownHosts(
   file: string,
 ): { text: string } | { code: string } {
@@ -122,7 +137,7 @@ export function readKnownHosts(
   }
 }
 
-function unreadable(
+function unreadableFileError(
   file: string,
   code: string,
   endpoint: Endpoint,
@@ -135,7 +150,7 @@ function unreadable(
   );
 }
 
-/** The types of key that can be compared with something. */
+/** Returns the types of the host's trusted keys. A pinned fingerprint has no known type, and so adds none. */
 export function knownTypes(trust: Trust): string[] {
   if (trust.pins.length > 0)
     return trust.pins.flatMap((pin) => ("key" in pin ? [pin.key.type] : []));
@@ -144,30 +159,31 @@ export function knownTypes(trust: Trust): string[] {
     .map((entry) => entry.key.type);
 }
 
-/** What a login asks about the key that the host presents. */
+/** Verifies the host key during a login. */
 export interface Verifier {
-  /** The host key algorithms to offer, the preferred first. */
+  /** The host key algorithms to offer, in order of preference. */
   readonly algorithms: readonly string[];
-  /** The refusal, where the key is not accepted. */
-  verify(presented: Buffer): "accepted" | PacemakerError;
+  /** Returns "accepted", or the error that explains why the key is rejected. */
+  verify(presentedKey: Buffer): "accepted" | PacemakerError;
 }
 
 /**
- * Verifies by what is known of the host; warns where the user turned that off, and of files that could not be read.
+ * Creates the verifier for a host. It warns if it accepts a key only because of `insecureIgnoreHostKey`, or although a
+ * known_hosts file was unreadable.
  *
- * @param without types of key that the host shall not present: it has been seen that these are not the right ones
+ * @param excludedTypes key types not to request, because the host's keys of these types have already been rejected
  */
 export function verifierOf(
   trust: Trust,
   endpoint: Endpoint,
   warn: (text: string) => void,
-  without: readonly string[] = [],
+  excludedTypes: readonly string[] = [],
 ): Verifier {
   return {
-    algorithms: algorithmsFor(knownTypes(trust), without),
-    verify(presented) {
-      const verdict = judge(trust, presented);
-      if (!verdict.accepted) return refusal(endpoint, verdict, presented);
+    algorithms: algorithmsFor(knownTypes(trust), excludedTypes),
+    verify(presentedKey) {
+      const verdict = judge(trust, presentedKey);
+      if (!verdict.accepted) return refusal(endpoint, verdict, presentedKey);
       if (verdict.insecure)
         warn(
           `${endpoint.label}: the host key is not verified (insecureIgnoreHostKey).`,
@@ -182,11 +198,11 @@ export function verifierOf(
 }
 
 /**
- * Whether the host may have the right key besides the one that it presented: a fingerprint does not say of which type
- * its key is, so that this type could not be asked for.
+ * Whether the presented key matches no pin, but another key of the same host might. A pinned fingerprint does not
+ * reveal its key's type, so the login may have requested the wrong type.
  */
-export function mayHaveAnother(trust: Trust, presented: Buffer): boolean {
-  const verdict = judge(trust, presented);
+export function mayHaveAnother(trust: Trust, presentedKey: Buffer): boolean {
+  const verdict = judge(trust, presentedKey);
   return (
     !verdict.accepted &&
     verdict.reason === "pin-mismatch" &&
@@ -194,57 +210,69 @@ export function mayHaveAnother(trust: Trust, presented: Buffer): boolean {
   );
 }
 
-/** Decides about a presented key. */
-export function judge(trust: Trust, presented: Buffer): Verdict {
-  const same = trust.known.filter((entry) => entry.key.blob.equals(presented));
+/**
+ * Decides whether to accept a host key. A revoked key is always rejected. Otherwise the pins decide if there are any;
+ * if not, the key must be in known_hosts, unless `insecureIgnoreHostKey` is set.
+ */
+export function judge(trust: Trust, presentedKey: Buffer): Verdict {
+  const matchingEntries = trust.known.filter((entry) =>
+    entry.key.blob.equals(presentedKey),
+  );
   const refuse = (
     reason: "unknown" | "changed" | "revoked" | "pin-mismatch",
-    at?: { source: string; line: number },
+    conflictingEntry?: { source: string; line: number },
   ) =>
     ({
       accepted: false,
       reason,
-      ...(at && { at: `${at.source} line ${at.line}` }),
+      ...(conflictingEntry && {
+        at: `${conflictingEntry.source} line ${conflictingEntry.line}`,
+      }),
       otherTypes: [...new Set(knownTypes(trust))].filter(
-        (type) => type !== keyType(presented),
+        (type) => type !== keyType(presentedKey),
       ),
       authority: trust.known.some((entry) => entry.marker === "cert-authority"),
     }) as const;
 
-  const revoked = same.find((entry) => entry.marker === "revoked");
+  const revoked = matchingEntries.find((entry) => entry.marker === "revoked");
   if (revoked) return refuse("revoked", revoked);
   if (trust.pins.length > 0) {
-    return trust.pins.some((pin) => pinMatches(pin, presented))
+    return trust.pins.some((pin) => pinMatches(pin, presentedKey))
       ? { accepted: true, insecure: false }
       : refuse("pin-mismatch");
   }
-  if (same.some((entry) => entry.marker === "none"))
+  if (matchingEntries.some((entry) => entry.marker === "none"))
     return { accepted: true, insecure: false };
   if (trust.insecure) return { accepted: true, insecure: true };
   const changed = trust.known.find(
-    (entry) => entry.marker === "none" && entry.key.type === keyType(presented),
+    (entry) =>
+      entry.marker === "none" && entry.key.type === keyType(presentedKey),
   );
   return changed ? refuse("changed", changed) : refuse("unknown");
 }
 
-/** The command that shows the fingerprint of a node's own key of a type. */
+/**
+ * Returns the command that an operator can run on a node to print the fingerprint of its host key of the given type.
+ */
 export function showOnNode(type: string): string {
   const name = type.replace(/^ssh-/, "").replace(/^ecdsa-.*/, "ecdsa");
   return `ssh-keygen -lf /etc/ssh/ssh_host_${name}_key.pub`;
 }
 
-/** The refusal as a person needs it: what was presented, why that is no proof, and how to accept it. */
+/**
+ * Builds the error for a rejected host key. It names the key, the reason, and how to verify the key and then trust it.
+ */
 export function refusal(
   endpoint: Endpoint,
   verdict: Verdict & { accepted: false },
-  presented: Buffer,
+  presentedKey: Buffer,
 ): PacemakerError {
-  const type = keyType(presented) ?? "unknown type";
-  const print = fingerprint(presented);
-  const shown = `${type} ${print}`;
-  const compare = `First compare it on the node's own console: \`${showOnNode(type)}\` must print ${print}.`;
-  const pinLine = `hostKeys: { "${endpoint.host}": "${print}" }`;
-  const knownLine = `${knownHostsName(endpoint.host, endpoint.port)} ${keyLine({ type, blob: presented })}`;
+  const type = keyType(presentedKey) ?? "unknown type";
+  const presentedFingerprint = fingerprint(presentedKey);
+  const keyDescription = `${type} ${presentedFingerprint}`;
+  const compareAdvice = `First compare it on the node's own console: \`${showOnNode(type)}\` must print ${presentedFingerprint}.`;
+  const pinLine = `hostKeys: { "${endpoint.host}": "${presentedFingerprint}" }`;
+  const knownHostsLine = `${knownHostsName(endpoint.host, endpoint.port)} ${keyLine({ type, blob: presentedKey })}`;
   return new PacemakerError(
     "trust",
     `${endpoint.label}: ${text()}`,
@@ -252,35 +280,35 @@ export function refusal(
   );
 
   function text(): string {
-    const at = verdict.at ?? "";
+    const location = verdict.at ?? "";
     switch (verdict.reason) {
       case "revoked":
         return (
-          `the host key is revoked (${at}): ${shown}. Nothing was sent. Whoever answers there holds a key that ` +
+          `the host key is revoked (${location}): ${keyDescription}. Nothing was sent. Whoever answers there holds a key that ` +
           "was withdrawn; give the node a new host key."
         );
       case "pin-mismatch":
         return (
-          `the host key is not the pinned one: the node presents ${shown}. Nothing was sent. Either the node was ` +
+          `the host key is not the pinned one: the node presents ${keyDescription}. Nothing was sent. Either the node was ` +
           "reinstalled, or something else answers at this address" +
-          `. ${compare} Then correct \`${pinLine}\` in the connection.`
+          `. ${compareAdvice} Then correct \`${pinLine}\` in the connection.`
         );
       case "changed":
         return (
-          `the host key has changed: the node presents ${shown}, and ${at} holds another ${type} key. Nothing was ` +
-          `sent. Either the node was reinstalled, or something else answers at this address. ${compare} Then ` +
-          `replace that line by\n  ${knownLine}\nor pin the key in the connection:\n  ${pinLine}`
+          `the host key has changed: the node presents ${keyDescription}, and ${location} holds another ${type} key. Nothing was ` +
+          `sent. Either the node was reinstalled, or something else answers at this address. ${compareAdvice} Then ` +
+          `replace that line by\n  ${knownHostsLine}\nor pin the key in the connection:\n  ${pinLine}`
         );
       case "unknown":
         return (
-          `the host key is unknown: ${shown}. Nothing was sent.` +
+          `the host key is unknown: ${keyDescription}. Nothing was sent.` +
           (verdict.otherTypes.length > 0
             ? ` Only keys of other types are known (${verdict.otherTypes.join(", ")}).`
             : "") +
           (verdict.authority
             ? " A @cert-authority line does not help: host certificates are not supported."
             : "") +
-          ` ${compare} Then pin it in the connection:\n  ${pinLine}\nor add it to known_hosts:\n  ${knownLine}`
+          ` ${compareAdvice} Then pin it in the connection:\n  ${pinLine}\nor add it to known_hosts:\n  ${knownHostsLine}`
         );
     }
   }

@@ -9,14 +9,21 @@ export type UnsupportedKey =
 const isSecurityKey = (type: string): boolean =>
   /^sk-[a-z0-9-]+@openssh\.com$/.test(type);
 
-/** @param text a private key file, or a public key line */
+/**
+ * Identifies a PuTTY key or a FIDO security key. Returns undefined for any other text.
+ *
+ * @param text the text of a private key file, or a public key line
+ */
 export function unsupportedKey(text: string): UnsupportedKey | undefined {
   if (/^\s*PuTTY-User-Key-File-\d/.test(text)) return { kind: "PuTTY" };
   const type = privateKeyType(text) ?? text.trim().split(/\s/, 1)[0]!;
   return isSecurityKey(type) ? { kind: "security key", type } : undefined;
 }
 
-/** The type in an OpenSSH private key file. Its public key is never encrypted (PROTOCOL.key in OpenSSH's source). */
+/**
+ * Returns the key type of an OpenSSH private key file. No passphrase is needed, because the file's public key is never
+ * encrypted (PROTOCOL.key in OpenSSH's source).
+ */
 function privateKeyType(text: string): string | undefined {
   const [, base64] =
     /-----BEGIN OPENSSH PRIVATE KEY-----([^-]+)/.exec(text) ?? [];
@@ -25,29 +32,30 @@ function privateKeyType(text: string): string | undefined {
     "openssh-key-v1\0".length,
   );
   // The cipher, the key derivation and its options come first, then the number of keys.
-  const header = stringsIn(body).slice(0, 3);
-  const keysAt = header.reduce((at, field) => at + 4 + field.length, 0) + 4;
-  const [publicKey] = stringsIn(body.subarray(keysAt));
+  const header = splitSshStrings(body).slice(0, 3);
+  const keysOffset =
+    header.reduce((offset, field) => offset + 4 + field.length, 0) + 4;
+  const [publicKey] = splitSshStrings(body.subarray(keysOffset));
   return publicKey && keyType(publicKey);
 }
 
-/** The types of the security keys in an agent's answer to the request for its identities. */
-export function securityKeysIn(answer: Buffer): string[] {
+/** Returns the types of the FIDO security keys in the ssh agent's raw response to a request for its identities. */
+export function securityKeysIn(response: Buffer): string[] {
   // The ssh agent's list of keys has a 9-byte header (length, message type, key count), and then a blob and a comment per key.
-  const types = stringsIn(answer.subarray(9))
+  const types = splitSshStrings(response.subarray(9))
     .filter((_, index) => index % 2 === 0)
     .map((blob) => keyType(blob) ?? "");
   return [...new Set(types.filter(isSecurityKey))];
 }
 
 /** Splits data into the length-prefixed strings of the ssh protocol, as far as they are complete. */
-function stringsIn(data: Buffer): Buffer[] {
+function splitSshStrings(data: Buffer): Buffer[] {
   const strings: Buffer[] = [];
-  for (let at = 0; at + 4 <= data.length;) {
-    const end = at + 4 + data.readUInt32BE(at);
+  for (let offset = 0; offset + 4 <= data.length;) {
+    const end = offset + 4 + data.readUInt32BE(offset);
     if (end > data.length) break;
-    strings.push(data.subarray(at + 4, end));
-    at = end;
+    strings.push(data.subarray(offset + 4, end));
+    offset = end;
   }
   return strings;
 }

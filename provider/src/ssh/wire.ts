@@ -1,3 +1,4 @@
+/** Opens the byte stream for an ssh connection: a TCP socket, or a tunnel through a jump host. */
 import { connect as connectTcp } from "node:net";
 import type { Duplex } from "node:stream";
 import { PacemakerError } from "../common/errors";
@@ -6,35 +7,40 @@ import type { Client } from "./client";
 import type { Endpoint } from "./endpoint";
 import { socketFailure, stageTimeout, type SshError } from "./failures";
 
-/** The bytes under an ssh connection. It starts held: the process stays alive for it until `unref`. */
+/** The byte stream that carries an ssh connection. It keeps the process alive until `unref` is called. */
 export interface Wire {
   stream: Duplex;
   ref(): void;
   unref(): void;
 }
 
-/** A TCP connection, made here rather than by ssh2 so that its bound, its options and its errors are ours. */
-export function tcpWire(endpoint: Endpoint, bounds: Bounds): Promise<Wire> {
+/**
+ * Opens a TCP connection. We do this instead of ssh2 in order to control the timeout, the socket options and the
+ * errors.
+ */
+export function tcpWire(endpoint: Endpoint, timeouts: Bounds): Promise<Wire> {
   return new Promise((resolve, reject) => {
     const socket = connectTcp({
       host: endpoint.host,
       port: endpoint.port,
-      // Of a name with several addresses, Node gives up each but the last after 250 ms: too soon for a node that is far away.
-      autoSelectFamilyAttemptTimeout: bounds.address,
+      // If a name has several addresses, Node by default abandons each but the last after 250 ms, which is too short
+      // for a distant node.
+      autoSelectFamilyAttemptTimeout: timeouts.address,
     });
-    const timer = setTimeout(() => {
+    const connectTimer = setTimeout(() => {
       socket.destroy();
-      reject(stageTimeout(endpoint, "connect", bounds));
-    }, bounds.tcp);
-    // Stays for ever: an error may come at any time, and without a listener it would end the process.
+      reject(stageTimeout(endpoint, "connect", timeouts));
+    }, timeouts.tcp);
+    // Never remove this listener: the socket can emit an error at any time, and an unhandled error would end the
+    // process.
     socket.on("error", (error) => {
-      clearTimeout(timer);
+      clearTimeout(connectTimer);
       reject(socketFailure(endpoint, "connect", error));
     });
     socket.once("connect", () => {
-      clearTimeout(timer);
-      // A command is a few small packets to and fro; Nagle's algorithm would hold each of them back. Only now: on a
-      // socket that is not connected yet the setting gets lost.
+      clearTimeout(connectTimer);
+      // A command is an exchange of a few small packets, and Nagle's algorithm would delay each of them. Disable it
+      // only after connecting, because the setting is lost on a socket that is not yet connected.
       socket.setNoDelay(true);
       resolve({
         stream: socket,
@@ -45,58 +51,61 @@ export function tcpWire(endpoint: Endpoint, bounds: Bounds): Promise<Wire> {
   });
 }
 
-/** The jump host gives no sign of life. */
+/** The jump host did not respond in time, so the caller should try another one. */
 export class SilentJumpError extends Error {}
 
 /**
- * The way through a jump host that is already connected.
+ * Opens a tunnel to the endpoint through a jump host that is already connected.
  *
- * @param hasOthers whether there is another jump host: then one that is silent is not waited for
- * @throws SilentJumpError in that case, else PacemakerError
+ * @param hasOtherJumpHosts whether the caller can fall back to another jump host
+ * @throws SilentJumpError if `hasOtherJumpHosts` is true and the jump host sends nothing within `timeouts.headStart`.
+ * @throws PacemakerError if the jump host forbids forwarding, or cannot reach the endpoint in time.
  */
 export function jumpWire(
   jump: Client,
   endpoint: Endpoint,
-  bounds: Bounds,
-  hasOthers: boolean,
+  timeouts: Bounds,
+  hasOtherJumpHosts: boolean,
 ): Promise<Wire> {
-  const through = `${endpoint.label} (through ${jump.endpoint.label})`;
+  const label = `${endpoint.label} (through ${jump.endpoint.label})`;
   const fail = (kind: "connect" | "configuration", text: string) =>
-    new PacemakerError(kind, `${through}: ${text}`, endpoint.host);
+    new PacemakerError(kind, `${label}: ${text}`, endpoint.host);
   return new Promise((resolve, reject) => {
-    let held = true;
+    let holdsJumpRef = true;
     jump.ref();
     const unref = () => {
-      if (held) jump.unref();
-      held = false;
+      if (holdsJumpRef) jump.unref();
+      holdsJumpRef = false;
     };
-    let late = false;
-    const started = performance.now();
-    const silence = setTimeout(() => {
-      // It has nothing to wait for before it answers a ping; the node behind it may be slow, and that is another matter.
-      if (!hasOthers || jump.heard >= started) return;
-      late = true;
-      clearTimeout(timer);
+    let hasTimedOut = false;
+    const startedAt = performance.now();
+    const unresponsiveTimer = setTimeout(() => {
+      // A working jump host answers the ping immediately. If it has sent anything, keep waiting: only the node behind
+      // it is slow.
+      if (!hasOtherJumpHosts || jump.heard >= startedAt) return;
+      hasTimedOut = true;
+      clearTimeout(connectTimer);
       unref();
       reject(new SilentJumpError());
-    }, bounds.headStart);
-    const timer = setTimeout(() => {
-      late = true;
-      clearTimeout(silence);
+    }, timeouts.headStart);
+    const connectTimer = setTimeout(() => {
+      hasTimedOut = true;
+      clearTimeout(unresponsiveTimer);
       unref();
       reject(
         fail(
           "connect",
-          `the jump host got no TCP connection within ${seconds(bounds.tcp)}. Is the node up?`,
+          `the jump host got no TCP connection within ${seconds(timeouts.tcp)}. Is the node up?`,
         ),
       );
-    }, bounds.tcp);
-    const settled = (error: SshError | undefined, channel?: Duplex) => {
-      clearTimeout(timer);
-      clearTimeout(silence);
-      if (late || error || !channel) {
+    }, timeouts.tcp);
+    const onForwardResult = (error: SshError | undefined, channel?: Duplex) => {
+      clearTimeout(connectTimer);
+      clearTimeout(unresponsiveTimer);
+      if (hasTimedOut || error || !channel) {
         channel?.on("error", () => {}).destroy();
         unref();
+        // The channel open failure code 1 means "administratively prohibited".
         if (error?.reason === 1) {
           reject(
             fail(
@@ -119,8 +128,8 @@ export function jumpWire(
         stream: channel,
         unref,
         ref: () => {
-          if (!held && !channel.destroyed) jump.ref();
-          held = true;
+          if (!holdsJumpRef && !channel.destroyed) jump.ref();
+          holdsJumpRef = true;
         },
       });
     };
@@ -132,10 +141,13 @@ export function jumpWire(
         endpoint.host,
         endpoint.port,
         (error, channel) =>
-          settled(error as SshError | undefined, error ? undefined : channel),
+          onForwardResult(
+            error as SshError | undefined,
+            error ? undefined : channel,
+          ),
       );
     } catch (error) {
-      settled(error as SshError);
+      onForwardResult(error as SshError);
     }
   });
 }

@@ -1,4 +1,4 @@
-/** Makes one connection from the hosts that `ssh -G` has resolved. */
+/** Builds one connection from the hosts that `ssh -G` has resolved. */
 import type { KeySource } from "../../adopt/header";
 import type { Connection } from "../../common/connection";
 import { connectionSchema } from "../../common/connectionSchema";
@@ -15,46 +15,53 @@ import type { ResolvedHost } from "./resolve";
 
 export interface ResolvedConnection {
   readonly connection: Connection;
-  /** Where the key of the connection comes from, then the key of its proxy, and so on. */
+  /** The source of the connection's key, followed by the source of its jump host's key, and so on along the chain. */
   readonly keySources: readonly (KeySource | undefined)[];
 }
 
-/** The nodes, or one jump host, before a key is chosen. */
+/** One step of the route, either the cluster nodes or one jump host, before its login key has been chosen. */
 interface Hop {
   readonly connection: Connection;
   readonly logins: readonly Login[];
-  /** Why identity files were skipped, as sentences. */
+  /** One sentence for each identity file that was skipped, with the reason. */
   readonly skipped: readonly string[];
   readonly jump: Hop | undefined;
 }
 
-/** What `--identity` and `--known-hosts` give for the nodes. */
+/** The values of `--identity` and `--known-hosts`, which apply to the cluster nodes. */
 type Overrides = Pick<Connection, "privateKey" | "knownHosts">;
 
-/** @throws WrongUsage, before any host is contacted, if one connection cannot describe the hosts */
+/**
+ * Builds the connection to the hosts. If several keys are possible, logs in to find one that is accepted.
+ *
+ * @throws WrongUsage, before any host is contacted, if one connection cannot describe all of the hosts
+ */
 export async function connectionTo(
   hosts: readonly ResolvedHost[],
   overrides: Overrides,
 ): Promise<ResolvedConnection> {
-  return withChosenKeys(await planHop(hosts, overrides));
+  return chooseKeys(await planHop(hosts, overrides));
 }
 
-/** The addresses, the port and the jump host, with nothing to log in to the hosts themselves. */
+/**
+ * Builds a connection that has the addresses, the port and the jump host, but no credentials for the hosts themselves.
+ */
 export async function routeTo(
   hosts: readonly ResolvedHost[],
 ): Promise<Connection> {
-  const addresses = addressesOf(hosts);
+  const addresses = buildAddresses(hosts);
   const jump = hosts[0]!.jump;
   return jump
     ? { ...addresses, proxy: (await connectionTo([jump], {})).connection }
     : addresses;
 }
 
+/** Collects the settings and the candidate keys for the hosts and their jump hosts. No host is contacted. */
 async function planHop(
   hosts: readonly ResolvedHost[],
   overrides: Overrides,
 ): Promise<Hop> {
-  const addresses = addressesOf(hosts);
+  const addresses = buildAddresses(hosts);
   requireSame(hosts, "user", ({ user }) => user, "Give --user");
   requireSame(hosts, "ssh agent", ({ agentSocket }) => agentSocket ?? "none");
   const { user, agentSocket, jump } = hosts[0]!;
@@ -64,7 +71,7 @@ async function planHop(
   const { privateKey } = overrides;
   return {
     connection: {
-      ...validated(hosts, { ...addresses, user }),
+      ...validateConnection(hosts, { ...addresses, user }),
       ...(knownHosts !== undefined && { knownHosts }),
       ...(hasOwnAgent && { agentSocketPath: agentSocket }),
     },
@@ -78,8 +85,12 @@ async function planHop(
   };
 }
 
-async function withChosenKeys(hop: Hop): Promise<ResolvedConnection> {
-  const jump = hop.jump && (await withChosenKeys(hop.jump));
+/**
+ * Chooses the key for each hop. The jump host's key is chosen first, because the hosts behind it are reached through
+ * it.
+ */
+async function chooseKeys(hop: Hop): Promise<ResolvedConnection> {
+  const jump = hop.jump && (await chooseKeys(hop.jump));
   const route = { ...hop.connection, ...(jump && { proxy: jump.connection }) };
   const { privateKey, source } = await chooseLogin(
     route,
@@ -92,10 +103,11 @@ async function withChosenKeys(hop: Hop): Promise<ResolvedConnection> {
   };
 }
 
-function addressesOf(hosts: readonly ResolvedHost[]): Connection {
+/** Returns a connection with only the addresses and the port. Throws if the hosts differ in their port or jump host. */
+function buildAddresses(hosts: readonly ResolvedHost[]): Connection {
   requireSame(hosts, "port", ({ port }) => String(port));
   requireSame(hosts, "jump host", ({ jump }) => describeJump(jump));
-  return validated(hosts, {
+  return validateConnection(hosts, {
     hosts: hosts.map(({ host }) => host),
     port: hosts[0]!.port,
   });
@@ -107,6 +119,7 @@ function describeJump(jump: ResolvedHost | undefined): string {
   return `${jump.user}@${label}${jump.jump ? ` through ${describeJump(jump.jump)}` : ""}`;
 }
 
+/** Throws WrongUsage unless all hosts have the same value for a setting. */
 function requireSame(
   hosts: readonly ResolvedHost[],
   setting: string,
@@ -120,7 +133,10 @@ function requireSame(
   );
 }
 
-function validated(
+/**
+ * Returns the connection if it passes the schema. Otherwise throws WrongUsage with the ssh alias of each invalid host.
+ */
+function validateConnection(
   hosts: readonly ResolvedHost[],
   connection: Connection,
 ): Connection {

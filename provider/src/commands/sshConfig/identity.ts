@@ -1,4 +1,4 @@
-/** ssh tries several identity files, and a connection has one key. This chooses that key. */
+/** Chooses the login key for a connection. ssh tries several identity files, but a connection has only one key. */
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
@@ -14,14 +14,14 @@ import { WrongUsage } from "../usage";
 import { runOpenSsh } from "./openSsh";
 import type { ResolvedHost } from "./resolve";
 
-/** One way to log in. Without `privateKey`, all keys of the agent are offered. */
+/** A key to try for the login. Without `privateKey`, all keys of the ssh agent are offered. */
 export interface Login {
-  /** The text of a private key, or the public key of one that the agent holds. */
+  /** The text of a private key, or the public key line of a key that the ssh agent holds. */
   readonly privateKey?: string;
   readonly source?: KeySource;
 }
 
-interface Key extends Required<Login> {
+interface IdentityFileKey extends Required<Login> {
   readonly isInAgent: boolean;
 }
 
@@ -29,39 +29,45 @@ interface Key extends Required<Login> {
 type AgentKeys = ReadonlyMap<string, string>;
 
 /**
- * The logins that may work on all of the hosts, in the order of their identity files. No host is contacted.
+ * Returns the logins that may work on all of the hosts, in the order of their identity files. No host is contacted.
  *
- * @throws WrongUsage if there is none
+ * @throws WrongUsage if no login is possible
  */
 export async function possibleLogins(
   hosts: readonly ResolvedHost[],
   agentSocket: string | undefined,
 ): Promise<Login[]> {
-  const certified = hosts.find(({ hasCertificate }) => hasCertificate);
-  if (certified)
+  const hostWithCertificate = hosts.find(
+    ({ hasCertificate }) => hasCertificate,
+  );
+  if (hostWithCertificate)
     throw new WrongUsage(
-      `--ssh-config: ${certified.alias} has CertificateFile, which a connection does not support. Log in with a plain key`,
+      `--ssh-config: ${hostWithCertificate.alias} has CertificateFile, which a connection does not support. Log in with a plain key`,
     );
-  const agent = await listAgent(agentSocket);
+  const agentKeys = await loadAgentKeys(agentSocket);
   const keysByHost = await Promise.all(
     hosts.map(async ({ identityFiles }) =>
       (
-        await Promise.all(identityFiles.map((file) => loadKey(file, agent)))
+        await Promise.all(identityFiles.map((file) => loadKey(file, agentKeys)))
       ).filter((key) => key !== undefined),
     ),
   );
   const mayUseAnyAgentKey =
-    agent.size > 0 && !hosts.some(({ identitiesOnly }) => identitiesOnly);
-  const shared = keysByHost[0]!.filter(({ privateKey }) =>
+    agentKeys.size > 0 && !hosts.some(({ identitiesOnly }) => identitiesOnly);
+  const sharedKeys = keysByHost[0]!.filter(({ privateKey }) =>
     keysByHost.every((keys) =>
       keys.some((key) => key.privateKey === privateKey),
     ),
   );
-  if (shared.length > 0) return mayUseAnyAgentKey ? [...shared, {}] : shared;
+  if (sharedKeys.length > 0)
+    return mayUseAnyAgentKey ? [...sharedKeys, {}] : sharedKeys;
 
-  const keyless = hosts.find((_, index) => keysByHost[index]!.length === 0);
-  if (keyless && !mayUseAnyAgentKey) throw await noKey(keyless, agentSocket);
-  const needsFile = (keys: readonly Key[]): boolean =>
+  const hostWithoutKey = hosts.find(
+    (_, index) => keysByHost[index]!.length === 0,
+  );
+  if (hostWithoutKey && !mayUseAnyAgentKey)
+    throw await noKeyError(hostWithoutKey, agentSocket);
+  const needsFile = (keys: readonly IdentityFileKey[]): boolean =>
     keys.length > 0 && !keys.some(({ isInAgent }) => isInAgent);
   if (keysByHost.some(needsFile))
     throw new WrongUsage(
@@ -72,26 +78,29 @@ export async function possibleLogins(
 }
 
 /**
- * The first login that a host does not refuse. The command itself reports the failure of the last one, unless keys were
- * skipped: it does not know of those.
+ * Returns the first login that is not refused. The last login is normally returned untested, because the CLI command
+ * reports its failure anyway. If identity files were skipped, it is tested here too, so that the error can name those
+ * files.
  *
- * @param skipped what `unsupportedFiles` says
- * @throws PacemakerError (auth) if keys were skipped, and all hosts refuse the others
+ * @param skipReasons the result of `describeUnsupportedFiles`
+ * @throws PacemakerError (auth) if identity files were skipped and all hosts refuse the last login
  */
 export async function chooseLogin(
   connection: Connection,
   logins: readonly Login[],
-  skipped: readonly string[],
+  skipReasons: readonly string[],
 ): Promise<Login> {
   for (const login of logins.slice(0, -1))
     if (!(await isRefused(connection, login))) return login;
   const last = logins.at(-1)!;
   const refusal =
-    skipped.length > 0 ? await refusalByAll(connection, last) : undefined;
+    skipReasons.length > 0
+      ? await findRefusalByAllHosts(connection, last)
+      : undefined;
   if (refusal)
     throw new PacemakerError(
       "auth",
-      [refusal.message, ...skipped].join(" "),
+      [refusal.message, ...skipReasons].join(" "),
       refusal.host,
     );
   return last;
@@ -100,7 +109,8 @@ export async function chooseLogin(
 const isAuthError = (error: unknown): error is PacemakerError =>
   error instanceof PacemakerError && error.kind === "auth";
 
-async function refusalByAll(
+/** Tries the login, and returns the first host's error if every host refuses it. Returns undefined otherwise. */
+async function findRefusalByAllHosts(
   connection: Connection,
   { privateKey }: Login,
 ): Promise<PacemakerError | undefined> {
@@ -118,16 +128,22 @@ async function refusalByAll(
   }
 }
 
-/** One sentence for each identity file of the hosts that holds a kind of key that is not supported. */
+/** Returns one sentence for each identity file of the hosts that contains an unsupported type of key. */
 export async function unsupportedFiles(
   hosts: readonly ResolvedHost[],
 ): Promise<string[]> {
   const files = new Set(hosts.flatMap(({ identityFiles }) => identityFiles));
-  const sentences = await Promise.all([...files].map(whyUnsupported));
+  const sentences = await Promise.all([...files].map(describeUnsupportedFile));
   return sentences.filter((sentence) => sentence !== undefined);
 }
 
-async function whyUnsupported(file: string): Promise<string | undefined> {
+/**
+ * Explains why the key in an identity file is not supported. Returns undefined if the file is missing or has another
+ * key.
+ */
+async function describeUnsupportedFile(
+  file: string,
+): Promise<string | undefined> {
   const text = await readFile(file, "utf8")
     .catch(() => readFile(`${file}.pub`, "utf8"))
     .catch(() => "");
@@ -138,17 +154,20 @@ async function whyUnsupported(file: string): Promise<string | undefined> {
     : `${file} is a FIDO security key (${key.type}), which is not supported.`;
 }
 
+/** Whether a host refuses the login before any host accepts it. Unreachable hosts do not count as a refusal. */
 async function isRefused(
   connection: Connection,
   { privateKey, source }: Login,
 ): Promise<boolean> {
-  // With the agent as a fallback, a wrong key file would seem to work, and adopt would store it in the stack.
-  const agent = source && "file" in source ? { agentSocketPath: "" } : {};
+  // Disable the agent while testing a key file. Otherwise a wrong key could seem to work, and `adopt` would store it in
+  // the stack.
+  const agentOverride =
+    source && "file" in source ? { agentSocketPath: "" } : {};
   try {
     await firstOf(
       connection.hosts,
       BOUNDS.headStart,
-      (host) => openHost({ ...connection, privateKey, ...agent }, host),
+      (host) => openHost({ ...connection, privateKey, ...agentOverride }, host),
       isAuthError,
     );
     return false;
@@ -159,31 +178,36 @@ async function isRefused(
   }
 }
 
-/** Undefined if the file is missing, or if its key can be used neither from the file nor through the agent. */
+/**
+ * Loads the key of an identity file. If the file cannot be used directly, for example because it is encrypted, looks
+ * for the same key in the ssh agent. Returns undefined if the file is missing or neither works.
+ */
 async function loadKey(
   file: string,
-  agent: AgentKeys,
-): Promise<Key | undefined> {
+  agentKeys: AgentKeys,
+): Promise<IdentityFileKey | undefined> {
   const text = await readFile(file, "utf8").catch(() => undefined);
   const key = text === undefined ? undefined : readKey(text, undefined);
   if (text !== undefined && typeof key === "object" && key.isPrivateKey())
     return {
       privateKey: text,
       source: { file: resolve(file) },
-      isInAgent: agent.has(fingerprint(key.getPublicSSH())),
+      isInAgent: agentKeys.has(fingerprint(key.getPublicSSH())),
     };
-  const path = [file, `${file}.pub`].find((one) => existsSync(one));
-  if (path === undefined || agent.size === 0) return undefined;
+  const path = [file, `${file}.pub`].find((candidate) => existsSync(candidate));
+  if (path === undefined || agentKeys.size === 0) return undefined;
   // ssh-keygen needs no passphrase to print a fingerprint.
   const { stdout } = await runOpenSsh("ssh-keygen", ["-l", "-f", path]);
-  const publicKey = agent.get(stdout.split(" ")[1] ?? "");
+  const publicKey = agentKeys.get(stdout.split(" ")[1] ?? "");
   return publicKey === undefined
     ? undefined
     : { privateKey: publicKey, source: { publicKey }, isInAgent: true };
 }
 
-/** As for ssh, an agent that does not answer has no keys. */
-async function agentLines(socket: string | undefined): Promise<string[]> {
+/** Returns the output lines of `ssh-add -L`. As in ssh, an agent that does not respond is treated as having no keys. */
+async function listAgentKeyLines(
+  socket: string | undefined,
+): Promise<string[]> {
   if (socket === undefined) return [];
   const { stdout } = await runOpenSsh("ssh-add", ["-L"], {
     SSH_AUTH_SOCK: socket,
@@ -191,9 +215,9 @@ async function agentLines(socket: string | undefined): Promise<string[]> {
   return stdout.split("\n");
 }
 
-async function listAgent(socket: string | undefined): Promise<AgentKeys> {
+async function loadAgentKeys(socket: string | undefined): Promise<AgentKeys> {
   return new Map(
-    (await agentLines(socket)).flatMap((line) => {
+    (await listAgentKeyLines(socket)).flatMap((line) => {
       const publicKey = line.split(" ", 2).join(" ");
       const key = readKey(publicKey, undefined);
       return typeof key === "object"
@@ -203,13 +227,14 @@ async function listAgent(socket: string | undefined): Promise<AgentKeys> {
   );
 }
 
-async function noKey(
+/** Builds the error for a host that has no usable key, with advice that depends on the state of its identity files. */
+async function noKeyError(
   { alias, identityFiles }: ResolvedHost,
   agentSocket: string | undefined,
 ): Promise<WrongUsage> {
-  const reasons = await Promise.all(identityFiles.map(whyUnsupported));
+  const reasons = await Promise.all(identityFiles.map(describeUnsupportedFile));
   const unsupported = reasons.filter((reason) => reason !== undefined);
-  if ((await agentLines(agentSocket)).some(unsupportedKey))
+  if ((await listAgentKeyLines(agentSocket)).some(unsupportedKey))
     unsupported.push(
       "The ssh agent's FIDO security keys (sk-) are not supported.",
     );

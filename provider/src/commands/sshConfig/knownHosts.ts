@@ -10,22 +10,23 @@ import { WrongUsage } from "../usage";
 import type { ResolvedHost } from "./resolve";
 
 /**
- * Lists the known keys of each host under its resolved address.
+ * Builds a known_hosts text that lists the known keys of each host under its resolved address.
  *
- * @param given the text of `--known-hosts`, which replaces the configured files
- * @returns undefined if a connection finds the same keys by default; its errors can then name the file and the line
+ * @param override the text of `--known-hosts`, which replaces the configured files
+ * @returns undefined if the connection would find the same keys in the default files. Its errors can then name the file
+ *   and the line.
  */
 export function knownHostsOf(
   hosts: readonly ResolvedHost[],
-  given?: string,
+  override?: string,
 ): string | undefined {
   const hasAlias = hosts.some(({ hostKeyAlias }) => hostKeyAlias !== undefined);
-  if (!hasAlias && (given !== undefined || hosts.every(usesDefaultFiles)))
-    return given;
+  if (!hasAlias && (override !== undefined || hosts.every(usesDefaultFiles)))
+    return override;
   return hosts
     .flatMap((host) => {
       const name = knownHostsName(host.host, host.port);
-      return parseKnownHosts(given ?? readFiles(host))
+      return parseKnownHosts(override ?? readKnownHostsFiles(host))
         .filter((entry) => entryMatches(entry.hosts, host.hostKeyAlias ?? name))
         .map(
           ({ marker, key }) =>
@@ -38,13 +39,13 @@ export function knownHostsOf(
 const usesDefaultFiles = ({ knownHostsFiles }: ResolvedHost): boolean =>
   knownHostsFiles.join("\n") === usualFiles().join("\n");
 
-function readFiles({ alias, knownHostsFiles }: ResolvedHost): string {
+function readKnownHostsFiles({ alias, knownHostsFiles }: ResolvedHost): string {
   return knownHostsFiles
     .map((file) => {
-      const found = readKnownHosts(file);
-      if ("text" in found) return found.text;
+      const result = readKnownHosts(file);
+      if ("text" in result) return result.text;
       throw new WrongUsage(
-        `--ssh-config: the host keys of ${alias} are in ${file}, which cannot be read (${found.code})`,
+        `--ssh-config: the host keys of ${alias} are in ${file}, which cannot be read (${result.code})`,
       );
     })
     .join("\n");

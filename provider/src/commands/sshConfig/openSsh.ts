@@ -10,7 +10,11 @@ export interface OpenSshResult {
   readonly problem?: string;
 }
 
-/** @throws WrongUsage if the program is not installed */
+/**
+ * Runs an OpenSSH program locally. A failure or a timeout is returned as `problem`.
+ *
+ * @throws WrongUsage if the program is not installed
+ */
 export function runOpenSsh(
   program: "ssh" | "ssh-add" | "ssh-keygen",
   args: readonly string[],

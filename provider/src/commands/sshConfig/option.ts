@@ -1,4 +1,7 @@
-/** `--ssh-config [FILE]` on the command line. `parseArgs` has no options with an optional value. */
+/**
+ * Parses the option `--ssh-config [FILE]`. It needs special handling, because Node's `parseArgs` does not support
+ * optional values.
+ */
 import { statSync } from "node:fs";
 import { devNull } from "node:os";
 import { resolve } from "node:path";
@@ -6,34 +9,40 @@ import { WrongUsage } from "../usage";
 
 export const sshConfigOption = { "ssh-config": { type: "string" } } as const;
 
-/** The option's value when no FILE is given. No argument of a process can contain this character. */
-const noFile = "\0";
+/** The option's value if no FILE is given. A real argument cannot contain a NUL character. */
+const noFilePlaceholder = "\0";
 
-/** Gives a value to each `--ssh-config` that is not followed by its FILE. The words keep their positions. */
+/**
+ * Adds a placeholder value to each `--ssh-config` that is not followed by a FILE. The arguments keep their positions.
+ */
 export function bindSshConfig(
   args: readonly string[],
-  isFile: (nextWord: string) => boolean,
+  isFile: (nextArg: string) => boolean,
 ): string[] {
-  const end = args.includes("--") ? args.indexOf("--") : args.length;
-  return args.map((word, index) => {
-    if (word !== "--ssh-config" || index > end) return word;
+  const endOfOptions = args.includes("--") ? args.indexOf("--") : args.length;
+  return args.map((arg, index) => {
+    if (arg !== "--ssh-config" || index > endOfOptions) return arg;
     const next = args[index + 1];
     const hasFile = next !== undefined && !next.startsWith("-") && isFile(next);
-    return hasFile ? word : `${word}=${noFile}`;
+    return hasFile ? arg : `${arg}=${noFilePlaceholder}`;
   });
 }
 
-/** Tells a FILE from a resource id or a host name. Neither of these is empty or contains a slash. */
-export const looksLikeFile = (word: string): boolean =>
-  word === "" || word.includes("/") || isRegularFile(word);
+/**
+ * Whether an argument is a FILE rather than a resource id or a host name, which are never empty and never contain a
+ * slash.
+ */
+export const looksLikeFile = (arg: string): boolean =>
+  arg === "" || arg.includes("/") || isRegularFile(arg);
 
 /**
- * @returns the absolute path of FILE, or undefined if ssh is to read its default files
- * @throws WrongUsage if FILE is not a file
+ * Returns the absolute path of the option's FILE, or undefined if ssh should read its default configuration files.
+ *
+ * @throws WrongUsage if FILE is neither a regular file nor the null device
  */
 export function sshConfigFile(value: string): string | undefined {
-  if (value === noFile) return undefined;
-  // ssh reads a folder as an empty configuration, and a pipe could be read for the first host only.
+  if (value === noFilePlaceholder) return undefined;
+  // ssh would read a directory as an empty configuration, and a pipe could be read only for the first host.
   if (value !== devNull && !isRegularFile(value))
     throw new WrongUsage(`--ssh-config: there is no file "${value}"`);
   return resolve(value);

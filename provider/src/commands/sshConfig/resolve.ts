@@ -5,13 +5,14 @@ import { maxJumpHosts } from "../../common/jumpHostLimit";
 import { WrongUsage } from "../usage";
 import { runOpenSsh } from "./openSsh";
 
+/** The ssh settings for one host name, as `ssh -G` reports them. */
 export interface ResolvedHost {
-  /** The name that was resolved. */
+  /** The name that was passed to ssh, which may be a `Host` alias. */
   readonly alias: string;
   readonly host: string;
   readonly port: number;
   readonly user: string;
-  /** In the order in which ssh tries them. They need not exist. */
+  /** The IdentityFile paths, in the order in which ssh tries them. The files need not exist. */
   readonly identityFiles: readonly string[];
   readonly identitiesOnly: boolean;
   readonly agentSocket: string | undefined;
@@ -24,18 +25,22 @@ export interface ResolvedHost {
 
 /** Options of ssh's command line, which take precedence over its configuration. */
 export interface SshOptions {
-  /** Default: the user's and the system's configuration. */
+  /** The configuration file (`-F`). By default, ssh reads the user's and the system's configuration. */
   readonly file?: string | undefined;
   readonly user?: string | undefined;
   readonly port?: string | undefined;
+  /** The comma-separated jump hosts (`-J`). */
   readonly jumps?: string | undefined;
 }
 
-/** The values of each keyword. Keywords are in lower case. */
-type Settings = ReadonlyMap<string, readonly string[]>;
+/** The values that `ssh -G` printed for each keyword. Keywords are in lower case. */
+type SshSettings = ReadonlyMap<string, readonly string[]>;
 
-/** Ignoring one of these would take another route than ssh does, or accept a host key that ssh refuses. */
-const unsupported = {
+/**
+ * The ssh_config keywords that cause an error, each with advice. If they were ignored, the connection would take a
+ * different route than ssh, or accept a host key that ssh rejects.
+ */
+const unsupportedKeywords = {
   ProxyCommand: "Use ProxyJump instead",
   BindAddress: "Remove it for this host",
   BindInterface: "Remove it for this host",
@@ -43,32 +48,34 @@ const unsupported = {
 };
 
 /**
- * @param behind the names of the hosts that are reached through this one
- * @throws WrongUsage if ssh fails, or if the host needs a setting that a connection does not have
+ * Resolves a host name and, recursively, its jump hosts.
+ *
+ * @param hostsBehind the names of the hosts that are reached through this one, if it is a jump host
+ * @throws WrongUsage if ssh fails, or if the host needs a setting that a connection does not support
  */
 export async function resolveHost(
   alias: string,
   options: SshOptions,
-  behind: readonly string[] = [],
+  hostsBehind: readonly string[] = [],
 ): Promise<ResolvedHost> {
   if (alias === "" || alias.startsWith("-"))
     throw new WrongUsage(`--ssh-config: "${alias}" is not a host name`);
-  if (behind.length > maxJumpHosts) throw tooLong(behind);
+  if (hostsBehind.length > maxJumpHosts) throw jumpChainError(hostsBehind);
   const settings = await querySsh(alias, options);
-  const get = (keyword: string): string | undefined =>
+  const getSetting = (keyword: string): string | undefined =>
     settings.get(keyword)?.find((value) => value !== "none");
-  for (const [keyword, advice] of Object.entries(unsupported))
-    if (get(keyword.toLowerCase()) !== undefined)
+  for (const [keyword, advice] of Object.entries(unsupportedKeywords))
+    if (getSetting(keyword.toLowerCase()) !== undefined)
       throw new WrongUsage(
         `--ssh-config: ${alias} has ${keyword}, which a connection does not support. ${advice}`,
       );
-  const [host, port, user] = ["hostname", "port", "user"].map(get);
+  const [host, port, user] = ["hostname", "port", "user"].map(getSetting);
   if (host === undefined || port === undefined || user === undefined)
     throw new WrongUsage(
       `--ssh-config: "ssh -G ${alias}" printed no host name, port or user. Is that ssh from OpenSSH?`,
     );
-  const tokens = { h: host, n: get("host") ?? alias, p: port, r: user };
-  const jumps = get("proxyjump");
+  const tokens = { h: host, n: getSetting("host") ?? alias, p: port, r: user };
+  const jumps = getSetting("proxyjump");
   return {
     ...{ alias, host, port: Number(port), user },
     identityFiles: await Promise.all(
@@ -76,24 +83,27 @@ export async function resolveHost(
         .filter((path) => path !== "none")
         .map((path) => expandPath(path, alias, options)),
     ),
-    identitiesOnly: get("identitiesonly") === "yes",
-    agentSocket: agentSocketFrom(settings.get("identityagent")?.[0]),
+    identitiesOnly: getSetting("identitiesonly") === "yes",
+    agentSocket: resolveAgentSocket(settings.get("identityagent")?.[0]),
     knownHostsFiles: ["userknownhostsfile", "globalknownhostsfile"].flatMap(
-      (keyword) => splitPaths(get(keyword)),
+      (keyword) => splitPaths(getSetting(keyword)),
     ),
-    hostKeyAlias: get("hostkeyalias"),
-    hasCertificate: get("certificatefile") !== undefined,
+    hostKeyAlias: getSetting("hostkeyalias"),
+    hasCertificate: getSetting("certificatefile") !== undefined,
     jump:
       jumps === undefined
         ? undefined
         : await resolveJump(expandTokens(jumps, tokens), options.file, [
-            ...behind,
+            ...hostsBehind,
             alias,
           ]),
   };
 }
 
-function tooLong(chain: readonly string[]): WrongUsage {
+/**
+ * Builds the error for a chain of jump hosts that exceeds the limit. A repeated name means that the chain is a loop.
+ */
+function jumpChainError(chain: readonly string[]): WrongUsage {
   const names = [...new Set(chain)];
   return new WrongUsage(
     names.length < chain.length
@@ -104,23 +114,24 @@ function tooLong(chain: readonly string[]): WrongUsage {
   );
 }
 
-/** As in ssh, the last hop is resolved with the hops before it as its own ProxyJump. */
+/** Resolves a ProxyJump list. As in ssh, the last hop is resolved with the earlier hops as its own ProxyJump. */
 function resolveJump(
   jumps: string,
   file: string | undefined,
-  behind: readonly string[],
+  hostsBehind: readonly string[],
 ): Promise<ResolvedHost> {
   const hops = jumps.split(",");
   const last = hops.pop()!;
-  const [, user, bracketed, plain, port] =
+  const [, user, bracketedHost, plainHost, port] =
     /^(?:ssh:\/\/)?(?:(.+)@)?(?:\[(.+)\]|([^:]+))(?::(\w+))?$/.exec(last) ?? [];
   return resolveHost(
-    bracketed ?? plain ?? last,
+    bracketedHost ?? plainHost ?? last,
     { file, user, port, jumps: hops.join(",") || undefined },
-    behind,
+    hostsBehind,
   );
 }
 
+/** Converts the options to arguments for the ssh command. */
 export function sshArguments({
   file,
   user,
@@ -132,12 +143,20 @@ export function sshArguments({
   );
 }
 
+/** Runs `ssh -G` for a host name, and parses its output. */
 async function querySsh(
   alias: string,
   options: SshOptions,
-  more: readonly string[] = [],
-): Promise<Settings> {
-  const args = ["-G", "-T", ...sshArguments(options), ...more, "--", alias];
+  extraArgs: readonly string[] = [],
+): Promise<SshSettings> {
+  const args = [
+    "-G",
+    "-T",
+    ...sshArguments(options),
+    ...extraArgs,
+    "--",
+    alias,
+  ];
   const { stdout, problem } = await runOpenSsh("ssh", args);
   if (problem !== undefined)
     throw new WrongUsage(`--ssh-config: "ssh -G ${alias}" failed: ${problem}`);
@@ -147,7 +166,10 @@ async function querySsh(
   return settings;
 }
 
-/** `ssh -G` prints IdentityFile as it is written, but expands ControlPath, which has the same tokens and variables. */
+/**
+ * Expands `~`, tokens and variables in an IdentityFile path. `ssh -G` prints IdentityFile unexpanded, so the path is
+ * passed as ControlPath, which supports the same tokens and variables and which ssh does expand.
+ */
 async function expandPath(
   path: string,
   alias: string,
@@ -159,7 +181,7 @@ async function expandPath(
   return settings.get("controlpath")?.[0] ?? path;
 }
 
-/** ssh takes the home folder from the user database, not from HOME. */
+/** Expands a leading `~/`. Like ssh, this takes the home directory from the user database, not from HOME. */
 const expandHome = (path: string): string =>
   path.startsWith("~/") ? userInfo().homedir + path.slice(1) : path;
 
@@ -171,14 +193,20 @@ const expandTokens = (
     letter === "%" ? "%" : (tokens[letter] ?? token),
   );
 
-/** `ssh -G` separates paths with blanks, and does not quote a path that contains one. */
+/**
+ * Splits a list of paths from `ssh -G`, which separates paths with spaces and does not quote a path that contains a
+ * space. Such a path is kept whole if it exists.
+ */
 function splitPaths(list: string | undefined): string[] {
   return (list?.split(/ (?=[/~])/) ?? [])
     .map(expandHome)
     .flatMap((path) => (existsSync(path) ? [path] : path.split(" ")));
 }
 
-function agentSocketFrom(identityAgent = "SSH_AUTH_SOCK"): string | undefined {
+/** Returns the agent's socket path for an IdentityAgent value, which is a path, an environment variable or "none". */
+function resolveAgentSocket(
+  identityAgent = "SSH_AUTH_SOCK",
+): string | undefined {
   if (identityAgent === "none") return undefined;
   const isVariable = /^(SSH_AUTH_SOCK$|\$)/.test(identityAgent);
   return isVariable
