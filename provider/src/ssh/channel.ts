@@ -13,14 +13,14 @@ export type Outcome =
       stdout: string;
       stderr: string;
       /** How long the command ran, in milliseconds. */
-      elapsed: number;
+      elapsedMs: number;
     }
   /** The connection closed before the command was sent. */
   | { state: "not-sent" }
   /** sshd has no free session (MaxSessions). The command did not run. */
-  | { state: "no-session"; why: string }
+  | { state: "no-session"; detail: string }
   /** sshd refuses to run commands for this user. The command did not run. */
-  | { state: "refused"; why: string }
+  | { state: "refused"; detail: string }
   /** The command was sent, but the channel closed before the exit status and the complete output had arrived. */
   | { state: "lost" }
   /** No exit status arrived before the client-side timeout. The command may still be running. */
@@ -71,15 +71,18 @@ export function openFailure(
 ): Outcome {
   // These are channel open failure codes. sshd sends 2 if MaxSessions is exceeded, and 4 means "resource shortage".
   if (error.reason === 2 || error.reason === 4)
-    return { state: "no-session", why: error.message };
+    return { state: "no-session", detail: error.message };
   if (typeof error.reason === "number")
-    return { state: "refused", why: error.message };
+    return { state: "refused", detail: error.message };
   // ssh2 reports this error after it has sent the command: either the server refused the command, or the connection
   // broke before the reply.
   if (error.message === "Unable to exec") {
     return isConnectionClosed
       ? { state: "lost" }
-      : { state: "refused", why: "the request to run a command was refused" };
+      : {
+          state: "refused",
+          detail: "the request to run a command was refused",
+        };
   }
   return { state: "not-sent" };
 }
@@ -95,7 +98,7 @@ function collectOutput(
   const startedAt = performance.now();
   const stdoutChunks: Buffer[] = [];
   const stderrChunks: Buffer[] = [];
-  let exit: { code: number; elapsed: number } | undefined;
+  let exit: { code: number; elapsedMs: number } | undefined;
   let drainTimer: NodeJS.Timeout | undefined;
   let receivedBytes = 0;
   let isOutputComplete = false;
@@ -155,7 +158,7 @@ function collectOutput(
   channel.on("exit", (code: number | null, signal?: string) => {
     exit = {
       code: code ?? 128 + signalNumber(signal),
-      elapsed: performance.now() - startedAt,
+      elapsedMs: performance.now() - startedAt,
     };
     restartDrainTimer();
   });

@@ -113,7 +113,7 @@ export function login(
             loginFailure(endpoint, stage, error, {
               record,
               notes,
-              said: bannerText,
+              bannerText,
             }),
         );
       }
@@ -130,7 +130,7 @@ export function login(
           endpoint,
           stage,
           Object.assign(new Error(), { level: "client-authentication" }),
-          { record, notes, said: bannerText },
+          { record, notes, bannerText },
         ),
       );
     });
@@ -179,7 +179,7 @@ export function login(
         loginFailure(endpoint, stage, error as SshError, {
           record,
           notes,
-          said: bannerText,
+          bannerText,
         }),
       );
       return;

@@ -202,9 +202,9 @@ export function loginFailure(
   endpoint: Endpoint,
   stage: Stage,
   error: SshError,
-  login: { record: LoginRecord; notes: readonly string[]; said: string },
+  login: { record: LoginRecord; notes: readonly string[]; bannerText: string },
 ): PacemakerError {
-  const { record, notes, said: bannerText } = login;
+  const { record, notes, bannerText } = login;
   switch (error.level) {
     case "client-socket":
       return socketFailure(endpoint, stage, error);

@@ -18,7 +18,7 @@ import { unsupportedKey } from "./unsupportedKeys";
 export interface Identity {
   key?: ParsedKey;
   /** The ssh agent's socket. If `selectedKey` is set, only that key of the agent is offered. */
-  agent?: { socket: string; only?: ParsedKey };
+  agent?: { socket: string; selectedKey?: ParsedKey };
   password?: string;
 }
 
@@ -64,7 +64,10 @@ export function identityOf(
   return {
     ...(parsed && !selectedAgentKey && { key: parsed }),
     ...(socket !== undefined && {
-      agent: { socket, ...(selectedAgentKey && { only: selectedAgentKey }) },
+      agent: {
+        socket,
+        ...(selectedAgentKey && { selectedKey: selectedAgentKey }),
+      },
     }),
     ...(password !== undefined && { password }),
   };
@@ -169,7 +172,7 @@ export interface LoginSteps {
 interface AuthAttempt {
   method: string;
   name: string;
-  make: () => AnyAuthMethod;
+  createRequest: () => AnyAuthMethod;
 }
 
 /**
@@ -233,7 +236,7 @@ export function loginSteps(
       // password.
       if (step.method !== "publickey") isPasswordPending = true;
       record.tried.push(step.name);
-      return step.make();
+      return step.createRequest();
     }
   };
   return {
@@ -260,7 +263,7 @@ function listAuthAttempts(
       method: "publickey",
       name: `publickey (privateKey, ${key.type})`,
       // ssh2 accepts a parsed key here, although its types do not declare that.
-      make: () => ({
+      createRequest: () => ({
         type: "publickey",
         username: user,
         key: key as unknown as string,
@@ -271,12 +274,12 @@ function listAuthAttempts(
     steps.push({
       method: "publickey",
       name: "publickey (agent)",
-      make: () => ({
+      createRequest: () => ({
         type: "agent",
         username: user,
         agent: agentOf(
           agent.socket,
-          agent.only,
+          agent.selectedKey,
           (description) => (record.agentLacks = description),
           (types) => (record.agentSkipped = types),
         ) as AgentAuthMethod["agent"],
@@ -293,7 +296,7 @@ function listAuthAttempts(
     steps.push({
       method: "password",
       name: "password",
-      make: () => ({
+      createRequest: () => ({
         type: "password",
         username: user,
         password: takePassword(),
@@ -302,7 +305,7 @@ function listAuthAttempts(
     steps.push({
       method: "keyboard-interactive",
       name: "keyboard-interactive",
-      make: () => ({
+      createRequest: () => ({
         type: "keyboard-interactive",
         username: user,
         prompt: (_name, _instructions, _lang, prompts, finish) =>

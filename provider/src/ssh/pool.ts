@@ -44,9 +44,9 @@ interface PoolEntry {
   /** The connection attempt. After a failure, this promise is rejected with the cached error. */
   link: Promise<Link>;
   /** Set while the connection is established. */
-  open?: Link;
+  established?: Link;
   /** Set if connecting failed or the host stopped responding. `at` is a `performance.now()` time. */
-  failed?: { at: number; final: boolean };
+  failed?: { at: number; isPermanent: boolean };
 }
 
 /**
@@ -74,7 +74,7 @@ export function createPool(timeouts: Bounds = BOUNDS): Pool {
     entries.set(key, entry);
     entry.link.then(
       (link) => {
-        entry.open = link;
+        entry.established = link;
         link.client.onSilence = () => {
           // Do not cache the failure for a host behind a jump host: it may be the jump host that stopped responding.
           if (!connection.proxy)
@@ -90,8 +90,8 @@ export function createPool(timeouts: Bounds = BOUNDS): Pool {
     const isPermanent =
       error instanceof PacemakerError &&
       PERMANENT_ERROR_KINDS.includes(error.kind);
-    entry.failed = { at: performance.now(), final: isPermanent };
-    delete entry.open;
+    entry.failed = { at: performance.now(), isPermanent };
+    delete entry.established;
     entry.link = Promise.reject(error as Error);
     entry.link.catch(() => undefined);
   }
@@ -102,8 +102,8 @@ export function createPool(timeouts: Bounds = BOUNDS): Pool {
     connection: Connection,
     address: string,
   ): boolean {
-    if (!entry.failed) return !entry.open?.retired();
-    if (entry.failed.final) return true;
+    if (!entry.failed) return !entry.established?.retired();
+    if (entry.failed.isPermanent) return true;
     const cacheDurationMs = connection.hosts.some(
       (otherAddress) =>
         otherAddress !== address && isConnected(connection, otherAddress),
@@ -114,7 +114,7 @@ export function createPool(timeouts: Bounds = BOUNDS): Pool {
   }
 
   function isConnected(connection: Connection, address: string): boolean {
-    const link = entries.get(endpointKey(connection, address))?.open;
+    const link = entries.get(endpointKey(connection, address))?.established;
     return link !== undefined && !link.retired();
   }
 

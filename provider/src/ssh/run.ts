@@ -139,7 +139,7 @@ async function runCommand(
   if (outcome.state !== "ended")
     throw missingResultError(link, outcome, command, timeouts);
 
-  const { code, stdout, stderr, elapsed } = outcome;
+  const { code, stdout, stderr, elapsedMs } = outcome;
   if (
     code === 127
       ? /^env: .*timeout/m.test(stderr)
@@ -170,7 +170,7 @@ async function runCommand(
           )}\nor log in as root. docs/security.md has all the lines that a program needs.`,
     );
   }
-  if (timedOut(code, elapsed, timeoutSeconds, sudoMode)) {
+  if (timedOut(code, elapsedMs, timeoutSeconds, sudoMode)) {
     throw failure(
       link,
       "timeout",
@@ -310,7 +310,7 @@ function missingResultError(
       return failure(
         link,
         "connect",
-        `no free session for ${command} within ${waited} (${outcome.why}). Nothing ran. Raise MaxSessions in the ` +
+        `no free session for ${command} within ${waited} (${outcome.detail}). Nothing ran. Raise MaxSessions in the ` +
           "node's sshd_config, or end other sessions of this login.",
       );
     }
@@ -318,7 +318,7 @@ function missingResultError(
       return failure(
         link,
         "configuration",
-        `sshd runs no commands for "${link.client.endpoint.user}": ${outcome.why}. Nothing ran. Look for ForceCommand, ` +
+        `sshd runs no commands for "${link.client.endpoint.user}": ${outcome.detail}. Nothing ran. Look for ForceCommand, ` +
           "a `command=` in authorized_keys, or a login shell that refuses.",
       );
     case "lost": {

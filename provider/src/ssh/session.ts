@@ -103,7 +103,7 @@ export function openSession(
         if (reply?.code === undefined) return undefined;
         const { code, stdout = "", stderr = "" } = reply;
         const elapsedMs = performance.now() - startedAt;
-        return { state: "ended", code, stdout, stderr, elapsed: elapsedMs };
+        return { state: "ended", code, stdout, stderr, elapsedMs };
       },
     });
 
