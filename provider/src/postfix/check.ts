@@ -1,6 +1,10 @@
+/** Provides the shell script that validates a Postfix configuration on a node. */
 import { runPython } from "../common/python";
 import { shipped } from "../common/nodeScripts";
 
-/** Has Postfix's own tools check a configuration. Its arguments are the folder, and the parameters that are declared. */
+/**
+ * Returns the script that checks a configuration with Postfix's own tools. The script's arguments are the configuration
+ * directory and the names of the declared parameters.
+ */
 export const checkScript = (): string =>
   `run_python() { ${runPython} "$@"; }\n${shipped(__dirname, "check.sh")}`;

@@ -1,3 +1,4 @@
+/** Computes the files that a node must have, from the declared Postfix configuration and the node's current files. */
 import { PacemakerError } from "../common/errors";
 import type { SeenFiles, WantedFile } from "../model/files";
 import { ineffectiveNames, type Effective } from "./effective";
@@ -8,7 +9,10 @@ import { normalizeMap } from "./mapText";
 import { tableUses } from "./tableUses";
 import { wantedTable } from "./desiredTable";
 
-/** A value of main.cf: a list is joined by ", "; null is Postfix's own default; or one for each node. */
+/**
+ * The declared value of a main.cf parameter. A list is joined with ", ", null selects Postfix's default, and `perNode`
+ * gives each node its own value.
+ */
 export type MainValue =
   | string
   | number
@@ -25,9 +29,9 @@ export interface MapInput {
   readonly mode: string;
 }
 
-/** What is declared of Postfix's configuration. */
+/** The Postfix configuration that the program declares. */
 export interface DeclaredPostfix {
-  /** Where the configuration lies. */
+  /** The Postfix configuration directory. */
   readonly folder: string;
   readonly main: Readonly<Record<string, MainValue>>;
   readonly master: Readonly<Record<string, string | null>>;
@@ -36,20 +40,22 @@ export interface DeclaredPostfix {
   readonly files: Readonly<Record<string, Omit<WantedFile, "path">>>;
 }
 
-/** A node, as far as its configuration depends on it. */
+/** The facts about a node that its Postfix configuration depends on. */
 export interface PostfixNode {
   readonly name: string;
-  /** The types of maps that its Postfix has. */
+  /** The table types that the node's Postfix supports. */
   readonly types: readonly string[];
+  /** The built-in `default_database_type` of the node's Postfix, which applies unless main.cf sets one. */
   readonly defaultType: string;
-  /** The lines that `comparison` has printed. */
+  /** The output lines of `compareTablesCommand`: the built tables that no longer match their source. */
   readonly altered: readonly string[];
+  /** The files as they are on the node now, by path. */
   readonly seen: SeenFiles;
-  /** What postconf says of the files that are there now. */
+  /** The settings that postconf reports for the node's current files. */
   readonly effective?: Effective | undefined;
 }
 
-/** The files of Postfix's own in the folder of its configuration. */
+/** Returns the paths of main.cf, master.cf and the TLS key and certificate in a configuration directory. */
 export function ownFiles(folder: string) {
   return {
     main: `${folder}/main.cf`,
@@ -59,17 +65,17 @@ export function ownFiles(folder: string) {
   };
 }
 
-/** The path of a map or a file: those of Postfix's folder may be given by their names. */
+/** Returns the absolute path of a declared map or file. A relative name is resolved in the configuration directory. */
 export function pathOf(folder: string, name: string): string {
   return name.startsWith("/") ? name : `${folder}/${name}`;
 }
 
-/** The paths of the maps' sources. */
+/** Returns the paths of the source files of the declared maps. */
 export function mapsOf({ folder, maps }: DeclaredPostfix): string[] {
   return Object.keys(maps).map((name) => pathOf(folder, name));
 }
 
-/** All paths that a configuration may touch, whatever a node's Postfix has. */
+/** Returns every path that the configuration may write, including the built tables of all possible types. */
 export function pathsOf(declared: DeclaredPostfix): string[] {
   const { main, master } = ownFiles(declared.folder);
   const maps = mapsOf(declared);
@@ -77,17 +83,20 @@ export function pathsOf(declared: DeclaredPostfix): string[] {
     ...[main, master],
     ...maps.flatMap((path) => [
       path,
-      ...builtEndings.map((ending) => path + ending),
+      ...builtEndings.map((extension) => path + extension),
     ]),
     ...plainFiles(declared).map(({ path }) => path),
   ];
 }
 
-/** The declared files other than main.cf and master.cf. `wantedOn` adds the colons to a table of aliases. */
+/**
+ * Returns the declared maps, TLS files and other files, without the edits of main.cf and master.cf. Alias tables are
+ * not final yet: `planPostfixFiles` adds their missing colons.
+ */
 export function plainFiles(declared: DeclaredPostfix): WantedFile[] {
   const { folder, tls, files, maps } = declared;
   const { key, cert } = ownFiles(folder);
-  const ours = { owner: "root", group: "root" };
+  const rootOwnership = { owner: "root", group: "root" };
   return [
     ...Object.entries(maps).map(([name, { content, owner, group, mode }]) => ({
       path: pathOf(folder, name),
@@ -98,8 +107,18 @@ export function plainFiles(declared: DeclaredPostfix): WantedFile[] {
     })),
     ...(tls
       ? [
-          { path: key, content: ended(tls.key), ...ours, mode: "0600" },
-          { path: cert, content: ended(tls.cert), ...ours, mode: "0644" },
+          {
+            path: key,
+            content: withFinalNewline(tls.key),
+            ...rootOwnership,
+            mode: "0600",
+          },
+          {
+            path: cert,
+            content: withFinalNewline(tls.cert),
+            ...rootOwnership,
+            mode: "0644",
+          },
         ]
       : []),
     ...Object.entries(files).map(([name, file]) => ({
@@ -109,18 +128,22 @@ export function plainFiles(declared: DeclaredPostfix): WantedFile[] {
   ];
 }
 
-/** Only a table that postmap builds can be of another type: patterns and queries cannot. */
-const wayToType = (type: string): string =>
+/**
+ * Returns the advice for a table type that a node does not support. A table that postmap builds can switch to another
+ * type. A table of patterns or queries cannot, so its package must be installed.
+ */
+const remedyForMissingType = (type: string): string =>
   ["btree", "cdb", "dbm", "hash", "lmdb", "sdbm"].includes(type)
     ? `"$default_database_type:..." takes the one that each node has.`
     : `Install the package postfix-${type} there.`;
 
-const ended = (text: string): string => `${text.trimEnd()}\n`;
+const withFinalNewline = (text: string): string => `${text.trimEnd()}\n`;
 
 /**
- * What shall be on a node: its own main.cf and master.cf, in which only what is declared is changed, and the rest.
+ * Returns the files that a node must have, with the steps that build and check the lookup tables. main.cf and master.cf
+ * are the node's own files, with only the declared entries changed.
  *
- * @throws PacemakerError where this node cannot have it.
+ * @throws PacemakerError if Postfix is not installed on the node, or the configuration cannot work there.
  */
 export function wantedOn(
   resource: string,
@@ -140,24 +163,29 @@ export function wantedOn(
   const values = mainOn(resource, declared, node.name);
   for (const [name, value] of Object.entries(values))
     for (const type of typesIn(value ?? ""))
-      if (!node.types.includes(type) && isMapType(type))
+      if (!node.types.includes(type) && isKnownTableType(type))
         throw new PacemakerError(
           "conflict",
           `${resource}: ${name} names a map of the type "${type}", and the Postfix of ${node.name} has only ` +
-            `${node.types.join(", ")}. ${wayToType(type)} Nothing was changed.`,
+            `${node.types.join(", ")}. ${remedyForMissingType(type)} Nothing was changed.`,
         );
   const ineffective = ineffectiveNames(node.effective, values);
   const newMain = editMain(main.text, values, ineffective);
   const defaultType =
     mainValues(newMain).get("default_database_type") ?? node.defaultType;
-  const plain = plainFiles(declared);
-  const own = [
-    kept(mainPath, newMain, main),
-    kept(masterPath, editMaster(master.text, declared.master), master),
+  const declaredFiles = plainFiles(declared);
+  const editedFiles = [
+    withExistingPermissions(mainPath, newMain, main),
+    withExistingPermissions(
+      masterPath,
+      editMaster(master.text, declared.master),
+      master,
+    ),
   ];
   // `files` may declare main.cf or master.cf as a whole.
-  const [nextMain = "", nextMaster = ""] = own.map(
-    (file) => (plain.find(({ path }) => path === file.path) ?? file).content,
+  const [nextMain = "", nextMaster = ""] = editedFiles.map(
+    (file) =>
+      (declaredFiles.find(({ path }) => path === file.path) ?? file).content,
   );
   const defaults = {
     config_directory: folder,
@@ -175,25 +203,28 @@ export function wantedOn(
       map,
     ]),
   );
-  const tables = plain.map((file) =>
+  const tables = declaredFiles.map((file) =>
     wantedTable(context, file, maps.get(file.path)),
   );
   for (const { file, build } of tables)
-    if (build && isForSni(newMain, file.path))
+    if (build && isBuiltSniTable(newMain, file.path))
       throw new PacemakerError(
         "conflict",
         `${resource}: ${file.path} is the table of tls_server_sni_maps, which finds no paths of certificates in a table that is ` +
           `built in the ordinary way. Set its type to "texthash", and write "texthash:${file.path}" in main. Nothing was changed.`,
       );
   return {
-    files: [...own, ...tables.map(({ file }) => file)],
+    files: [...editedFiles, ...tables.map(({ file }) => file)],
     builds: tables.flatMap(({ build }) => build ?? []),
     checks: tables.flatMap(({ checks }) => checks),
   };
 }
 
-/** postconf(5): "postmap -F" puts the files themselves into such a table, which would be old with the next certificate. */
-function isForSni(main: string, path: string): boolean {
+/**
+ * Whether tls_server_sni_maps names the path with a type other than texthash. Such a table must be built with "postmap
+ * -F", which copies the certificates into it, so it would be stale after the next renewal. See postconf(5).
+ */
+function isBuiltSniTable(main: string, path: string): boolean {
   const tables = mainValues(main).get("tls_server_sni_maps") ?? "";
   return tables
     .split(/[\s,]+/)
@@ -202,8 +233,11 @@ function isForSni(main: string, path: string): boolean {
     );
 }
 
-/** As an unknown type in a value may be something else, only those count that Postfix knows somewhere. */
-function isMapType(type: string): boolean {
+/**
+ * Whether the word is a table type that some Postfix installation has. Another word before a colon may not be a type at
+ * all.
+ */
+function isKnownTableType(type: string): boolean {
   return [
     ...["btree", "cdb", "cidr", "dbm", "hash", "ldap", "lmdb", "memcache"],
     ...[
@@ -219,41 +253,46 @@ function isMapType(type: string): boolean {
   ].includes(type);
 }
 
-function kept(
+/** Returns a desired file with new content that keeps the owner, group and mode of the existing file. */
+function withExistingPermissions(
   path: string,
   content: string,
-  seen: { owner?: string; group?: string; mode?: string },
+  existing: { owner?: string; group?: string; mode?: string },
 ): WantedFile {
-  const { owner = "root", group = "root", mode = "0644" } = seen;
+  const { owner = "root", group = "root", mode = "0644" } = existing;
   return { path, content, owner, group, mode };
 }
 
-/** The parameters to set on a node, as texts. */
+/**
+ * Returns the main.cf parameters to set on a node, as strings, including those that `tls` implies. Null removes a
+ * parameter.
+ */
 export function mainOn(
   resource: string,
   { folder, main, tls }: Pick<DeclaredPostfix, "folder" | "main" | "tls">,
   node: string,
 ): Record<string, string | null> {
   const { key, cert } = ownFiles(folder);
-  const own = tls
+  const tlsParameters = tls
     ? {
         smtpd_tls_key_file: key,
         smtpd_tls_cert_file: cert,
-        // Where one of these is set, it is served instead.
+        // Remove these parameters: if one is set, Postfix serves that certificate instead of the declared one.
         smtpd_tls_chain_files: null,
         smtpd_tls_eckey_file: null,
         smtpd_tls_eccert_file: null,
       }
     : {};
   return Object.fromEntries(
-    Object.entries({ ...own, ...main }).map(([name, value]) => [
+    Object.entries({ ...tlsParameters, ...main }).map(([name, value]) => [
       name,
-      asText(resource, name, value, node),
+      formatMainValue(resource, name, value, node),
     ]),
   );
 }
 
-function asText(
+/** Converts a declared value to its main.cf text for one node. Throws if `perNode` has no value for the node. */
+function formatMainValue(
   resource: string,
   name: string,
   value: MainValue,
@@ -263,12 +302,12 @@ function asText(
   if (typeof value === "number") return String(value);
   if (typeof value === "boolean") return value ? "yes" : "no";
   if (!("perNode" in value)) return value.join(", ");
-  const own = value.perNode[node];
-  if (own === undefined)
+  const nodeValue = value.perNode[node];
+  if (nodeValue === undefined)
     throw new PacemakerError(
       "validation",
       `${resource}: main.${name} has no value for the node ${node}: perNode must name each of the cluster's nodes. ` +
         `Nothing was changed.`,
     );
-  return asText(resource, name, own, node);
+  return formatMainValue(resource, name, nodeValue, node);
 }

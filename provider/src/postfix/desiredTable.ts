@@ -1,3 +1,4 @@
+/** Decides how each declared lookup table is written, built and checked on a node. */
 import type { Build, FileCheck, WantedFile } from "../model/files";
 import {
   buildOf,
@@ -9,7 +10,7 @@ import {
 import { hasAddressKeys, withAliasColons } from "./mapText";
 import type { TableUse } from "./tableUses";
 
-/** What the handling of a table depends on, for one node. */
+/** The settings of one node that decide how its lookup tables are built and checked. */
 export interface TableContext {
   readonly resource: string;
   readonly node: TableNode;
@@ -17,8 +18,9 @@ export interface TableContext {
   readonly defaultType: string;
   /** The paths of main.cf and master.cf. */
   readonly configuration: readonly string[];
-  /** The files that the configuration names after the change, and before it. */
+  /** The file references in the configuration after the change. */
   readonly uses: readonly TableUse[];
+  /** The file references in the configuration before the change. */
   readonly oldUses: readonly TableUse[];
 }
 
@@ -29,10 +31,10 @@ export interface WantedTable {
 }
 
 /**
- * Decides how a declared file is written, built and checked, from how Postfix reads it.
+ * Decides how a declared file is written, built and checked, based on how the Postfix configuration refers to it.
  *
- * @param map undefined if the file is not declared in `maps`: it is then only checked
- * @throws PacemakerError if the node's Postfix does not have the type of the map.
+ * @param map The file's entry in `maps`. If undefined, the file is checked but not built.
+ * @throws PacemakerError if the node's Postfix does not support the type of the map.
  */
 export function wantedTable(
   context: TableContext,
@@ -43,7 +45,7 @@ export function wantedTable(
   const uses = context.uses.filter(({ path }) => path === file.path);
   const type =
     map && (map.type ?? (needsBuild(uses) ? defaultType : undefined));
-  const tool = toolFor(file, uses);
+  const tool = chooseBuildTool(file, uses);
   const build =
     type === undefined
       ? undefined
@@ -56,13 +58,19 @@ export function wantedTable(
         : file,
     build,
     checks: node.types
-      .filter((one) => types.includes(one))
-      .flatMap((one) => checkOf(context, one, file.path) ?? []),
+      .filter((supportedType) => types.includes(supportedType))
+      .flatMap(
+        (supportedType) =>
+          planTableCheck(context, supportedType, file.path) ?? [],
+      ),
   };
 }
 
-/** A table is checked when it changes or comes into use. One that is in use already does not hold up other changes. */
-function checkOf(
+/**
+ * Returns the syntax check for a text table. The check runs when the table changes, or when the configuration starts to
+ * use it. A table that is already in use does not block changes to main.cf or master.cf.
+ */
+function planTableCheck(
   { folder, configuration, oldUses }: TableContext,
   type: string,
   path: string,
@@ -72,7 +80,10 @@ function checkOf(
   return argv && { argv, paths: isInUse ? [path] : [path, ...configuration] };
 }
 
-/** A map without a declared type is built, unless the configuration reads only its source, as with `regexp:`. */
+/**
+ * Whether a map without a declared type must be built. It must, unless the configuration only reads its source, as with
+ * `regexp:`.
+ */
 function needsBuild(uses: readonly TableUse[]): boolean {
   return (
     uses.length === 0 ||
@@ -84,18 +95,19 @@ function needsBuild(uses: readonly TableUse[]): boolean {
 }
 
 /**
- * `newaliases` rebuilds the tables of alias_database with postalias, by default /etc/aliases. A table that is only in alias_maps
- * may serve as a virtual alias table too, and then needs postmap for its addresses.
+ * Chooses the program that builds a table. `newaliases` rebuilds the tables of alias_database (by default /etc/aliases)
+ * with postalias, so these use postalias. A table that is only in alias_maps may also serve as a virtual alias table,
+ * and needs postmap if it has addresses as keys.
  */
-function toolFor(
+function chooseBuildTool(
   { path, content }: WantedFile,
   uses: readonly TableUse[],
 ): TableTool {
-  const isIn = (name: string): boolean =>
+  const isUsedBy = (name: string): boolean =>
     uses.some(({ parameter }) => parameter === name);
   return path === "/etc/aliases" ||
-    isIn("alias_database") ||
-    (isIn("alias_maps") && !hasAddressKeys(content))
+    isUsedBy("alias_database") ||
+    (isUsedBy("alias_maps") && !hasAddressKeys(content))
     ? "postalias"
     : "postmap";
 }

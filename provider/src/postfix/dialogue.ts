@@ -1,54 +1,59 @@
+/** Describes the SMTP dialogue that verifies a mail service, and compares its result with the declared expectations. */
 import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import { shipped } from "../common/nodeScripts";
 
-/** What a mail service must show to who talks to it. */
+/** The behaviour that a mail service must show to an SMTP client. */
 export interface Expectations {
   readonly port: number;
-  /** Must stand in the greeting, such as the host name. */
+  /** Text that the greeting must contain, such as the host name. */
   readonly banner?: string;
   /** Extensions that EHLO must offer, such as "SIZE". */
   readonly ehlo?: readonly string[];
-  /** TLS by STARTTLS must be offered, and work. */
+  /** Whether STARTTLS must be offered and must succeed. */
   readonly starttls?: boolean;
-  /** The name that the certificate must be made out for, and how many days it must still hold. */
+  /** The name that the certificate must be issued for, and the number of days that it must remain valid. */
   readonly certificate?: { readonly name: string; readonly days: number };
 }
 
-/** What one dialogue came to. */
+/** The record of one SMTP dialogue. dialogue.py prints the same structure as JSON. */
 export interface Dialogue {
-  /** Why it ended early: no connection, no answer, no TLS. */
+  /** Why the dialogue ended early, such as a failed connection, a missing reply or a failed TLS handshake. */
   readonly error?: string | undefined;
   readonly isConnected: boolean;
-  /** What went over the wire before TLS and after it: "< " theirs, "> " ours. */
+  /**
+   * The transcript, before and after the start of TLS. Lines from the server begin with "< ", lines from the client
+   * with "> ".
+   */
   readonly wire: readonly string[];
   readonly greeting: readonly string[];
-  /** The answer to the last EHLO, line by line. */
+  /** The lines of the reply to the last EHLO. */
   readonly ehlo: readonly string[];
   readonly isEncrypted: boolean;
-  /** As base64 of its DER form. */
+  /** The server's certificate, as base64-encoded DER. */
   readonly certificate?: string | undefined;
 }
 
-/** Whether the service is to be spoken to in TLS from the first byte (RFC 8314). */
+/** Whether the port uses implicit TLS, which begins with the first byte instead of after STARTTLS (RFC 8314). */
 export function isWrapped(port: number): boolean {
   return port === 465;
 }
 
-/** Whether the dialogue goes on to TLS. */
+/** Whether the expectations require the dialogue to use TLS. */
 export function wantsTls({ starttls, certificate }: Expectations): boolean {
   return starttls === true || certificate !== undefined;
 }
 
 /**
- * The name whose certificate is asked for (SNI): a service of several names has one for each. An address is no such name (RFC 6066).
+ * Returns the server name to send in the TLS handshake (SNI), by which a service with several names selects its
+ * certificate. Returns undefined for an IP address, which RFC 6066 does not allow as a server name.
  */
 export function nameToAsk({ certificate }: Expectations): string | undefined {
   const name = certificate?.name ?? "";
   return name === "" || isIP(name) ? undefined : name;
 }
 
-/** What in a dialogue is not as expected, a sentence each. */
+/** Returns one sentence for each expectation that the dialogue does not meet. */
 export function judge(
   dialogue: Dialogue,
   expected: Expectations,
@@ -62,13 +67,13 @@ export function judge(
   const extensions = ehlo
     .slice(1)
     .map((line) => line.slice(4).split(/[ =]/)[0]!.toUpperCase());
-  // In TLS it is offered no more (RFC 3207).
+  // A server no longer offers STARTTLS once TLS is active (RFC 3207), so count it as offered.
   if (dialogue.isEncrypted && !isWrapped(expected.port))
     extensions.push("STARTTLS");
   const missing = (expected.ehlo ?? []).filter(
     (name) => !extensions.includes(name.toUpperCase()),
   );
-  const isAccepted = ehlo.at(-1)?.startsWith("250") === true;
+  const isEhloAccepted = ehlo.at(-1)?.startsWith("250") === true;
   return [
     ...(expected.banner !== undefined &&
     !greeting.join("\n").includes(expected.banner)
@@ -76,10 +81,10 @@ export function judge(
           `the greeting is "${greeting.at(-1)!.slice(4)}", and must hold "${expected.banner}"`,
         ]
       : []),
-    ...(isAccepted
+    ...(isEhloAccepted
       ? missing.map((name) => `EHLO does not offer ${name}`)
       : [`EHLO is refused: ${ehlo.join(" ") || error}`]),
-    ...(isAccepted && wantsTls(expected) && !dialogue.isEncrypted
+    ...(isEhloAccepted && wantsTls(expected) && !dialogue.isEncrypted
       ? [
           isWrapped(expected.port)
             ? `no TLS: ${error}`
@@ -87,17 +92,21 @@ export function judge(
         ]
       : []),
     ...(dialogue.isEncrypted && expected.certificate
-      ? wrongCertificate(dialogue.certificate, expected.certificate, now)
+      ? findCertificateProblems(dialogue.certificate, expected.certificate, now)
       : []),
     ...(error !== undefined &&
-    isAccepted &&
+    isEhloAccepted &&
     (dialogue.isEncrypted || !wantsTls(expected))
       ? [error]
       : []),
   ];
 }
 
-function wrongCertificate(
+/**
+ * Returns a sentence for each problem of a certificate: it is missing, unreadable, issued for another name, or expires
+ * too soon.
+ */
+function findCertificateProblems(
   base64: string | undefined,
   { name, days }: { name: string; days: number },
   now: Date,
@@ -110,38 +119,39 @@ function wrongCertificate(
     return [`its certificate cannot be read: ${(error as Error).message}`];
   }
   const { subject, subjectAltName, validTo } = certificate;
-  const left = (Date.parse(validTo) - now.getTime()) / 86_400_000;
-  const made = subjectAltName ?? subject.replaceAll("\n", ", ");
-  const found = isIP(name)
+  const daysLeft = (Date.parse(validTo) - now.getTime()) / 86_400_000;
+  const issuedFor = subjectAltName ?? subject.replaceAll("\n", ", ");
+  const matchedName = isIP(name)
     ? certificate.checkIP(name)
     : certificate.checkHost(name);
   return [
-    ...(found === undefined
-      ? [`the certificate is made out for ${made}, and not for ${name}`]
+    ...(matchedName === undefined
+      ? [`the certificate is made out for ${issuedFor}, and not for ${name}`]
       : []),
-    ...(left < 0
+    ...(daysLeft < 0
       ? [`the certificate has expired: ${validTo}`]
-      : left < days
+      : daysLeft < days
         ? [
-            `the certificate expires in ${Math.floor(left)} days: ${validTo}; at least ${days} are expected`,
+            `the certificate expires in ${Math.floor(daysLeft)} days: ${validTo}; at least ${days} are expected`,
           ]
         : []),
   ];
 }
 
-/** How long each answer may take, in seconds: postscreen makes a client wait for 6. */
+/** How long each SMTP reply may take. This allows for postscreen, which delays the greeting by 6 seconds. */
 export const answerSeconds = 15;
 
-/** A greeting of more lines is no mail service's. */
+/** The maximum number of lines in one SMTP reply. A peer that sends more is not a mail service. */
 export const mostLines = 100;
 
 /**
- * The same dialogue for a node, in Python, which pcs is written in. Its first argument says what is asked, and it
- * prints a `Dialogue`.
+ * Returns the source of the script that holds the SMTP dialogue from a node. It is written in Python, which every node
+ * has because pcs needs it. The script takes the result of `dialogueRequest` as its first argument and prints a
+ * `Dialogue`.
  */
 export const pythonDialogue = (): string => shipped(__dirname, "dialogue.py");
 
-/** What is asked of it, for its first argument. */
+/** Returns the JSON argument that tells dialogue.py where to connect and whether to use TLS. */
 export function dialogueRequest(
   address: string,
   expected: Expectations,

@@ -1,4 +1,4 @@
-/** The text of what delivers the queue of a Postfix that does not run, and what it printed. */
+/** The shell scripts of a drain, which delivers the mail queue of a stopped Postfix, and the parser of their output. */
 import { quoteArgv } from "../ssh/quote";
 import {
   instanceFunctions,
@@ -8,56 +8,68 @@ import {
   usualInstance,
 } from "./instance";
 
-/** How long Postfix may take to end what it delivers when it is told to stop, in seconds. */
+/** How long Postfix may take to finish its current deliveries after systemd stops the drain. */
 const stopSeconds = 20;
 
-/** The systemd unit that delivers; its name tells a person what it is. */
+/**
+ * Returns the name of the transient systemd unit that runs the drain. An operator can recognize the drain by this name.
+ */
 export function drainUnit(instance: string): string {
   return `pulumi-pacemaker-drain${instance === usualInstance ? "" : `-${shortInstance(instance)}`}`;
 }
 
-const folderOf = (instance: string): string => `/run/${drainUnit(instance)}`;
+/** Returns the temporary Postfix configuration directory of the drain. */
+const drainConfigFolder = (instance: string): string =>
+  `/run/${drainUnit(instance)}`;
 
 const prelude = `set -eu
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
 ${instanceFunctions}
 `;
 
-const listIds = (instance: string): string => `
+/**
+ * Returns shell code that sets `$queue` to the queue directory, enters it, and prints "id QUEUE_ID" for each message.
+ */
+const listQueueIdsScript = (instance: string): string => `
 queue=$(queueOf ${instance})
 cd "$queue"
 find incoming maildrop active deferred hold -type f -printf 'id %f\\n' 2>/dev/null || :
 `;
 
-/** Ends what delivers, and takes away what it needed; also what an earlier one has left. */
-function clearing(instance: string): string {
+/**
+ * Returns shell code that stops the drain unit and removes its temporary directory, also if an earlier drain left them.
+ */
+function cleanupScript(instance: string): string {
   const unit = `${drainUnit(instance)}.service`;
   return `
 systemctl stop ${unit} 2>/dev/null || :
 systemctl reset-failed ${unit} 2>/dev/null || :
-rm -rf ${folderOf(instance)}
+rm -rf ${drainConfigFolder(instance)}
 `;
 }
 
 /**
- * Starts Postfix on its own queue, with its own configuration but for one thing: no service listens on the network
- * (master_service_disable). It is a transient unit of systemd's, so that it ends by itself after its time whatever becomes of
- * us, and in conflict with Postfix's units: where Pacemaker starts one of those, systemd first stops this one. Two masters
- * never share a queue (and Postfix itself locks it).
+ * Returns the script that starts a drain. The drain runs Postfix on its usual queue, with a copy of its configuration
+ * in which no service listens on the network (master_service_disable).
  *
- * It prints "runs" or "busy" and nothing is started where Postfix, or another drain, runs; else "started".
+ * The drain is a transient systemd unit, so it stops at its time limit even if this process dies. The unit conflicts
+ * with Postfix's own units: if Pacemaker starts one of them, systemd stops the drain first. Two master processes
+ * therefore never share a queue, which Postfix also locks.
  *
- * @param seconds after which it is ended
+ * The script prints "started" on success. It starts nothing and prints "runs" if Postfix is running, or "busy" if
+ * another drain is running.
+ *
+ * @param seconds The time after which systemd stops the drain.
  */
 export function startDrain(instance: string, seconds: number): string {
   const unit = drainUnit(instance);
-  const folder = folderOf(instance);
-  // A wrapper that is there, such as Debian 12's postfix.service, counts as active without running anything.
-  const real = `for one in ${servicesOf(instance).join(" ")}; do
+  const folder = drainConfigFolder(instance);
+  // Skip oneshot wrappers, such as Debian 12's postfix.service: they count as active without running anything.
+  const collectConflictingUnits = `for one in ${servicesOf(instance).join(" ")}; do
   [ "$(systemctl show --property=LoadState --value $one)" = loaded ] || continue
   [ "$(systemctl show --property=Type --value $one)" = oneshot ] || rivals="$rivals $one"
 done`;
-  const run = quoteArgv([
+  const systemdRun = quoteArgv([
     ...["systemd-run", "--quiet", `--unit=${unit}`],
     "--description=Delivers the mail that lies here while Postfix does not run (pulumi-pacemaker)",
     ...["--property=Type=forking", "--property=GuessMainPID=no"],
@@ -68,25 +80,25 @@ done`;
   ]);
   return `${prelude}
 case "$(systemctl is-active ${unit}.service || :)" in active|activating|deactivating) echo busy; exit 0;; esac
-${clearing(instance)}
+${cleanupScript(instance)}
 rivals=
-${real}
+${collectConflictingUnits}
 config=$(configOf ${instance})
-${listIds(instance)}
+${listQueueIdsScript(instance)}
 mkdir -m 755 ${folder}
-# With SELinux, Postfix reads what has its configuration's type, and what is made in the folder takes that over.
+# With SELinux, Postfix can only read files of its configuration's type. New files inherit the type of the directory.
 chcon --reference="$config" ${folder} 2>/dev/null || :
 for file in "$config"/*; do ln -s "$file" ${folder}/; done
 rm ${folder}/main.cf
 cp -p "$config/main.cf" ${folder}/main.cf
-# Where main.cf names the address of the stack, which is elsewhere now, Postfix would not start.
-# Mail that is to come from that address stays here: from another one it might be refused for good.
+# Disable the network services: Postfix would not start if they are bound to the floating IP address of another node.
+# Mail that must be sent from that address stays queued. From another address it might be rejected permanently.
 postconf -c ${folder} -e master_service_disable=inet smtp_bind_address_enforce=yes lmtp_bind_address_enforce=yes
-# A filter that hands mail back by sendmail would be refused with this folder, which the usual main.cf does not name.
+# Give filters the real directory. sendmail refuses the temporary one, which the default main.cf does not list.
 postconf -c ${folder} -e "export_environment=$(postconf -c "$config" ${noNetworks} -h export_environment) MAIL_CONFIG=$config"
-# Before 3.7, Postfix knows no such word, and sends from another address all the same: what is refused then stays here as well.
+# Postfix before 3.7 lacks smtp_bind_address_enforce and sends from another address. soft_bounce keeps rejected mail.
 [ -n "$(postconf -d smtp_bind_address_enforce 2>/dev/null)" ] || postconf -c ${folder} -e soft_bounce=yes
-# Of each address family, Postfix sends from the address that it is to listen at, where that is the only one.
+# If inet_interfaces has exactly one address of a family, Postfix sends from it. Keep that source address.
 four= six=
 for one in $(postconf -c "$config" ${noNetworks} -hx inet_interfaces 2>/dev/null | tr ',[]' '   '); do
   case "$one" in *:*) six="$six $one";; *[!0-9.]*) four="$four name" six="$six name";; *) four="$four $one";; esac
@@ -107,8 +119,8 @@ if masterIn "$queue" >/dev/null; then stop; fi
 for one in $rivals; do
   case "$(systemctl is-active $one || :)" in inactive|failed) ;; *) stop;; esac
 done
-if ! ${run} --property="Conflicts=$rivals" --property="Before=$rivals" /usr/sbin/postfix -c ${folder} start; then
-  ${clearing(instance).trim().split("\n").join("; ")}
+if ! ${systemdRun} --property="Conflicts=$rivals" --property="Before=$rivals" /usr/sbin/postfix -c ${folder} start; then
+  ${cleanupScript(instance).trim().split("\n").join("; ")}
   exit 4
 fi
 postqueue -c ${folder} -f
@@ -116,52 +128,62 @@ echo started
 `;
 }
 
-/** Ends it, puts back what it changed, and lists what is left. It says so where Postfix's own unit has ended it already. */
+/**
+ * Returns the script that stops a drain, removes its temporary files, and lists the remaining and the bounced messages.
+ * The script prints "ended" if the drain had already stopped, as it does when Postfix's own unit starts.
+ *
+ * @param since The time from which the systemd journal is searched for bounces, in seconds since the epoch.
+ */
 export function endDrain(instance: string, since: number): string {
   const unit = drainUnit(instance);
   return `${prelude}
 systemctl is-active --quiet ${unit}.service || echo ended
-${clearing(instance)}
-${listIds(instance)}
+${cleanupScript(instance)}
+${listQueueIdsScript(instance)}
 journalctl --quiet --unit=${unit}.service --since=@${since} --output=cat 2>/dev/null |
   sed -nE 's/^([0-9A-Za-z]+): .* status=(bounced|(force-)?expired)[ ,].*/bounced \\1/p' || :
 echo end
 `;
 }
 
-/** What a script of a drain printed. */
+/** The parsed output of the script that starts or ends a drain. */
 export interface DrainText {
-  /** The names of the messages that lie in the queue. */
+  /** The queue ids of the messages in the queue. */
   readonly ids: ReadonlySet<string>;
+  /** The queue ids of the messages that bounced or expired. */
   readonly bounced: ReadonlySet<string>;
+  /** The output lines that consist of one word, such as "started", "runs", "busy" or "ended". */
   readonly words: ReadonlySet<string>;
 }
 
 export function parseDrain(text: string): DrainText {
   const lines = text.split("\n").map((line) => line.split(" "));
-  const named = (name: string): Set<string> =>
-    new Set(lines.flatMap(([first, id]) => (first === name && id ? [id] : [])));
+  const idsWithPrefix = (prefix: string): Set<string> =>
+    new Set(
+      lines.flatMap(([first, id]) => (first === prefix && id ? [id] : [])),
+    );
   return {
-    ids: named("id"),
-    bounced: named("bounced"),
+    ids: idsWithPrefix("id"),
+    bounced: idsWithPrefix("bounced"),
     words: new Set(lines.flatMap((line) => (line.length === 1 ? line : []))),
   };
 }
 
-/** What became of the messages that lay there. */
+/** The outcome of a drain, as counts of messages. */
 export interface DrainCount {
-  /** Those that left the queue, without those that came back to their sender. */
+  /** Messages that left the queue and did not bounce. */
   readonly delivered: number;
-  /** Those that left the queue because they can never be delivered: their senders were told. */
+  /** Messages that left the queue as undeliverable. Their senders were notified. */
   readonly bounced: number;
   readonly remaining: number;
 }
 
+/** Counts the delivered, bounced and remaining messages by comparing the queue before and after a drain. */
 export function countDrained(before: DrainText, after: DrainText): DrainCount {
-  const gone = [...before.ids].filter((id) => !after.ids.has(id));
-  const bounced = gone.filter((id) => after.bounced.has(id)).length;
+  const removedIds = [...before.ids].filter((id) => !after.ids.has(id));
+  const bounced = removedIds.filter((id) => after.bounced.has(id)).length;
   return {
-    delivered: gone.length - bounced,
+    delivered: removedIds.length - bounced,
     bounced,
     remaining: after.ids.size,
   };

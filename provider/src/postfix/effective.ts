@@ -1,4 +1,6 @@
-/** What is in effect in a folder with Postfix's configuration, according to the node's postconf. */
+/**
+ * Reads the settings that are in effect in a Postfix configuration directory, according to postconf, and checks them.
+ */
 import { PacemakerError } from "../common/errors";
 import {
   hotParameters,
@@ -11,22 +13,25 @@ import { noNetworks } from "./instance";
 import { differingNames, mainValues, type MainChanges } from "./mainCf";
 import { expansionArguments } from "./references";
 
-/** What a command on a node has printed. */
-interface Output {
+/** The exit code and the output (`words`) of a command on a node. */
+interface CommandOutput {
   readonly code: number;
   readonly words: string;
 }
 
 export interface Effective extends PostfixSettings {
-  /** The parameters that main.cf sets, with their references not expanded. */
+  /** The parameters that main.cf sets explicitly, with their references not expanded. */
   readonly set: ReadonlyMap<string, string>;
 }
 
 const heading = "effective configuration";
 
 /**
- * Prints a heading and four parts, each after a line "--". postconf ends where inet_interfaces names an address that is on
- * another node, unless it is given that parameter or mynetworks. So it is asked once with each, and the given one is left out.
+ * Prints a heading and four sections, each after a line "--": the parameters that main.cf sets, the parameters that
+ * affect hot standby, the services, and the expanded service names.
+ *
+ * postconf fails if inet_interfaces names an address that is on another node, unless inet_interfaces or mynetworks is
+ * overridden. So `postconf -n` runs once with each override, and the overridden parameter is dropped from that output.
  */
 const script = `folder=$1
 ask() { /usr/sbin/postconf -c "$folder" "$@" 2>/dev/null; }
@@ -40,13 +45,18 @@ printf '%s\\n' "$services" | while read -r name _; do
   case $name in *\\$*) printf '%s %s\\n' "$name" "$(ask ${noNetworks} ${expansionArguments('"$name"').join(" ")})";; esac
 done`;
 
-/** The command whose output `effectiveIn` reads. */
+/** Returns the command that prints the effective settings of a configuration directory for `parseEffectiveSettings`. */
 export function askEffective(folder: string): string[] {
   return ["/bin/sh", "-c", script, "the settings of Postfix", folder];
 }
 
-/** Finds the output of `askEffective` among those of a node's commands. Undefined if postconf could not read the files. */
-export function effectiveIn(outputs: readonly Output[]): Effective | undefined {
+/**
+ * Finds and parses the output of `effectiveSettingsCommand` among the outputs of a node's commands. Returns undefined
+ * if postconf could not read the configuration.
+ */
+export function effectiveIn(
+  outputs: readonly CommandOutput[],
+): Effective | undefined {
   const output = outputs.find(
     ({ code, words }) => code === 0 && words.startsWith(`${heading}\n`),
   );
@@ -67,18 +77,18 @@ export function effectiveIn(outputs: readonly Output[]): Effective | undefined {
   };
 }
 
-/** The declared parameters that do not have their values according to postconf. */
+/** Returns the declared parameters that do not have their declared values according to postconf. */
 export function ineffectiveNames(
   effective: Effective | undefined,
   declared: MainChanges,
 ): string[] {
-  // postconf lists config_directory whenever it is given a folder.
+  // `postconf -c` always lists config_directory, so its presence is no difference when it is declared as null.
   return (effective ? differingNames(effective.set, declared) : []).filter(
     (name) => name !== "config_directory" || declared[name] !== null,
   );
 }
 
-/** What a node's new files have to fulfil. */
+/** The requirements that a node's new configuration must meet. */
 export interface Requirements {
   readonly resource: string;
   readonly node: string;
@@ -88,15 +98,17 @@ export interface Requirements {
 }
 
 /**
- * Checks what postconf says of a node's private copy, in which the declared and the node's own settings are combined.
+ * Checks the settings that postconf reports for the staged copy of a node's configuration, which combines the declared
+ * settings with the node's own.
  *
- * @throws PacemakerError (conflict) if a declared parameter would not be in effect, or Postfix could not be in hot standby.
+ * @throws PacemakerError (conflict) if a declared parameter would not take effect, or Postfix could not run in hot
+ *   standby.
  */
 export function checkEffective(
   { resource, node, main, hotAddresses }: Requirements,
   effective: Effective | undefined,
 ): void {
-  // The check of the files has refused what postconf cannot read.
+  // If postconf cannot read the configuration, check.sh has already refused it.
   if (!effective) return;
   const names = ineffectiveNames(effective, main);
   if (names.length > 0)
@@ -107,5 +119,8 @@ export function checkEffective(
     );
   const reasons = hotAddresses.flatMap((ip) => whyNotHot(effective, ip));
   if (reasons.length > 0)
-    throw notHotError(resource, new Map(reasons.map((one) => [one, [node]])));
+    throw notHotError(
+      resource,
+      new Map(reasons.map((reason) => [reason, [node]])),
+    );
 }

@@ -1,4 +1,7 @@
-/** The quick test of whether Postfix answers at an address, which greeting.py makes on a node. */
+/**
+ * Builds the command that tests whether Postfix sends an SMTP greeting at an address. greeting.py runs the test on a
+ * node.
+ */
 import { pythonCommand } from "../common/python";
 import { shipped } from "../common/nodeScripts";
 import { answerSeconds } from "./dialogue";
@@ -9,20 +12,23 @@ export interface GreetingRequest {
   readonly instance: string;
   /** The port to try if Postfix has an SMTP service there. Otherwise another of its SMTP ports is tried. */
   readonly port: number;
-  /** Whether the node that connects is the one that runs Postfix. Only that node can tell a busy Postfix from a hung one. */
+  /**
+   * Whether the connecting node is the one that runs Postfix. Only that node can tell a busy Postfix from a hung one.
+   */
   readonly isLocal: boolean;
 }
 
+/** The result of the greeting test, as greeting.py prints it. */
 export type Greeting =
   /** Postfix's configuration has no SMTP service at the address. */
   | { readonly outcome: "not configured" }
-  /** The test could not be made, or its result proves nothing. */
+  /** The test could not be run, or its result is inconclusive. */
   | { readonly outcome: "unknown"; readonly error: string }
   | ({ readonly port: number } & (
       | { readonly outcome: "answered"; readonly reply?: string }
       /** The greeting is a temporary error. */
       | { readonly outcome: "declined"; readonly reply: string }
-      /** All smtpd processes have a session. */
+      /** All smtpd processes are busy with a session. */
       | { readonly outcome: "busy"; readonly limit: number }
       /** A signal has stopped the master process. */
       | { readonly outcome: "suspended" }
@@ -31,18 +37,18 @@ export type Greeting =
       | { readonly outcome: "unreachable"; readonly error: string }
     ));
 
-/** How long Postfix may take to accept the connection, in seconds. After that, smtpd may still wait for DNS or a milter. */
+/** How long Postfix may take to accept the connection. After that, smtpd may still wait for DNS or a milter. */
 const acceptSeconds = 5;
 
-/** The bound on the whole command, in seconds. */
+/** The timeout of the whole greeting command. */
 export const greetingSeconds = acceptSeconds + answerSeconds + 10;
 
-/** The command that prints a `Greeting` as JSON. */
+/** Returns the command that runs the greeting test on a node and prints a `Greeting` as JSON. */
 export function greetingCommand({ instance, ...request }: GreetingRequest): {
   readonly argv: string[];
   readonly stdin: string;
 } {
-  const given = JSON.stringify({
+  const requestJson = JSON.stringify({
     ...request,
     findFolder: findFolder(instance),
     units: servicesOf(instance),
@@ -50,7 +56,7 @@ export function greetingCommand({ instance, ...request }: GreetingRequest): {
     greetSeconds: answerSeconds,
   });
   return {
-    argv: pythonCommand("-", given),
+    argv: pythonCommand("-", requestJson),
     stdin: shipped(__dirname, "greeting.py"),
   };
 }

@@ -1,3 +1,4 @@
+/** Checks whether Postfix's settings allow hot standby, and whether Postfix would listen at a floating IP address. */
 import { isIP, isIPv6 } from "node:net";
 import { PacemakerError } from "../common/errors";
 import { sameAddress } from "../model/network";
@@ -5,21 +6,25 @@ import { joinFields, overridesOf } from "./masterCf";
 import { expandReferences } from "./references";
 
 /**
- * What only a Postfix that stands by hot is given. Once it has failed on a node, the address leaves that node at once, and
- * Postfix is tried there again a minute later; else it would be started again there first, with the address waiting for it.
+ * The meta attributes of a Postfix in hot standby. After one failure the address leaves the node at once, and Pacemaker
+ * retries Postfix on that node a minute later. Without them, Pacemaker would restart Postfix in place while the address
+ * waits.
  */
 export const hotMeta = { "migration-threshold": 1, "failure-timeout": "60s" };
 
-/** What a node's Postfix says of itself: `postconf -x NAME...`, and `postconf -M -x`. */
+/** The settings of a node's Postfix, as `postconf -x NAME...` and `postconf -M -x` report them. */
 export interface PostfixSettings {
   readonly parameters: ReadonlyMap<string, string>;
-  /** The lines of master.cf that stand for services. */
+  /** The service lines of master.cf. */
   readonly services: readonly string[];
-  /** By the name of a service that refers to parameters: that name with their values. postconf does not expand names. */
+  /**
+   * Maps each service name that refers to parameters to its expanded form. `postconf -M -x` does not expand service
+   * names.
+   */
   readonly expandedNames?: ReadonlyMap<string, string>;
 }
 
-/** The parameters that give a delivery agent the address to send from. */
+/** The parameters that set the source address of a delivery agent's outgoing connections. */
 const sourceParameters = [
   "smtp_bind_address",
   "smtp_bind_address6",
@@ -27,25 +32,25 @@ const sourceParameters = [
   "lmtp_bind_address6",
 ] as const;
 
-/** The parameters that decide whether Postfix can stand by hot. */
+/** The parameters that decide whether Postfix can run in hot standby. */
 export const hotParameters = [
   "inet_interfaces",
   "inet_protocols",
   ...sourceParameters,
 ] as const;
 
-/** The parameters that decide where Postfix listens, and as whom it answers. */
+/** The parameters that decide where Postfix listens and which banner it sends. */
 export const greetingParameters = [
   "inet_interfaces",
   "inet_protocols",
   "smtpd_banner",
 ] as const;
 
-/** What a client is greeted with, after the number. */
+/** Returns the banner: the text of the SMTP greeting after the reply code. */
 export const greetingOf = ({ parameters }: PostfixSettings): string =>
   parameters.get("smtpd_banner") ?? "";
 
-/** @param text what `postconf` prints: `name = value`, a line each */
+/** Parses the output of `postconf`, which has one `name = value` line for each parameter. */
 export function parseParameters(text: string): Map<string, string> {
   return new Map(
     text.split("\n").flatMap((line) => {
@@ -56,56 +61,62 @@ export function parseParameters(text: string): Map<string, string> {
 }
 
 /**
- * Why Postfix cannot run on a node that does not hold the address, or would not answer there once the address comes: one
- * sentence each, with what to set. Source: postconf(5), master(5).
+ * Returns the reasons why Postfix cannot run on a node that does not hold the address `ip`, or would not answer once
+ * the address moves to that node. Each reason is a sentence that includes the fix. See postconf(5) and master(5).
  */
 export function whyNotHot(
   { parameters, services, expandedNames }: PostfixSettings,
   ip: string,
 ): string[] {
-  const interfaces = words(parameters.get("inet_interfaces") ?? "all");
-  const protocols = words(parameters.get("inet_protocols") ?? "all");
-  const needed = isIPv6(ip) ? "ipv6" : "ipv4";
+  const interfaces = splitList(parameters.get("inet_interfaces") ?? "all");
+  const protocols = splitList(parameters.get("inet_protocols") ?? "all");
+  const requiredProtocol = isIPv6(ip) ? "ipv6" : "ipv4";
   return [
     ...(interfaces.includes("all")
       ? []
       : [
-          interfaces.some((one) => isAddress(one, ip))
+          interfaces.some((entry) => matchesAddress(entry, ip))
             ? `inet_interfaces names ${ip}, and where that is not, Postfix cannot bind to it and does not start: set inet_interfaces = all`
             : `inet_interfaces is "${interfaces.join(" ")}", so it would not listen at ${ip} when that comes: set inet_interfaces = all`,
         ]),
-    ...(protocols.includes("all") || protocols.includes(needed)
+    ...(protocols.includes("all") || protocols.includes(requiredProtocol)
       ? []
-      : [notInProtocols(protocols, ip)]),
+      : [formatProtocolProblem(protocols, ip)]),
     ...sourceParameters
-      .filter((name) => isAddress(parameters.get(name) ?? "", ip))
+      .filter((name) => matchesAddress(parameters.get(name) ?? "", ip))
       .map(
         (name) =>
           `${name} is ${ip}, from which it cannot send where that is not: set it to nothing`,
       ),
-    ...services.flatMap((line) => whyServiceNotHot(line, ip, expandedNames)),
+    ...services.flatMap((line) => findServiceProblems(line, ip, expandedNames)),
   ];
 }
 
-function whyServiceNotHot(
+/** Returns the reasons why one service line of master.cf prevents hot standby for the address `ip`. */
+function findServiceProblems(
   line: string,
   ip: string,
   expandedNames: PostfixSettings["expandedNames"],
 ): string[] {
-  const [service = "", kind] = line.trim().split(/\s+/);
+  const [service = "", serviceType] = line.trim().split(/\s+/);
   const subject = `the service ${service} in master.cf`;
   const name = expandedNames?.get(service) ?? service;
-  if (kind === "inet" && isAddress(name.slice(0, name.lastIndexOf(":")), ip))
+  if (
+    serviceType === "inet" &&
+    matchesAddress(name.slice(0, name.lastIndexOf(":")), ip)
+  )
     return [
       `${subject} is bound to ${ip}, and where that is not, Postfix does not start: leave the address out there`,
     ];
-  if (kind === "inet" && service.includes("$"))
+  if (serviceType === "inet" && service.includes("$"))
     return [
       `${subject} has a parameter in its name, with which Postfix does not start: leave the parameter out there`,
     ];
   const overrides = overridesOf(line);
   const namesAddress = (parameter: string): boolean =>
-    words(overrides.get(parameter) ?? "").some((one) => isAddress(one, ip));
+    splitList(overrides.get(parameter) ?? "").some((entry) =>
+      matchesAddress(entry, ip),
+    );
   return [
     ...sourceParameters
       .filter(namesAddress)
@@ -121,13 +132,13 @@ function whyServiceNotHot(
   ];
 }
 
-/** The error that refuses hot standby. @param nodes by reason: the nodes for which it holds */
+/** Returns the error that refuses hot standby, with one line for each reason and the nodes that it applies to. */
 export function notHotError(
   resource: string,
-  nodes: ReadonlyMap<string, readonly string[]>,
+  nodesByReason: ReadonlyMap<string, readonly string[]>,
 ): PacemakerError {
-  const lines = [...nodes].map(
-    ([reason, where]) => `- on ${[...where].sort().join(", ")}: ${reason}`,
+  const lines = [...nodesByReason].map(
+    ([reason, nodes]) => `- on ${[...nodes].sort().join(", ")}: ${reason}`,
   );
   return new PacemakerError(
     "conflict",
@@ -137,22 +148,26 @@ export function notHotError(
   );
 }
 
-/** Why Postfix would not listen at an address that its node holds when it starts: one sentence each, with what to set. */
+/**
+ * Returns the reasons why Postfix would not listen at `ip`, even if its node holds that address when Postfix starts.
+ * Each reason is a sentence that includes the fix.
+ */
 export function whyNotListening(
   { parameters, services }: PostfixSettings,
   ip: string,
 ): string[] {
-  const interfaces = words(parameters.get("inet_interfaces") ?? "all");
-  const protocols = words(parameters.get("inet_protocols") ?? "all");
-  const needed = isIPv6(ip) ? "ipv6" : "ipv4";
-  // What a name stands for, only the node knows.
+  const interfaces = splitList(parameters.get("inet_interfaces") ?? "all");
+  const protocols = splitList(parameters.get("inet_protocols") ?? "all");
+  const requiredProtocol = isIPv6(ip) ? "ipv6" : "ipv4";
+  // Only the node can resolve a host name, so assume that any host name may resolve to the address.
   const mayListen = interfaces.some(
-    (one) => one === "all" || isName(one) || isAddress(one, ip),
+    (entry) =>
+      entry === "all" || isHostName(entry) || matchesAddress(entry, ip),
   );
   const isBound = services.some((line) => {
-    const [service = "", kind] = line.trim().split(/\s+/);
+    const [service = "", serviceType] = line.trim().split(/\s+/);
     const host = service.slice(0, service.lastIndexOf(":"));
-    return kind === "inet" && isAddress(host, ip);
+    return serviceType === "inet" && matchesAddress(host, ip);
   });
   return [
     ...(mayListen || isBound
@@ -160,54 +175,64 @@ export function whyNotListening(
       : [
           `inet_interfaces is "${interfaces.join(" ")}", which leaves out ${ip}: set it to all, or name the address`,
         ]),
-    ...(protocols.includes("all") || protocols.includes(needed)
+    ...(protocols.includes("all") || protocols.includes(requiredProtocol)
       ? []
-      : [notInProtocols(protocols, ip)]),
+      : [formatProtocolProblem(protocols, ip)]),
   ];
 }
 
-/** What names an address, so that Postfix does not start where that is not. */
+/**
+ * Returns the settings that bind Postfix to `ip`. With any of them, Postfix does not start on a node without that
+ * address.
+ */
 export function boundTo(
   { parameters, services }: PostfixSettings,
   ip: string,
 ): string[] {
-  const interfaces = words(parameters.get("inet_interfaces") ?? "all");
+  const interfaces = splitList(parameters.get("inet_interfaces") ?? "all");
   return [
-    ...(interfaces.some((one) => isAddress(one, ip))
+    ...(interfaces.some((entry) => matchesAddress(entry, ip))
       ? ["inet_interfaces"]
       : []),
     ...services.flatMap((line) => {
-      const [service = "", kind] = line.trim().split(/\s+/);
+      const [service = "", serviceType] = line.trim().split(/\s+/);
       const host = service.slice(0, service.lastIndexOf(":"));
-      return kind === "inet" && isAddress(host, ip)
+      return serviceType === "inet" && matchesAddress(host, ip)
         ? [`${service} in master.cf`]
         : [];
     }),
   ];
 }
 
-/** The addresses in a value of inet_interfaces; what a name stands for, only the node knows. */
+/**
+ * Returns the IP addresses in a value of inet_interfaces. Host names are skipped, because only the node can resolve
+ * them.
+ */
 export const addressesIn = (interfaces: string): string[] =>
-  words(interfaces)
-    .map((one) => one.replace(/^\[(.*)\]$/, "$1"))
-    .filter((one) => isIP(one) !== 0);
+  splitList(interfaces)
+    .map((entry) => entry.replace(/^\[(.*)\]$/, "$1"))
+    .filter((entry) => isIP(entry) !== 0);
 
 /**
- * How an address that Postfix names is changed. Not in one go: each new process of a Postfix that runs reads main.cf, and ends where an
- * address that it names is not there. So neither the files nor the address can come first.
+ * The advice for changing an address that Postfix's configuration names. One update cannot do it: each new process of a
+ * running Postfix reads main.cf, and exits if the node lacks an address named there. So neither the files nor the
+ * address can change first.
  */
 export const inSteps =
   `Change it in three steps, each by a "pulumi up" of its own: have Postfix name no address (inet_interfaces = all), change the ` +
   `address, then name the new one. Nothing was changed.`;
 
-const notInProtocols = (protocols: readonly string[], ip: string): string =>
+const formatProtocolProblem = (
+  protocols: readonly string[],
+  ip: string,
+): string =>
   `inet_protocols is "${protocols.join(" ")}", so it would not listen at ${ip}: set inet_protocols = all`;
 
 /**
- * The same of what is declared of main.cf and master.cf, whatever the nodes have now. A value that refers to a parameter which is
- * not declared passes here: the nodes are asked about it.
+ * Returns the reasons why the declared main.cf and master.cf entries prevent hot standby, without looking at the nodes.
+ * A value that refers to an undeclared parameter passes here, and is checked on the nodes later.
  *
- * @param main a value, null for Postfix's own, or `{ perNode: { NODE: value } }`
+ * @param main The declared parameters. Each is a value, null for Postfix's default, or `{ perNode: { NODE: value } }`.
  */
 export function whyDeclaredNotHot(
   main: Readonly<Record<string, unknown>>,
@@ -223,18 +248,25 @@ export function whyDeclaredNotHot(
   return [...new Set(reasons)];
 }
 
-/** The program's inputs have not been validated yet. */
+/**
+ * Returns the `perNode` map of a declared value, if it has one. The value has not been validated yet, so it can have
+ * any type.
+ */
 function perNodeOf(value: unknown): Record<string, unknown> | undefined {
   return (value as { perNode?: Record<string, unknown> } | null)?.perNode;
 }
 
+/**
+ * Returns the declared main.cf values for one node as strings, without the parameters that are null or not set for the
+ * node.
+ */
 function declaredValues(
   main: Readonly<Record<string, unknown>>,
   node: string,
 ): Map<string, string> {
   return new Map(
-    Object.entries(main).flatMap(([name, given]) => {
-      const value = perNodeOf(given) ? perNodeOf(given)![node] : given;
+    Object.entries(main).flatMap(([name, declared]) => {
+      const value = perNodeOf(declared) ? perNodeOf(declared)![node] : declared;
       return value === undefined || value === null
         ? []
         : [[name, [value].flat().join(", ").trim()] as const];
@@ -242,6 +274,9 @@ function declaredValues(
   );
 }
 
+/**
+ * Converts declared entries to the form that postconf reports, leaving out whatever cannot be expanded without a node.
+ */
 function declaredSettings(
   values: ReadonlyMap<string, string>,
   master: Readonly<Record<string, string | null>>,
@@ -254,31 +289,32 @@ function declaredSettings(
   const services = Object.entries(master).flatMap(([key, fields]) => {
     if (typeof fields !== "string") return [];
     const slash = key.lastIndexOf("/");
-    const [name, kind] = [key.slice(0, slash), key.slice(slash + 1)];
+    const [name, serviceType] = [key.slice(0, slash), key.slice(slash + 1)];
     const expanded = expandReferences(name, values);
     if (expanded === undefined) return [];
     expandedNames.set(name, expanded);
     const overrides = overridesOf(joinFields(fields));
-    const visible = new Map([...values, ...overrides]);
+    const valuesWithOverrides = new Map([...values, ...overrides]);
     const options = [...overrides].map(
       ([parameter, value]) =>
-        `-o {${parameter}=${expandReferences(value, visible) ?? ""}}`,
+        `-o {${parameter}=${expandReferences(value, valuesWithOverrides) ?? ""}}`,
     );
-    return [[name, kind, ...options].join(" ")];
+    return [[name, serviceType, ...options].join(" ")];
   });
   return { parameters: new Map(parameters), services, expandedNames };
 }
 
-function words(text: string): string[] {
+function splitList(text: string): string[] {
   return text.split(/[\s,]+/).filter((word) => word !== "");
 }
 
-function isName(one: string): boolean {
-  const isOwn = ["localhost", "loopback-only"].includes(one);
-  return !isOwn && isIP(one.replace(/^\[(.*)\]$/, "$1")) === 0;
+/** Whether an entry of inet_interfaces is a name that may resolve to a non-loopback address. */
+function isHostName(entry: string): boolean {
+  const isLoopback = ["localhost", "loopback-only"].includes(entry);
+  return !isLoopback && isIP(entry.replace(/^\[(.*)\]$/, "$1")) === 0;
 }
 
-/** IPv6 addresses stand in brackets. */
-function isAddress(text: string, ip: string): boolean {
+/** Whether `text` is the address `ip`. Postfix writes IPv6 addresses in brackets. */
+function matchesAddress(text: string, ip: string): boolean {
   return sameAddress(text.replace(/^\[(.*)\]$/, "$1"), ip);
 }

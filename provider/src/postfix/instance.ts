@@ -1,23 +1,28 @@
-/** Which of a node's Postfixes is meant: the one of the packaged unit, or a further one that postmulti(1) has made. */
+/**
+ * Names and locates the Postfix instances of a node: the default instance, and any others created with postmulti(1).
+ */
 
-/** The usual instance, in /etc/postfix: Debian's name for it. */
+/** Debian's name for the default instance, whose configuration is in /etc/postfix. */
 export const usualInstance = "-";
 
-/** The instance of Postfix that a systemd unit starts, as the unit calls it; undefined: the unit is not Postfix's. */
+/**
+ * Returns the Postfix instance that a systemd unit starts, as the unit name spells it, or undefined if it is not a
+ * Postfix unit.
+ */
 export function instanceOf(unit: string): string | undefined {
-  const [found, instance] =
+  const [match, instance] =
     /^postfix(?:@([A-Za-z0-9_.-]+?))?(?:\.service)?$/.exec(unit) ?? [];
-  return found === undefined ? undefined : (instance ?? usualInstance);
+  return match === undefined ? undefined : (instance ?? usualInstance);
 }
 
-/** Whether a name can be one of an instance. */
+/** Whether the string is a valid name for a Postfix instance. */
 export function isInstance(name: string): boolean {
   return /^[A-Za-z0-9_.-]+$/.test(name);
 }
 
 /**
- * The folder of its configuration by Debian's rule, which postmulti keeps to as well: /etc/postfix-mx of `postfix@mx`
- * (Debian 13) and of `postfix@postfix-mx` (Debian 12).
+ * Returns an instance's configuration directory by Debian's convention, which postmulti also follows. For example, both
+ * `postfix@mx` (Debian 13) and `postfix@postfix-mx` (Debian 12) use /etc/postfix-mx.
  */
 export function folderOf(instance: string): string {
   return instance === usualInstance
@@ -25,27 +30,36 @@ export function folderOf(instance: string): string {
     : `/etc/postfix-${shortInstance(instance)}`;
 }
 
-/** postmulti gives each further instance a name that begins with "postfix-"; Debian 13 leaves that out in its unit. */
+/**
+ * Removes the prefix "postfix-" from an instance name. postmulti requires the prefix, but Debian 13 omits it in unit
+ * names.
+ */
 export const shortInstance = (instance: string): string =>
   instance.replace(/^postfix-(?=.)/, "");
 
-/** What names it to our own commands, after a space; nothing for the usual one. */
+/**
+ * Returns the `--instance` option that selects the instance in our CLI, with a leading space. Empty for the default
+ * instance.
+ */
 export function instanceOption(instance: string): string {
   return instance === usualInstance ? "" : ` --instance ${instance}`;
 }
 
-/** One of Postfix's commands for the instance in that folder, as a person types it: "postqueue -c /etc/postfix-mx -f". */
+/**
+ * Formats a Postfix command for an operator to type. Adds `-c FOLDER` unless the instance is the default one, as in
+ * "postqueue -c /etc/postfix-mx -f".
+ */
 export function byHand(
   instance: string,
   folder: string,
   command: string,
 ): string {
   if (instance === usualInstance) return command;
-  const [program, ...words] = command.split(" ");
-  return [program, "-c", folder, ...words].join(" ");
+  const [program, ...args] = command.split(" ");
+  return [program, "-c", folder, ...args].join(" ");
 }
 
-/** The services that may run it, by all its names: systemd says which of them are there. */
+/** Returns all names that the instance's systemd service may have. Only some of them exist on a given node. */
 export function servicesOf(instance: string): string[] {
   if (instance === usualInstance)
     return ["postfix@-.service", "postfix.service"];
@@ -56,18 +70,21 @@ export function servicesOf(instance: string): string[] {
 }
 
 /**
- * What a postconf(1) that only reads is told besides. Where main.cf does not set mynetworks, it works that out first, and ends
- * where inet_interfaces names an address that is on another node now. (`-d`, `-m` and `-e` neither need nor take it.)
+ * The option that sets mynetworks to empty for a postconf(1) call that only reads. If main.cf does not set mynetworks,
+ * postconf computes it first, and fails if inet_interfaces names an address that is currently on another node. `-d`,
+ * `-m` and `-e` neither need nor accept the option.
  */
 export const noNetworks = "-omynetworks=";
 
 /**
- * Shell functions that find an instance without postmulti(1), which ends where main.cf names an address that is on another node
- * now.
+ * Shell functions that locate an instance. They avoid postmulti(1), which fails if main.cf names an address that is
+ * currently on another node.
  *
- * `configOf NAME` prints the folder of its configuration: what its unit says (Debian 13), or the folder of that name
- * among those that the usual instance lists (Debian 12). `queueOf NAME` prints its queue's folder. `masterIn QUEUE` prints the process
- * of the Postfix that works there: after a boot, the number in a file may be another instance's.
+ * - `configOf NAME` prints the configuration directory. It is read from the instance's unit (Debian 13), or found by
+ *   name among the default instance's multi_instance_directories (Debian 12).
+ * - `queueOf NAME` prints the queue directory.
+ * - `masterIn QUEUE` prints the pid of the master process that uses the queue. It verifies the process, because after a
+ *   reboot a stale pid file may name another instance's master.
  */
 export const instanceFunctions = `configOf() {
   if [ "$1" = - ]; then postconf ${noNetworks} -h config_directory; return; fi
@@ -88,8 +105,8 @@ masterIn() {
 }`;
 
 /**
- * The command that prints the systemd service by which an instance runs: nothing where it does not run, or where it was started by
- * hand or by an agent of Pacemaker's.
+ * Returns the command that prints the systemd service that an instance is running in. The command prints nothing if the
+ * instance is stopped, or was started by hand or by an OCF resource agent.
  */
 export function findService(instance: string): string[] {
   const script = `exec 2>/dev/null
@@ -101,8 +118,9 @@ sed -n 's|.*/\\(postfix\\(@[^/]*\\)*\\.service\\)$|\\1|p' "/proc/$master/cgroup"
 }
 
 /**
- * The command that starts an instance again by its service, where it has ended. Debian 12's counts as active until the last process of
- * the old master has ended, and a start would do nothing.
+ * Returns the command that starts an instance through its systemd service, unless the instance is running. An active
+ * service is restarted: on Debian 12 it stays active until the last child of the old master exits, so a start would do
+ * nothing.
  */
 export function startAgain(instance: string, service: string): string[] {
   const script = `/usr/sbin/postfix -c "$1" status >/dev/null 2>&1 && exit
@@ -114,7 +132,7 @@ if systemctl is-active --quiet "$2"; then systemctl restart "$2"; else systemctl
   ];
 }
 
-/** The command that prints the folder of an instance's configuration. */
+/** Returns the command that prints an instance's configuration directory. */
 export function findFolder(instance: string): string[] {
   const script = `export PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
 ${instanceFunctions}

@@ -1,57 +1,66 @@
-/** A logical line of main.cf or master.cf: a line with its continuation lines, or text that Postfix does not read. */
+/** Splits main.cf and master.cf into logical lines, the way Postfix reads them. */
+/** A line of main.cf or master.cf with its continuation lines, or a piece of text that Postfix ignores. */
 export interface LogicalLine {
+  /** The original text, including line breaks. */
   readonly text: string;
-  /** The words without line breaks. Empty for comments, blank lines, and indented lines that continue nothing. */
+  /**
+   * The words of the line, joined by single spaces. Empty for comments, blank lines, and indented lines that continue
+   * nothing.
+   */
   readonly words: string;
 }
 
-/** For Postfix, only ASCII has white space. JavaScript's `\s` also matches a byte order mark and a no-break space. */
+/**
+ * Postfix recognizes only ASCII white space. JavaScript's `\s` would also match a byte order mark and a no-break space.
+ */
 const whiteSpace = /[ \t\n\v\f\r]+/;
 
 /**
- * Splits a file as postconf(5) says: a line that begins with white space continues the one before it; comments and blank
- * lines between them belong to nobody. Postfix ignores indented lines before the first line that is not indented.
+ * Splits a file into logical lines as postconf(5) specifies. A line that begins with white space continues the previous
+ * line, even across comments and blank lines. Postfix ignores indented lines before the first line that is not
+ * indented.
  */
 export function logicalLines(text: string): LogicalLine[] {
   const lines: { text: string; words: string }[] = [];
   let last: { text: string; words: string } | undefined;
-  let between = "";
+  let pendingComments = "";
   for (const line of text.split(/(?<=\n)/)) {
     const words = plain(line);
     const isComment = words === "" || words.startsWith("#");
     if (!isComment && line.search(whiteSpace) !== 0) {
-      if (between !== "") lines.push({ text: between, words: "" });
-      between = "";
+      if (pendingComments !== "")
+        lines.push({ text: pendingComments, words: "" });
+      pendingComments = "";
       last = { text: line, words };
       lines.push(last);
     } else if (!last) {
       lines.push({ text: line, words: "" });
     } else if (isComment) {
-      between += line;
+      pendingComments += line;
     } else {
-      last.text += between + line;
+      last.text += pendingComments + line;
       last.words += ` ${words}`;
-      between = "";
+      pendingComments = "";
     }
   }
-  if (between !== "") lines.push({ text: between, words: "" });
+  if (pendingComments !== "") lines.push({ text: pendingComments, words: "" });
   return lines;
 }
 
 /**
- * Removes a byte order mark that stands before a comment or white space: Postfix cannot read such a file at all. One that
- * stands before a name stays, because removing it would put a setting into effect that nobody has declared.
+ * Removes a leading byte order mark if a comment or white space follows it, because Postfix cannot read such a file at
+ * all. A byte order mark before a name is kept: removing it would activate a setting that the program did not declare.
  */
 export function withoutFatalMark(text: string): string {
   return text.replace(/^\uFEFF(?=[#\s]|$)/, "");
 }
 
-/** The file with a line break at its end, so that something can follow. */
+/** Adds a final line break to non-empty text that lacks one, so that more lines can be appended. */
 export function ended(text: string): string {
   return text === "" || text.endsWith("\n") ? text : `${text}\n`;
 }
 
-/** One blank between words, as Postfix reads them. */
-export function plain(words: string): string {
-  return words.split(whiteSpace).filter(Boolean).join(" ");
+/** Trims the text and replaces each run of white space with one space, as Postfix does. */
+export function plain(text: string): string {
+  return text.split(whiteSpace).filter(Boolean).join(" ");
 }

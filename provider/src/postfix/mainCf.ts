@@ -1,9 +1,13 @@
+/** Parses and edits Postfix's main.cf. */
 import { ended, logicalLines, plain, withoutFatalMark } from "./logicalLines";
 
-/** What Postfix uses after a stop and a start only: postconf(5) of 3.7 and 3.10. */
+/**
+ * The parameters whose changes take effect only after a stop and a start, according to postconf(5) of Postfix 3.7 and
+ * 3.10.
+ */
 export const boundAtStart = ["inet_interfaces", "inet_protocols"];
 
-/** By name: the value to set; null takes the parameter out, so that Postfix's own default counts. */
+/** Changes to main.cf, keyed by parameter name. Null removes the parameter, so that Postfix's default applies. */
 export type MainChanges = Readonly<Record<string, string | null>>;
 
 interface Setting {
@@ -11,22 +15,24 @@ interface Setting {
   readonly value: string;
 }
 
-function settingOf(words: string): Setting | undefined {
+function parseSetting(words: string): Setting | undefined {
   const [, name, value] = /^([^ =]+) ?=(.*)$/s.exec(words) ?? [];
   return name === undefined ? undefined : { name, value: plain(value ?? "") };
 }
 
-/** The values of a main.cf by their names: of one that stands twice, the last, as postconf(5) says. */
+/**
+ * Parses a main.cf into its values by name. If a parameter is set twice, the last value wins, as postconf(5) specifies.
+ */
 export function mainValues(text: string): ReadonlyMap<string, string> {
   return new Map(
     logicalLines(text).flatMap(({ words }) => {
-      const found = settingOf(words);
-      return found ? [[found.name, found.value] as const] : [];
+      const setting = parseSetting(words);
+      return setting ? [[setting.name, setting.value] as const] : [];
     }),
   );
 }
 
-/** The names of the parameters that do not have their declared values. */
+/** Returns the names of the parameters in `changes` whose current values differ from the declared ones. */
 export function differingNames(
   values: ReadonlyMap<string, string>,
   changes: MainChanges,
@@ -39,10 +45,11 @@ export function differingNames(
 }
 
 /**
- * Sets and takes out parameters of a main.cf. Whatever else stands there stays, letter by letter; so does a parameter that has
- * its value already.
+ * Sets and removes parameters in the text of a main.cf. All other text is preserved exactly, including parameters that
+ * already have their declared values.
  *
- * @param ineffective the parameters that do not have their declared values according to postconf, whatever the text seems to say
+ * @param ineffective The parameters that postconf reports with other values than declared. They are rewritten even if
+ *   the text looks correct.
  */
 export function editMain(
   original: string,
@@ -54,30 +61,33 @@ export function editMain(
   const differing = differingNames(mainValues(text), changes);
   const changed = new Set([...differing, ...ineffective]);
   if (changed.size === 0) return text;
-  const left = new Map(
+  const unwritten = new Map(
     Object.entries(changes).filter(([name]) => changed.has(name)),
   );
-  const kept: string[] = [];
-  // From the end, since the last one counts: the others of that name go.
+  const reversedLines: string[] = [];
+  // Iterate backwards, because the last definition of a parameter wins. That one is rewritten and earlier ones are
+  // dropped.
   for (const { text: line, words } of logicalLines(ended(text)).reverse()) {
-    const name = settingOf(plain(line.replace(/^\uFEFF/, "")))?.name;
+    const name = parseSetting(plain(line.replace(/^\uFEFF/, "")))?.name;
     if (name === undefined || !changed.has(name)) {
-      kept.push(line);
+      reversedLines.push(line);
       continue;
     }
-    // A line that Postfix does not take for this parameter is removed, and the parameter is appended. A new line in its place
-    // would be continued by the ignored lines after it.
-    if (settingOf(words)?.name !== name || !differing.includes(name)) continue;
-    const value = left.get(name);
-    left.delete(name);
-    if (typeof value === "string") kept.push(setting(name, value));
+    // If Postfix does not read this line as the parameter, drop the line and append the parameter at the end. A new
+    // line in its place would turn the ignored lines after it into continuation lines.
+    if (parseSetting(words)?.name !== name || !differing.includes(name))
+      continue;
+    const value = unwritten.get(name);
+    unwritten.delete(name);
+    if (typeof value === "string")
+      reversedLines.push(formatSetting(name, value));
   }
-  const added = [...left].flatMap(([name, value]) =>
-    value === null ? [] : [setting(name, value)],
+  const added = [...unwritten].flatMap(([name, value]) =>
+    value === null ? [] : [formatSetting(name, value)],
   );
-  return [...kept.reverse(), ...added].join("");
+  return [...reversedLines.reverse(), ...added].join("");
 }
 
-function setting(name: string, value: string): string {
+function formatSetting(name: string, value: string): string {
   return `${name} = ${value}`.replace(/ +$/, "") + "\n";
 }

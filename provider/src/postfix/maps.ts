@@ -1,44 +1,53 @@
+/** The types of Postfix lookup tables (maps), and the commands that build, check and compare tables on a node. */
 import { PacemakerError } from "../common/errors";
 import type { Build, WantedFile } from "../model/files";
 import { runPython } from "../common/python";
 import { shipped } from "../common/nodeScripts";
 
-/** The types that postmap builds a file for, and how that is called: postmap(1), DATABASE_README. */
-const endings: Readonly<Record<string, string>> = {
+/**
+ * The table types that postmap builds, each with the extension of the built file. See postmap(1) and DATABASE_README.
+ */
+const extensionByType: Readonly<Record<string, string>> = {
   btree: ".db",
   cdb: ".cdb",
   hash: ".db",
   lmdb: ".lmdb",
 };
 
-/** The types whose source Postfix reads line by line, each time that it opens the table. */
+/** The table types that are not built: Postfix reads the source text each time it opens the table. */
 const textTypes: readonly string[] = ["cidr", "pcre", "regexp", "texthash"];
 
 /** The program that builds a table. */
 export type TableTool = "postmap" | "postalias";
 
+/** The facts about a node that decide whether and how a lookup table is built on it. */
 export interface TableNode {
   readonly name: string;
-  /** The types of maps that its Postfix has. */
+  /** The table types that the node's Postfix supports. */
   readonly types: readonly string[];
-  /** The lines that `comparison` has printed. */
+  /** The output lines of `compareTablesCommand`: the built tables that no longer match their source. */
   readonly altered: readonly string[];
 }
 
-/** Runs tables.py on a node. An error calls the command by the name. */
-function tablesCommand(name: string, ...words: readonly string[]): string[] {
+/** Returns the command that runs tables.py on a node. Error messages refer to the command by `label`. */
+function tablesCommand(label: string, ...args: readonly string[]): string[] {
   const script = shipped(__dirname, "tables.py");
-  return ["/bin/sh", "-c", `exec ${runPython} -c "$@"`, name, script, ...words];
+  return ["/bin/sh", "-c", `exec ${runPython} -c "$@"`, label, script, ...args];
 }
 
-/** The command that prints "TOOL TYPE:PATH" for each built table whose entries are not what TOOL makes of its source. */
+/**
+ * Returns the command that compares built tables with their sources. It prints "TOOL TYPE:PATH" for each table whose
+ * entries differ from those that TOOL builds from the source.
+ */
 export function comparison(folder: string, paths: readonly string[]): string[] {
   return paths.length === 0
     ? ["true"]
     : tablesCommand("the comparison of tables", "compare", folder, ...paths);
 }
 
-/** The command that fails if a table has a bad line; undefined for a type that is not read line by line. */
+/**
+ * Returns the command that fails if a text table has an invalid line, or undefined if `type` is not a text table type.
+ */
 export function lineCheck(
   folder: string,
   type: string,
@@ -49,18 +58,18 @@ export function lineCheck(
     : undefined;
 }
 
-/** Whether Postfix reads a table of this type from a file that is built. */
+/** Whether Postfix reads a table of this type from a file that postmap or postalias builds. */
 export const isBuiltType = (type: string | undefined): boolean =>
-  type !== undefined && Object.hasOwn(endings, type);
+  type !== undefined && Object.hasOwn(extensionByType, type);
 
-/** What a map can be built to. */
-export const builtEndings = [...new Set(Object.values(endings))];
+/** The file extensions that a built table can have. */
+export const builtEndings = [...new Set(Object.values(extensionByType))];
 
 /**
- * How a map's file becomes what Postfix reads: undefined for a type that it reads as a text.
+ * Returns the step that builds a lookup table from its source file, or undefined if Postfix reads the type as text.
  *
- * @param folder the one of Postfix's configuration
- * @throws PacemakerError where this node's Postfix does not have the type.
+ * @param folder The Postfix configuration directory.
+ * @throws PacemakerError (conflict) if the node's Postfix does not support the type.
  */
 export function buildOf(
   resource: string,
@@ -76,8 +85,8 @@ export function buildOf(
       `${resource}: the map ${file.path} is to be of the type "${type}", and the Postfix of ${node.name} has only ` +
         `${node.types.join(", ")}. Install the package postfix-${type} there, or choose another type. Nothing was changed.`,
     );
-  const ending = endings[type];
-  if (ending === undefined) return undefined;
+  const extension = extensionByType[type];
+  if (extension === undefined) return undefined;
   const { path, owner, group, mode } = file;
   return {
     argv: tablesCommand(
@@ -88,13 +97,13 @@ export function buildOf(
       `${type}:{${path}}`,
     ),
     from: path,
-    makes: path + ending,
+    makes: path + extension,
     ...{ owner, group, mode },
     isAltered: node.altered.includes(`${tool} ${type}:${path}`),
   };
 }
 
-/** The types of maps that a value of main.cf names, such as "lmdb" in "lmdb:/etc/postfix/transport". */
+/** Returns the table types that a main.cf value names, such as "lmdb" in "lmdb:/etc/postfix/transport". */
 export function typesIn(value: string): string[] {
   return [...value.matchAll(/(?:^|[\s,:{])([a-z][a-z0-9]*):(?=[/$])/g)].map(
     ([, type]) => type!,

@@ -1,18 +1,27 @@
+/** Parses and edits Postfix's master.cf. */
 import { ended, logicalLines, withoutFatalMark } from "./logicalLines";
 
-/** By "service/type": the fields after these two, as in master(5); null takes the service out. */
+/**
+ * Changes to master.cf, keyed by "service/type". A value holds the remaining fields of master(5); null removes the
+ * service.
+ */
 export type MasterChanges = Readonly<Record<string, string | null>>;
 
-function keyOf(words: string): string | undefined {
+/** Returns the "service/type" key of a logical line, or undefined if the line has fewer than two words. */
+function serviceKey(words: string): string | undefined {
   const [service, type] = words.split(" ");
   return service && type ? `${service}/${type}` : undefined;
 }
 
-function fieldsOf(words: string): string {
+/** Returns the fields of a logical line that follow the service name and type. */
+function serviceFields(words: string): string {
   return words.split(" ").slice(2).join(" ");
 }
 
-/** The declared fields of a service on one line, without comment lines. No line break is left that could begin another service. */
+/**
+ * Joins the declared fields of a service into one line and drops comment lines. No line break remains that could start
+ * another service.
+ */
 export function joinFields(fields: string): string {
   return fields
     .split("\n")
@@ -22,7 +31,7 @@ export function joinFields(fields: string): string {
     .replace(/\s+/g, " ");
 }
 
-/** The parameters that a service sets for itself, by `-o name=value` or `-o { name = value }`. */
+/** Returns the parameters that a service overrides with `-o name=value` or `-o { name = value }`. */
 export function overridesOf(line: string): ReadonlyMap<string, string> {
   const options = line.matchAll(
     /\s-o\s*(?:\{\s*([^\s=]+)\s*=\s*(.*?)\s*\}(?=\s+-|\s*$)|([^\s={]+)=(\S*))/g,
@@ -35,17 +44,17 @@ export function overridesOf(line: string): ReadonlyMap<string, string> {
   );
 }
 
-/** The services of a master.cf by "service/type". */
+/** Parses a master.cf into the fields of each service, keyed by "service/type". */
 export function masterServices(text: string): ReadonlyMap<string, string> {
   return new Map(
     logicalLines(text).flatMap(({ words }) => {
-      const key = words === "" ? undefined : keyOf(words);
-      return key === undefined ? [] : [[key, fieldsOf(words)] as const];
+      const key = words === "" ? undefined : serviceKey(words);
+      return key === undefined ? [] : [[key, serviceFields(words)] as const];
     }),
   );
 }
 
-/** Sets and takes out services of a master.cf. Whatever else stands there stays, letter by letter. */
+/** Sets and removes services in the text of a master.cf. All other text is preserved exactly. */
 export function editMaster(original: string, changes: MasterChanges): string {
   if (Object.keys(changes).length === 0) return original;
   const text = withoutFatalMark(original);
@@ -58,23 +67,23 @@ export function editMaster(original: string, changes: MasterChanges): string {
     ),
   );
   if (differing.size === 0) return text;
-  const left = new Map(differing);
+  const unwritten = new Map(differing);
   const lines = logicalLines(ended(text)).map(({ text: line, words }) => {
-    const key = words === "" ? undefined : keyOf(words);
+    const key = words === "" ? undefined : serviceKey(words);
     if (key === undefined || !differing.has(key)) return line;
-    const fields = left.get(key);
-    left.delete(key);
-    // One that stands twice is written once.
-    return typeof fields === "string" ? service(key, fields) : "";
+    const fields = unwritten.get(key);
+    unwritten.delete(key);
+    // If a changed service is defined twice, only its first definition is rewritten and the others are dropped.
+    return typeof fields === "string" ? formatService(key, fields) : "";
   });
-  const added = [...left].flatMap(([key, fields]) =>
-    fields === null ? [] : [service(key, fields)],
+  const added = [...unwritten].flatMap(([key, fields]) =>
+    fields === null ? [] : [formatService(key, fields)],
   );
   return [...lines, ...added].join("");
 }
 
-/** Each "-o" on a line of its own, as Debian's file has them. */
-function service(key: string, fields: string): string {
+/** Formats a master.cf entry with each "-o" option on its own line, as in Debian's file. */
+function formatService(key: string, fields: string): string {
   const [name = "", type = ""] = key.split("/");
   const text = joinFields(fields).replace(/ -o /g, "\n  -o ");
   return `${name} ${type} ${text}\n`;

@@ -1,42 +1,53 @@
-/** What lies in the mail queue of one Postfix, running or not: the command that counts it, and how to read and tell it. */
+/**
+ * Counts the messages in the queue of a running or stopped Postfix: the command, the parser of its output, and
+ * formatting.
+ */
 import { drainUnit } from "./drain";
 import { instanceFunctions, noNetworks, servicesOf } from "./instance";
 
-/** One node's queue, in messages. What Postfix calls maildrop (handed in by sendmail, not yet picked up) is `incoming`. */
+/** The message counts of one node's mail queue. `incoming` includes Postfix's maildrop queue. */
 export interface Queue {
-  /** Being delivered now; of a Postfix that was stopped, what it was delivering. */
+  /** Messages that are being delivered, or were being delivered when Postfix stopped. */
   readonly active: number;
-  /** Waiting for another attempt. */
+  /** Messages that wait for another delivery attempt. */
   readonly deferred: number;
-  /** Put on hold by a person or a filter: no attempt is made until "postsuper -H". */
+  /**
+   * Messages that an operator or a filter has put on hold. Delivery is not attempted until "postsuper -H" releases
+   * them.
+   */
   readonly hold: number;
-  /** Arriving, or handed in and not yet picked up. */
+  /** Messages that are arriving, or were submitted with sendmail and have not been picked up yet. */
   readonly incoming: number;
-  /** How long ago the oldest of them arrived, in seconds; 0 where there are none. */
+  /** The age of the oldest message, or 0 if the queue is empty. */
   readonly oldestSeconds: number;
 }
 
-/** A queue, and whether the Postfix that owns it runs. */
+/** The message counts of a queue, with the state of the Postfix instance that owns it. */
 export interface QueueLook extends Queue {
+  /** Whether the instance is running. A drain counts as running. */
   readonly runs: boolean;
-  /** Of that Postfix's configuration. */
+  /** The instance's configuration directory. */
   readonly folder: string;
 }
 
 /**
- * Counts a queue. There is one file a message, in the folder that says how it stands; "deferred" is hashed into folders. A
- * message's age is that of its file's birth: the time of a deferred one's file is that of the next attempt (qmgr(8)). Where
- * the file system keeps no birth, the message's own record of its arrival says it to root (T, the first one with a time), and
- * to others the file's last change, which may be the last attempt.
+ * Returns the command that counts the messages in an instance's queue. Each message is one file in the directory of its
+ * state, such as "deferred", which has hashed subdirectories.
  *
- * The folders are root's and Postfix's to read: another user's look goes by sudo, as one command that a rule can name.
+ * A message's age comes from its file's birth time, because the modification time of a deferred message is that of its
+ * next attempt (qmgr(8)). If the file system records no birth time, root reads the arrival time from the queue file
+ * (the first T record with a time). Other users get the file's change time, which may be that of the last attempt.
  *
- * @param instance as `instanceOf` gives it
+ * Only root and Postfix may read the queue. Other users run `find` through sudo, as one command that a sudoers rule can
+ * name.
+ *
+ * @param instance The instance name, as `postfixInstanceOfUnit` returns it.
  */
 export function queueCommand(instance: string, maySudo = true): string[] {
-  const count = [
+  const awkProgram = [
     `/Permission denied/ { print "denied " $0; next }`,
-    // sudo has warnings too, and runs the command all the same: its last word is why only where nothing was looked at.
+    // sudo may print a warning and still run the command. Its last message counts as a denial only if the command
+    // failed and listed no file.
     `/^ended [0-9]+$/ { if ($2 != 0 && !seen && said) print "denied " said; next }`,
     `$NF !~ /^-?[0-9]+(\\.[0-9]+)?$/ { if (!/^find: /) said = $0; next }`,
     `{ seen = 1; split($1, path, "/"); folder = path[1] }`,
@@ -44,7 +55,7 @@ export function queueCommand(instance: string, maySudo = true): string[] {
     `{ n[folder]++; time = $2 + 0 > 0 ? $2 : $3; if ($2 + 0 <= 0) lost = 1; if (!old || time < old) old = time }`,
     `END { for (one in n) print one, n[one]; if (old) print "oldest", old; if (lost) print "births lost" }`,
   ].join("\n");
-  // While a drain delivers, Postfix runs by its unit.
+  // During a drain, Postfix runs in the drain's unit.
   const services = [...servicesOf(instance), `${drainUnit(instance)}.service`];
   const script = `export PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
 ${instanceFunctions}
@@ -60,7 +71,7 @@ else
   sudo="${maySudo ? "sudo -n " : ""}"
   for one in ${services.join(" ")}; do isActive $one && echo running 1; done
 fi
-counts=$({ \${sudo}find "$queue" -type f -printf '%P %B@ %C@\\n'; echo "ended $?"; } 2>&1 | awk '${count}')
+counts=$({ \${sudo}find "$queue" -type f -printf '%P %B@ %C@\\n'; echo "ended $?"; } 2>&1 | awk '${awkProgram}')
 echo "$counts"
 case "$sudo$counts" in "sudo"*) ;; *"births lost"*)
   echo arrived $(find incoming maildrop active deferred hold -type f -exec \\
@@ -71,7 +82,10 @@ echo end
   return ["/bin/sh", "-c", script];
 }
 
-/** A folder that `queueCommand` names: of the configuration ("folder") or of the queue. */
+/**
+ * Extracts the configuration directory ("folder") or the queue directory ("queue") from the output of
+ * `countQueueCommand`.
+ */
 export function placeIn(
   text: string,
   which: "folder" | "queue",
@@ -79,12 +93,16 @@ export function placeIn(
   return new RegExp(`^${which} (/.*)$`, "m").exec(text)?.[1];
 }
 
-/** Why `queueCommand` was not allowed to look, in the words of the node; undefined where it was. */
+/** Returns the node's error message if `countQueueCommand` was denied access to the queue, otherwise undefined. */
 export function deniedIn(text: string): string | undefined {
   return /^denied (.*)$/m.exec(text)?.[1];
 }
 
-/** Reads what `queueCommand` prints. @throws Error where it is not that, or not all of it. */
+/**
+ * Parses the output of `countQueueCommand`.
+ *
+ * @throws Error if the output is malformed or incomplete.
+ */
 export function parseQueue(text: string): QueueLook {
   const lines = text.trim().split("\n");
   const folder = placeIn(text, "folder");
@@ -115,18 +133,18 @@ export function parseQueue(text: string): QueueLook {
   };
 }
 
-/** How many messages lie in a queue. */
+/** Returns the total number of messages in a queue. */
 export function sizeOf(queue: Queue): number {
   return queue.active + queue.deferred + queue.hold + queue.incoming;
 }
 
-/** The queue alone, as an output of a stack. */
-export function withoutState(look: QueueLook): Queue {
-  const { active, deferred, hold, incoming, oldestSeconds } = look;
+/** Returns only the message counts and the age, as they appear in a stack's outputs. */
+export function withoutState(status: QueueLook): Queue {
+  const { active, deferred, hold, incoming, oldestSeconds } = status;
   return { active, deferred, hold, incoming, oldestSeconds };
 }
 
-/** "4 messages (3 deferred, 1 on hold), the oldest 2 h old". */
+/** Formats a queue, for example as "4 messages (3 deferred, 1 on hold), the oldest 2 h old". */
 export function describeQueue(queue: Queue): string {
   const size = sizeOf(queue);
   const parts = [
@@ -137,11 +155,11 @@ export function describeQueue(queue: Queue): string {
   ]
     .filter(([count]) => count !== 0)
     .map((pair) => pair.join(" "));
-  const age = size > 1 ? "the oldest " : "";
-  return `${size} message${size === 1 ? "" : "s"} (${parts.join(", ")}), ${age}${describeAge(queue.oldestSeconds)} old`;
+  const agePrefix = size > 1 ? "the oldest " : "";
+  return `${size} message${size === 1 ? "" : "s"} (${parts.join(", ")}), ${agePrefix}${describeAge(queue.oldestSeconds)} old`;
 }
 
-/** "45 s", "12 min", "5 h", "3 days". */
+/** Formats an age, for example as "45 s", "12 min", "5 h" or "3 days". */
 export function describeAge(seconds: number): string {
   if (seconds < 120) return `${seconds} s`;
   if (seconds < 7200) return `${Math.floor(seconds / 60)} min`;

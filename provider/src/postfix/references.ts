@@ -1,26 +1,28 @@
-/** References to parameters in the values that a program declares. */
+/** Expands references to Postfix parameters, such as `$myhostname`, in the values that a program declares. */
 
-const reference = /\$(?:(\w+)|\{(\w+)\}|\((\w+)\)|(\$))?/g;
+const referencePattern = /\$(?:(\w+)|\{(\w+)\}|\((\w+)\)|(\$))?/g;
 
 /**
- * Replaces `$name`, `${name}` and `$(name)` by their values, recursively. Undefined if only a node's postconf can tell the result:
- * a parameter is not among the values or refers to itself, or the text has a condition such as `${name?value}`.
+ * Replaces `$name`, `${name}` and `$(name)` with their values, recursively. Returns undefined if only postconf on a
+ * node can compute the result: a parameter is missing from `values` or refers to itself, or the text has a condition
+ * such as `${name?value}`.
  *
- * @param path the parameters that are being expanded
+ * @param expanding The parameters that are being expanded, to detect cycles.
  */
 export function expandReferences(
   text: string,
   values: ReadonlyMap<string, string>,
-  path: readonly string[] = [],
+  expanding: readonly string[] = [],
 ): string | undefined {
   let result = "";
   let end = 0;
-  for (const match of text.matchAll(reference)) {
+  for (const match of text.matchAll(referencePattern)) {
     const [whole, bare, braced, bracketed, dollar] = match;
     const name = bare ?? braced ?? bracketed ?? "";
-    const value = path.includes(name) ? undefined : values.get(name);
+    const value = expanding.includes(name) ? undefined : values.get(name);
     const expanded =
-      dollar ?? (value && expandReferences(value, values, [...path, name]));
+      dollar ??
+      (value && expandReferences(value, values, [...expanding, name]));
     if (expanded === undefined) return undefined;
     result += text.slice(end, match.index) + expanded;
     end = match.index + whole.length;
@@ -29,11 +31,11 @@ export function expandReferences(
 }
 
 /**
- * The arguments that make postconf print a text with its references expanded. postconf only expands the values of parameters that
- * it knows, so the text is given as the value of one that has nothing to do with addresses of the node.
+ * Returns the arguments that make postconf print `text` with its references expanded. postconf only expands the values
+ * of known parameters, so the text is passed as the value of a parameter that is unrelated to the node's addresses.
  */
 export function expansionArguments(text: string): string[] {
-  return ["-o", `${carrier}=${text}`, "-h", "-x", carrier];
+  return ["-o", `${carrierParameter}=${text}`, "-h", "-x", carrierParameter];
 }
 
-const carrier = "always_bcc";
+const carrierParameter = "always_bcc";

@@ -1,4 +1,4 @@
-/** The Postfix services of a CIB that run with an address. */
+/** Finds the Postfix services in a CIB that run together with a floating IP address. */
 import { heldAddress } from "../model/addresses";
 import type { Cib, Primitive } from "../model/cib";
 import { standbyOf } from "../model/hotStandby";
@@ -7,25 +7,30 @@ import { instanceOf, usualInstance } from "./instance";
 export interface PostfixStack {
   readonly service: Primitive;
   readonly instance: string;
-  /** Those of its group, or in hot standby those that follow its clone. Never empty. */
+  /** The address resources in the service's group or, in hot standby, those that follow its clone. Never empty. */
   readonly addresses: readonly Primitive[];
 }
 
+/** Returns each Postfix primitive that has at least one address resource, with its instance and its addresses. */
 export function postfixStacksIn(cib: Cib): PostfixStack[] {
   return [...cib.primitives.values()].flatMap((service) => {
     const instance = instanceRunBy(service);
     if (instance === undefined) return [];
-    const neighbours = new Set([
+    const relatedIds = new Set([
       ...(cib.groups.get(service.group ?? "")?.members ?? []),
       ...(standbyOf(cib, service.id)?.addresses ?? []),
     ]);
-    const addresses = [...neighbours]
+    const addresses = [...relatedIds]
       .flatMap((id) => cib.primitives.get(id) ?? [])
-      .filter((one) => heldAddress(one) !== undefined);
+      .filter((primitive) => heldAddress(primitive) !== undefined);
     return addresses.length > 0 ? [{ service, instance, addresses }] : [];
   });
 }
 
+/**
+ * Returns the Postfix instance that a primitive runs, or undefined if it runs none. The OCF agent is recognized for the
+ * default instance only.
+ */
 function instanceRunBy({ agent, options }: Primitive): string | undefined {
   if (agent === "ocf:heartbeat:postfix")
     return (options.config_dir ?? "/etc/postfix") === "/etc/postfix"

@@ -1,39 +1,42 @@
+/** Compares the Postfix configurations of the nodes and describes their differences. */
 import { X509Certificate } from "node:crypto";
 import { shipped } from "../common/nodeScripts";
 import { findFolder } from "./instance";
 import { differingNames, type MainChanges } from "./mainCf";
 
-/** What one node's Postfix works with. */
+/** The Postfix version, settings and referenced files of one node, as setup.py prints them. */
 export interface Setup {
   readonly version: string;
-  /** The names of the node itself: values that differ in these alone are the same. */
+  /** The node's own host names. Values that differ between nodes only in these names count as equal. */
   readonly names: readonly string[];
   /** The parameters that main.cf sets, as `postconf -n` prints them. */
   readonly main: Readonly<Record<string, string>>;
-  /** The services, as `postconf -M` prints them, by name and type. */
+  /** The services as `postconf -M` prints them, keyed by "service/type". */
   readonly master: Readonly<Record<string, string>>;
-  /** The files that main.cf names (maps by their sources), by path; null where one is missing or cannot be read. */
+  /**
+   * The files that main.cf names, by path. A map is represented by its source file. Null means missing or unreadable.
+   */
   readonly files: Readonly<Record<string, SetupFile | null>>;
 }
 
 export interface SetupFile {
   readonly sha256: string;
-  /** The certificates in it, in PEM. */
+  /** The certificates that the file contains, in PEM format. */
   readonly certificates: readonly string[];
 }
 
 /**
- * Prints a node's `Setup` as JSON. It reads what the login user may read, and prints no content: of a file its hash, and the
- * certificates in it, which are public.
+ * Returns the source of the Python script that prints a node's `PostfixSetup` as JSON. The script reads only what the
+ * login user may read. Of each file it prints only the hash and any certificates, which are public.
  */
 export const pythonSetup = (instance: string): string =>
   `find = ${JSON.stringify(findFolder(instance))}\n${shipped(__dirname, "setup.py")}`;
 
-/** By node: the parameters that a program declares with `perNode`, with the values for that node. */
+/** The values of the parameters that the program declares with `perNode`, keyed by node name. */
 export type PerNodeValues = ReadonlyMap<string, MainChanges>;
 
-/** The parameters that are declared for each of the nodes, and have their declared values on all of them. */
-function asDeclared(
+/** Returns the `perNode` parameters that are declared for every node and have their declared value on every node. */
+function findIntendedDifferences(
   setups: ReadonlyMap<string, Setup>,
   perNode: PerNodeValues,
 ): string[] {
@@ -48,44 +51,45 @@ function asDeclared(
 }
 
 /**
- * What differs between the nodes, a line each: by parameter, service and file, with the nodes of each value.
+ * Returns one line for each version, parameter, service or file that differs between the nodes. A line lists each value
+ * with the nodes that have it.
  *
- * @param setups by node
- * @param perNode differences that are intended, and are left out
+ * @param setups The setup of each node, keyed by node name.
+ * @param perNode The declared per-node values. Differences that match them are intended, and are not reported.
  */
 export function differences(
   setups: ReadonlyMap<string, Setup>,
   perNode: PerNodeValues = new Map(),
 ): string[] {
   const allNodes = [...setups.keys()].sort();
-  const intended = asDeclared(setups, perNode);
+  const intended = findIntendedDifferences(setups, perNode);
   const compare = (
-    what: (key: string) => string,
-    part: (setup: Setup) => Readonly<Record<string, string>>,
-    shown: (key: string, value: string) => string,
+    formatKey: (key: string) => string,
+    valuesOf: (setup: Setup) => Readonly<Record<string, string>>,
+    formatValue: (key: string, value: string) => string,
     nodesFor: (key: string) => string[] = () => allNodes,
   ): string[] => {
     const keys = new Set(
-      allNodes.flatMap((node) => Object.keys(part(setups.get(node)!))),
+      allNodes.flatMap((node) => Object.keys(valuesOf(setups.get(node)!))),
     );
     return [...keys].sort().flatMap((key) => {
       const nodes = nodesFor(key);
-      // A node may be called "mail", and that is in many values.
+      // Compare the raw values before masking host names: a node may be called "mail", which occurs in many values.
       const isSame =
-        new Set(nodes.map((node) => part(setups.get(node)!)[key])).size < 2;
+        new Set(nodes.map((node) => valuesOf(setups.get(node)!)[key])).size < 2;
       if (isSame) return [];
-      const byValue = new Map<string | undefined, string[]>();
+      const nodesByValue = new Map<string | undefined, string[]>();
       for (const node of nodes) {
         const setup = setups.get(node)!;
-        const value = withoutNames(part(setup)[key], setup.names);
-        byValue.set(value, [...(byValue.get(value) ?? []), node]);
+        const value = maskHostNames(valuesOf(setup)[key], setup.names);
+        nodesByValue.set(value, [...(nodesByValue.get(value) ?? []), node]);
       }
-      if (byValue.size < 2) return [];
-      const values = [...byValue.values()].map((on) => {
-        const value = part(setups.get(on[0]!)!)[key];
-        return `${value === undefined ? "nothing" : shown(key, value)} on ${on.join(", ")}`;
+      if (nodesByValue.size < 2) return [];
+      const values = [...nodesByValue.values()].map((nodesWithValue) => {
+        const value = valuesOf(setups.get(nodesWithValue[0]!)!)[key];
+        return `${value === undefined ? "nothing" : formatValue(key, value)} on ${nodesWithValue.join(", ")}`;
       });
-      return [`${what(key)}: ${values.join("; ")}`];
+      return [`${formatKey(key)}: ${values.join("; ")}`];
     });
   };
   return [
@@ -97,13 +101,13 @@ export function differences(
     ...compare(
       (name) => `main.cf, ${name}`,
       ({ main }) => main,
-      (_, value) => (maySay(value) ? `"${value}"` : "another value"),
+      (_, value) => (isSafeToPrint(value) ? `"${value}"` : "another value"),
       (name) => (intended.includes(name) ? [] : allNodes),
     ),
     ...compare(
       (name) => `master.cf, ${name}`,
       ({ master }) => master,
-      (_, value) => (maySay(value) ? `"${value}"` : "another value"),
+      (_, value) => (isSafeToPrint(value) ? `"${value}"` : "another value"),
     ),
     ...compare(
       (path) => path,
@@ -113,8 +117,9 @@ export function differences(
             file ? [[path, JSON.stringify(file)] as const] : [],
           ),
         ),
-      (_, text) => fileInWords(JSON.parse(text) as SetupFile),
-      // A value for each node may name a file for each node. If another parameter does that, it is reported itself.
+      (_, text) => describeFile(JSON.parse(text) as SetupFile),
+      // A per-node parameter may name a different file on each node, so compare a file only among the nodes that name
+      // it. If any other parameter names different files, that parameter is reported as a difference.
       (path) =>
         allNodes.filter(
           (node) => intended.length === 0 || path in setups.get(node)!.files,
@@ -123,23 +128,28 @@ export function differences(
   ];
 }
 
-/** A table that is written into main.cf itself may hold a password. */
-function maySay(value: string): boolean {
+/** Whether a value may appear in a message. A `static:` or `inline:` table in the value may contain a password. */
+function isSafeToPrint(value: string): boolean {
   return !/\b(static|inline):/.test(value);
 }
 
-function withoutNames(
+/**
+ * Replaces a node's own host names in a value with a placeholder, so that the values of different nodes can be
+ * compared.
+ */
+function maskHostNames(
   value: string | undefined,
   names: readonly string[],
 ): string | undefined {
   if (value === undefined) return undefined;
   return [...names]
-    .sort((one, other) => other.length - one.length)
+    .sort((a, b) => b.length - a.length)
     .filter((name) => name !== "" && name !== "localhost")
     .reduce((text, name) => text.replaceAll(name, "\0"), value);
 }
 
-function fileInWords({ sha256, certificates }: SetupFile): string {
+/** Describes a file by its first certificate, or by its hash if it has no readable certificate. */
+function describeFile({ sha256, certificates }: SetupFile): string {
   const [first] = certificates;
   if (first === undefined) return `content ${sha256.slice(0, 12)}`;
   try {

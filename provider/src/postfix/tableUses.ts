@@ -1,19 +1,20 @@
+/** Finds the lookup tables and other files that main.cf and master.cf refer to. */
 import { posix } from "node:path";
 import { mainValues } from "./mainCf";
 import { masterServices } from "./masterCf";
 
-/** A place where main.cf or master.cf names a file. */
+/** A reference to a file in main.cf or master.cf. */
 export interface TableUse {
   readonly parameter: string;
-  /** The type before the path; undefined for a plain file, such as a list of domains. */
+  /** The table type before the path. Undefined for a plain file, such as a list of domains. */
   readonly type: string | undefined;
   readonly path: string;
 }
 
 /**
- * The files that the parameters of main.cf and the `-o` options of master.cf name, with variables expanded.
+ * Returns the files that the parameters of main.cf and the `-o` options of master.cf name, after expanding variables.
  *
- * @param defaults the values of variables that main.cf need not set, such as `config_directory`
+ * @param defaults The values of variables that main.cf need not set, such as `config_directory`.
  */
 export function tableUses(
   main: string,
@@ -21,25 +22,28 @@ export function tableUses(
   defaults: Readonly<Record<string, string>>,
 ): TableUse[] {
   const values = new Map([...Object.entries(defaults), ...mainValues(main)]);
-  const options = [...masterServices(master).values()].flatMap(optionsIn);
+  const options = [...masterServices(master).values()].flatMap(parseOptions);
   return [...values, ...options].flatMap(([parameter, value]) =>
-    [...expand(value, values, [parameter]).matchAll(typeAndPath)].map(
-      ([, type, path = ""]) => ({
-        parameter,
-        type,
-        path: posix.normalize(path),
-      }),
-    ),
+    [
+      ...expandVariables(value, values, [parameter]).matchAll(
+        typeAndPathPattern,
+      ),
+    ].map(([, type, path = ""]) => ({
+      parameter,
+      type,
+      path: posix.normalize(path),
+    })),
   );
 }
 
-const typeAndPath = /(?<=^|[\s,{!?:])(?:([a-z][a-z0-9]*):)?(\/[^\s,{}]+)/g;
+const typeAndPathPattern =
+  /(?<=^|[\s,{!?:])(?:([a-z][a-z0-9]*):)?(\/[^\s,{}]+)/g;
 
-/** The names and values of `-o name=value` and `-o { name = value }`. */
-function optionsIn(fields: string): [string, string][] {
-  const option =
+/** Returns the name and value of each `-o name=value` and `-o { name = value }` option of a service. */
+function parseOptions(fields: string): [string, string][] {
+  const optionPattern =
     /(?:^|\s)-o\s*(?:\{\s*([^\s=]+)\s*=(.*?)\}(?=\s+-|\s*$)|([^\s=]+)=(\S*))/g;
-  return [...fields.matchAll(option)].map(
+  return [...fields.matchAll(optionPattern)].map(
     ([, longName, longValue, name = "", value = ""]) => [
       longName ?? name,
       longValue ?? value,
@@ -47,8 +51,11 @@ function optionsIn(fields: string): [string, string][] {
   );
 }
 
-/** Replaces `$name`, `${name}` and `$(name)`. A variable that is unknown, or refers to itself, stays as it is. */
-function expand(
+/**
+ * Replaces `$name`, `${name}` and `$(name)` with their values. A variable that is unknown or refers to itself is left
+ * unchanged.
+ */
+function expandVariables(
   text: string,
   values: ReadonlyMap<string, string>,
   expanding: readonly string[],
@@ -58,6 +65,6 @@ function expand(
     const value = values.get(name);
     return value === undefined || expanding.includes(name)
       ? variable
-      : expand(value, values, [...expanding, name]);
+      : expandVariables(value, values, [...expanding, name]);
   });
 }

@@ -4,7 +4,7 @@ import { agentProvider } from "../../model/healthCheck";
 import { runPython } from "../../common/python";
 import { shipped } from "../../common/nodeScripts";
 
-const libraries = `/usr/lib/ocf/lib/${agentProvider}`;
+const libraryRoot = `/usr/lib/ocf/lib/${agentProvider}`;
 const modules = ["__main__.py", "cluster.py", "probe.py"];
 
 export interface AgentFiles {
@@ -12,35 +12,39 @@ export interface AgentFiles {
   readonly files: Record<string, { content: string; mode: string }>;
 }
 
-/** Each check has its own copy, so that stacks can be upgraded and destroyed independently. */
-export function agentFiles(check: string): AgentFiles {
-  const agent = `/usr/lib/ocf/resource.d/${agentProvider}/${check}`;
-  const library = `${libraries}/${check}`;
+/**
+ * Returns the directories and files of the resource agent for the health check with the id `checkId`. Each health check
+ * has its own copy, so that stacks can be upgraded and destroyed independently.
+ */
+export function agentFiles(checkId: string): AgentFiles {
+  const agentPath = `/usr/lib/ocf/resource.d/${agentProvider}/${checkId}`;
+  const libraryFolder = `${libraryRoot}/${checkId}`;
   const launcher = [
     "#!/bin/sh",
     "# The agent is named after its check. -B keeps Python from writing byte code into the folder.",
     'check="${0##*/}"',
-    `exec ${runPython} -B "${libraries}/$check" "$check" "$@"\n`,
+    `exec ${runPython} -B "${libraryRoot}/$check" "$check" "$@"\n`,
   ].join("\n");
   return {
-    folders: [posix.dirname(agent), libraries, library],
+    folders: [posix.dirname(agentPath), libraryRoot, libraryFolder],
     files: {
       ...Object.fromEntries(
         modules.map((name) => [
-          `${library}/${name}`,
+          `${libraryFolder}/${name}`,
           { content: shipped(__dirname, name), mode: "0644" },
         ]),
       ),
-      [agent]: { content: launcher, mode: "0755" },
+      [agentPath]: { content: launcher, mode: "0755" },
     },
   };
 }
 
 /**
- * The command that has Pacemaker probe the check again on a node that has just got the agent. If the node joined the cluster
- * without it, Pacemaker has recorded it as not installed there. The command does nothing before the check exists.
+ * Returns the command that makes Pacemaker probe the health check again on a node that has just received the agent. If
+ * the node joined the cluster without the agent, Pacemaker has recorded it as not installed. The command does nothing
+ * if the health check resource does not exist yet.
  */
-export function probeAgain(check: string): string[] {
+export function probeAgain(checkId: string): string[] {
   const script = `node=$(crm_node --name) && crm_resource --refresh --resource "$1" --node "$node"; exit 0`;
-  return ["/bin/sh", "-c", script, "the probe of the health check", check];
+  return ["/bin/sh", "-c", script, "the probe of the health check", checkId];
 }

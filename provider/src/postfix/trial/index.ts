@@ -1,24 +1,33 @@
+/** Defines the trial that tests a new Postfix configuration with SMTP sessions, before and after it goes live. */
 import type { Finding, Trial } from "../../cluster/files/trial";
 import type { Tell } from "../../common/reporter";
 import { pythonCommand } from "../../common/python";
 import { shipped } from "../../common/nodeScripts";
 
-/** Makes modules of the sources in its first argument, and calls `main` of the last one. Nothing is installed. */
+/**
+ * A Python program that loads the sources in its first argument as modules, and calls `main` of the last one. Nothing
+ * is installed on the node.
+ */
 const loader = `import json, sys, types
 for name, source in json.loads(sys.argv.pop(1)):
     module = sys.modules[name] = types.ModuleType(name)
     exec(compile(source, name + ".py", "exec"), vars(module))
 module.main()`;
 
-/** @param modules each after those that it imports */
-function program(...modules: readonly string[]): string[] {
+/**
+ * Returns the command that runs the trial's shared Python modules and the given ones on a node.
+ *
+ * @param modules The module names in dependency order. The last module has the `main` function.
+ */
+function trialCommand(...modules: readonly string[]): string[] {
   const sources = ["findings", "configuration", "session", ...modules].map(
     (name) => [name, shipped(__dirname, `${name}.py`)],
   );
   return pythonCommand("-c", loader, JSON.stringify(sources));
 }
 
-const servers: Readonly<Record<string, string>> = {
+/** The wording for each external server that Postfix may depend on, keyed by the `kind` of the finding. */
+const serverDescriptions: Readonly<Record<string, string>> = {
   milter: "a milter",
   sasl: "the SASL server",
   policy: "a policy server",
@@ -26,7 +35,7 @@ const servers: Readonly<Record<string, string>> = {
   database: "a database",
 };
 
-function describe({ kind, subject }: Finding): string {
+function describeFinding({ kind, subject }: Finding): string {
   switch (kind) {
     case "fails":
       return `${subject} fails in a trial of the new configuration`;
@@ -41,41 +50,44 @@ function describe({ kind, subject }: Finding): string {
     case "incomplete":
       return "the trial of the new configuration could not be completed";
     default:
-      return `Postfix needs ${servers[kind] ?? kind} that does not answer, and may refuse mail until it does`;
+      return `Postfix needs ${serverDescriptions[kind] ?? kind} that does not answer, and may refuse mail until it does`;
   }
 }
 
 export interface TrialOptions {
   /** The folder of the instance's configuration. */
   readonly folder: string;
-  /** All files that the configuration may declare or build. */
+  /** The paths of all files that the configuration may write or build. */
   readonly paths: readonly string[];
-  /** The files that other resources of the program bring to the nodes. */
+  /** The paths of the files that other resources of the program install on the nodes. */
   readonly pathsOfOthers: readonly string[];
   readonly warn: Tell;
 }
 
-/** Holds an SMTP dialogue with each service: of a throw-away Postfix on the private copy, and of the running one. */
+/**
+ * Returns the trial of a Postfix configuration. It holds an SMTP dialogue with each service, first of a temporary
+ * Postfix that runs on the staged copy of the files, and then of the live Postfix.
+ */
 export function postfixTrial({
   folder,
   paths,
   pathsOfOthers,
   warn,
 }: TrialOptions): Trial {
-  const namesFileOfOthers = ({ lines }: Finding): boolean =>
+  const mentionsFileOfOtherResource = ({ lines }: Finding): boolean =>
     lines.some((line) => pathsOfOthers.some((path) => line.includes(path)));
   return {
     staged: [
-      ...program("sandbox", "throwaway", "dependencies", "staged"),
+      ...trialCommand("sandbox", "throwaway", "dependencies", "staged"),
       ...[folder, `{${folder}}`, ...paths],
     ],
-    live: [...program("live"), folder],
+    live: [...trialCommand("live"), folder],
     refusing: ["fails", "worse"],
     inPreview: (finding) =>
-      finding.kind === "fails" && namesFileOfOthers(finding)
+      finding.kind === "fails" && mentionsFileOfOtherResource(finding)
         ? { ...finding, kind: "awaited" }
         : finding,
-    describe,
+    describe: describeFinding,
     howToSkip: `If the configuration is right as it is, set "trial" to false.`,
     warn,
   };
