@@ -1,23 +1,28 @@
-/** A client that connects to an address all the time, holds one session open, and may send mail. */
+/**
+ * The drill's client. It connects to an address repeatedly, keeps an SMTP session open, and optionally sends test
+ * messages.
+ */
 import { connect, type Socket } from "node:net";
 import type { Probe } from "./outage";
 
+/** The time between two connection attempts. */
+const probeIntervalMs = 20;
 /**
- * How often it connects, and how long an attempt may take, in milliseconds. The kernel accepts connections for a hung service, which
- * never answers them, so the ratio of the two is the number of attempts that can be open at once.
+ * How long an attempt may take, and how long a held session may be silent. The kernel accepts connections for a hung
+ * service, so up to `replyTimeoutMs / probeIntervalMs` attempts can be open at once.
  */
-const every = 20;
-const patience = 2000;
+const replyTimeoutMs = 2000;
 
 /**
- * How long a session lasts that is held, in milliseconds. Where Postfix's master is killed, the smtpd of a session goes on with it,
- * and systemd takes the service for active as long: a session without an end would put off what is measured.
+ * How long each held session lasts before a new one replaces it. If Postfix's master is killed, the session's smtpd
+ * keeps running, and systemd reports the service as active until it exits. An endless session would delay the measured
+ * failover.
  */
-const sessionMs = 3000;
+const heldSessionMs = 3000;
 
 export interface SentMail {
   readonly messageId: string;
-  /** The name of the message in the server's queue, where it was accepted. */
+  /** The id of the message in the server's queue, if it was accepted. */
   readonly queueId?: string;
   readonly outcome: "accepted" | "refused" | "unanswered";
 }
@@ -25,13 +30,13 @@ export interface SentMail {
 export interface ClientOptions {
   readonly ip: string;
   readonly port: number;
-  /** Whether a greeting is waited for; else a connection is enough. */
+  /** Whether an attempt succeeds only on an SMTP greeting. If false, a TCP connection is enough. */
   readonly greets: boolean;
   readonly mail?: {
     readonly to: string;
     readonly from: string;
     readonly count: number;
-    /** Between two messages, in milliseconds. */
+    /** The pause between two messages, in milliseconds. */
     readonly every: number;
   };
 }
@@ -39,19 +44,23 @@ export interface ClientOptions {
 export interface Client {
   readonly probes: readonly Probe[];
   readonly mails: readonly SentMail[];
+  /** Returns how many held sessions were broken off or went silent. */
   resets(): number;
-  /** How often it was served since a moment, in milliseconds since the epoch. */
+  /** Returns how many attempts succeeded that began at or after `since`, in milliseconds since the epoch. */
   served(since: number): number;
   stop(): Promise<void>;
 }
 
-export function startClient(options: ClientOptions, run: string): Client {
+/**
+ * Starts the client, which runs until `stop` is called. `drillId` makes the Message-IDs of the test messages unique.
+ */
+export function startClient(options: ClientOptions, drillId: string): Client {
   const probes: Probe[] = [];
   const mails: SentMail[] = [];
   let resets = 0;
-  let ended = false;
+  let isStopped = false;
   const sockets = new Set<Socket>();
-  const open = (): Socket => {
+  const openSocket = (): Socket => {
     const socket = connect(options.port, options.ip);
     sockets.add(socket);
     socket.setEncoding("utf8");
@@ -61,65 +70,67 @@ export function startClient(options: ClientOptions, run: string): Client {
   };
   const probe = (): void => {
     const began = Date.now();
-    const socket = open();
-    let isOver = false;
-    const end = (ok: boolean): void => {
-      if (isOver) return;
-      isOver = true;
+    const socket = openSocket();
+    let isRecorded = false;
+    const recordResult = (ok: boolean): void => {
+      if (isRecorded) return;
+      isRecorded = true;
       probes.push({ began, ended: Date.now(), ok });
       if (ok) socket.end(options.greets ? "QUIT\r\n" : "");
     };
-    // This also closes a connection whose service has hung after its greeting.
-    const deadline = setTimeout(() => socket.destroy(), patience);
+    // The timeout also closes a connection whose service hangs after its greeting.
+    const deadline = setTimeout(() => socket.destroy(), replyTimeoutMs);
     if (options.greets)
       socket.on("data", (text: string) => {
-        if (text.startsWith("220")) end(true);
+        if (text.startsWith("220")) recordResult(true);
       });
-    else socket.on("connect", () => end(true));
+    else socket.on("connect", () => recordResult(true));
     socket.on("close", () => {
       clearTimeout(deadline);
-      end(false);
+      recordResult(false);
     });
   };
-  const hold = (): void => {
-    if (ended) return;
-    const socket = open();
-    let isThere = false;
-    let isLeaving = false;
-    let isFollowed = false;
-    let leave = setTimeout(() => {
-      // The next one is there before this one goes.
-      isFollowed = true;
-      hold();
-      leave = setTimeout(() => {
-        isLeaving = true;
+  // Keeps one SMTP session open with NOOP commands, and counts a reset if the server drops it or stops replying.
+  const holdSession = (): void => {
+    if (isStopped) return;
+    const socket = openSocket();
+    let hasReplied = false;
+    let isQuitting = false;
+    let hasSuccessor = false;
+    let rotationTimer = setTimeout(() => {
+      // Open the next session before this one closes, so that a session is open at all times.
+      hasSuccessor = true;
+      holdSession();
+      rotationTimer = setTimeout(() => {
+        isQuitting = true;
         socket.end("QUIT\r\n");
       }, 500);
-    }, sessionMs);
-    const talk = setInterval(() => {
-      if (isThere && !isLeaving) socket.write("NOOP\r\n");
+    }, heldSessionMs);
+    const noopTimer = setInterval(() => {
+      if (hasReplied && !isQuitting) socket.write("NOOP\r\n");
     }, 250);
-    // The socket's own timeout would not do: each NOOP that is written restarts it.
+    // The socket's own timeout would not work here, because each NOOP that is written restarts it.
     let isSilent = false;
-    const silence = setTimeout(() => {
+    const silenceTimer = setTimeout(() => {
       isSilent = true;
       socket.destroy();
-    }, patience);
+    }, replyTimeoutMs);
     socket.on("data", () => {
-      isThere = true;
-      silence.refresh();
+      hasReplied = true;
+      silenceTimer.refresh();
     });
     socket.on("close", () => {
-      clearInterval(talk);
-      clearTimeout(leave);
-      clearTimeout(silence);
-      if (isThere && (isSilent || !isLeaving) && !ended) resets += 1;
-      if (!isFollowed && !ended) setTimeout(hold, 100);
+      clearInterval(noopTimer);
+      clearTimeout(rotationTimer);
+      clearTimeout(silenceTimer);
+      if (hasReplied && (isSilent || !isQuitting) && !isStopped) resets += 1;
+      if (!hasSuccessor && !isStopped) setTimeout(holdSession, 100);
     });
   };
-  const looking = setInterval(probe, every);
-  if (options.greets) hold();
-  const sending = options.mail && sendAll(options, run, mails, () => ended);
+  const probeTimer = setInterval(probe, probeIntervalMs);
+  if (options.greets) holdSession();
+  const sending =
+    options.mail && sendTestMessages(options, drillId, mails, () => isStopped);
   return {
     probes,
     mails,
@@ -127,30 +138,33 @@ export function startClient(options: ClientOptions, run: string): Client {
     served: (since) =>
       probes.filter(({ ok, began }) => ok && began >= since).length,
     async stop() {
-      ended = true;
-      clearInterval(looking);
+      isStopped = true;
+      clearInterval(probeTimer);
       await sending;
       for (const socket of sockets) socket.destroy();
     },
   };
 }
 
-async function sendAll(
+async function sendTestMessages(
   options: ClientOptions,
-  run: string,
+  drillId: string,
   mails: SentMail[],
-  isEnded: () => boolean,
+  isStopped: () => boolean,
 ): Promise<void> {
   const mail = options.mail!;
-  for (let index = 0; index < mail.count && !isEnded(); index++) {
-    const messageId = `<${run}-${index}@drill.invalid>`;
-    mails.push(await send(options, messageId));
+  for (let index = 0; index < mail.count && !isStopped(); index++) {
+    const messageId = `<${drillId}-${index}@drill.invalid>`;
+    mails.push(await sendTestMessage(options, messageId));
     await new Promise((resolve) => setTimeout(resolve, mail.every));
   }
 }
 
-/** One message, in one session; nothing is sent twice. */
-function send(options: ClientOptions, messageId: string): Promise<SentMail> {
+/** Sends one test message in its own SMTP session, without retrying, and returns the outcome. */
+function sendTestMessage(
+  options: ClientOptions,
+  messageId: string,
+): Promise<SentMail> {
   const mail = options.mail!;
   const steps = [
     "EHLO drill.invalid",
@@ -165,7 +179,7 @@ function send(options: ClientOptions, messageId: string): Promise<SentMail> {
   ];
   return new Promise((resolve) => {
     const socket = connect(options.port, options.ip);
-    let rest = "";
+    let partialLine = "";
     let step = 0;
     let outcome: SentMail | undefined;
     socket.setEncoding("utf8");
@@ -175,10 +189,10 @@ function send(options: ClientOptions, messageId: string): Promise<SentMail> {
       resolve(outcome ?? { messageId, outcome: "unanswered" }),
     );
     socket.on("data", (text: string) => {
-      const lines = (rest + text).split("\r\n");
-      rest = lines.pop() ?? "";
+      const lines = (partialLine + text).split("\r\n");
+      partialLine = lines.pop() ?? "";
       for (const line of lines) {
-        // The answer to QUIT says nothing of the message.
+        // Ignore the reply to QUIT, which says nothing about the message.
         if (outcome) return;
         if (/^\d{3}-/.test(line)) continue;
         if (/^[45]/.test(line)) outcome = { messageId, outcome: "refused" };

@@ -1,4 +1,4 @@
-/** The faults of a drill as texts for a node's shell, each with what takes it back. */
+/** The shell scripts that inject and revert the faults of a drill on a node. */
 import {
   instanceFunctions,
   noNetworks,
@@ -11,38 +11,46 @@ const prelude = `set -eu
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
 `;
 
-/** The name of what a drill makes on a node: a timer of systemd's, a table of nftables'. */
+/** The base name of the systemd units and the lock file that a drill creates on a node. */
 export const drillName = "pulumi-pacemaker-drill";
-const tableName = "pulumi_pacemaker_drill";
+/** The nftables table that drops corosync's traffic in a `cut` drill. */
+const nftTableName = "pulumi_pacemaker_drill";
 
-/** Names the drills that were ended on the node, and is the lock of the scripts that make and end faults. The next boot clears it. */
+/**
+ * The lock file of the scripts that inject and revert faults. It also lists the ids of the drills that have ended on
+ * the node. A reboot clears it.
+ */
 const lockFile = `/run/${drillName}.lock`;
 
 /**
- * A script that waits for its turn: one whose connection was lost may still be at work. The shell reads all that stands in parentheses
- * before it begins, and has given the lock back when it waits for the end of its input.
+ * Wraps a script so that it runs under the drill's lock, because an earlier script whose connection was lost may still
+ * be running. The shell reads the whole subshell before it starts, and releases the lock before it waits for the end of
+ * its input.
  */
-const inTurn = (script: string): string => `${prelude}
+const withDrillLock = (script: string): string => `${prelude}
 (
 flock -w 30 9 || { echo "another script of a drill has not ended within 30 s" >&2; exit 6; }
 ${script}
 ) 9>>${lockFile}
 `;
 
-interface Place {
+/** The node and the service that a fault is injected into. */
+interface FaultTarget {
   readonly node: string;
-  /** The unit of the service, and its instance where it is Postfix. */
+  /** The systemd unit of the service. */
   readonly unit?: string | undefined;
+  /** The Postfix instance, if the service is Postfix. */
   readonly instance?: string | undefined;
-  /** The resource that is the service, and whether it is a member of a group. */
+  /** The id of the service resource. */
   readonly service?: string | undefined;
+  /** Whether the service resource is a member of a group. */
   readonly isMember?: boolean;
   readonly healthCheck?: { readonly id: string } | undefined;
 }
 
-/** What takes a fault back, on the node itself; it does no harm where there is none. */
-export function takeBack(kind: Kind, place: Place): string {
-  const { node, unit, healthCheck } = place;
+/** Returns the shell command that reverts a fault on the affected node. It is harmless if the fault is not present. */
+export function takeBack(kind: Kind, target: FaultTarget): string {
+  const { node, unit, healthCheck } = target;
   switch (kind) {
     case "standby":
       return quoteArgv([
@@ -50,29 +58,37 @@ export function takeBack(kind: Kind, place: Place): string {
         ...["--lifetime", "reboot", "--delete"],
       ]);
     case "stop-node":
-      // A quorum device stops with corosync, and does not start with it: as "pcs cluster start" does.
+      // corosync-qdevice stops with corosync but does not start with it, so start it explicitly, as "pcs cluster start"
+      // does.
       return [
         "systemctl start corosync.service",
         "(! corosync-cmapctl | grep -q ^quorum.device.model || systemctl start corosync-qdevice.service)",
         "systemctl start pacemaker.service",
       ].join(" && ");
     case "cut":
-      // Without a semicolon: systemd, where it reads a transient unit again, loses it (252).
-      return `nft delete table inet ${tableName} 2>/dev/null || true`;
+      // Avoid a semicolon: systemd 252 loses it when it reloads the transient unit that holds this command.
+      return `nft delete table inet ${nftTableName} 2>/dev/null || true`;
     case "kill":
-      return forgetFailure(place);
+      return cleanupFailureCommand(target);
     case "hang":
       return [
         // The cluster may have stopped the unit by now.
-        `(${signalUnit("CONT", unit)} 2>/dev/null || true)`,
-        ...(healthCheck ? [liftBan(healthCheck.id, node)] : []),
-        forgetFailure(place),
+        `(${signalUnitCommand("CONT", unit)} 2>/dev/null || true)`,
+        ...(healthCheck ? [liftBanCommand(healthCheck.id, node)] : []),
+        cleanupFailureCommand(target),
       ].join(" && ");
   }
 }
 
-/** The command that cleans up the service's failure on the node, which could otherwise keep it away or stopped. */
-function forgetFailure({ node, service = "", isMember }: Place): string {
+/**
+ * Returns the command that cleans up the service's failure on the node. The failure could otherwise keep the service
+ * stopped or off that node.
+ */
+function cleanupFailureCommand({
+  node,
+  service = "",
+  isMember,
+}: FaultTarget): string {
   return quoteArgv([
     ...["crm_resource", "--cleanup", "--resource", service],
     ...["--node", node],
@@ -80,15 +96,16 @@ function forgetFailure({ node, service = "", isMember }: Place): string {
   ]);
 }
 
-function liftBan(check: string, node: string): string {
+/** Returns the command that deletes the node attribute with which a health check bans a node. */
+function liftBanCommand(checkId: string, node: string): string {
   return quoteArgv([
-    ...["attrd_updater", "--name", check, "--delete"],
+    ...["attrd_updater", "--name", checkId, "--delete"],
     ...["--node", node],
   ]);
 }
 
-/** Sends a signal to all processes of a unit. */
-function signalUnit(signal: string, unit: string | undefined): string {
+/** Returns the command that sends a signal to all processes of a systemd unit. */
+function signalUnitCommand(signal: string, unit: string | undefined): string {
   return quoteArgv([
     ...["systemctl", "kill", `--signal=${signal}`],
     `${unit}.service`,
@@ -96,41 +113,47 @@ function signalUnit(signal: string, unit: string | undefined): string {
 }
 
 /**
- * Makes the fault. Before it, the node is told to take it back by itself, whatever becomes of us. Where our connection is lost, it
- * may get its turn only after the drill was ended: then it makes none.
+ * Returns the script that injects a fault and prints the time of the injection. The script first starts a systemd timer
+ * that reverts the fault even if this process dies. After a lost connection, the script may get the lock only after the
+ * drill has ended; it then injects nothing.
  *
- * @param run the name of the drill
+ * @param drillId The unique id of this drill.
+ * @param revertAfterSeconds The delay of the timer.
  */
 export function makeFault(
   kind: Kind,
-  place: Place,
-  run: string,
-  seconds: number,
+  target: FaultTarget,
+  drillId: string,
+  revertAfterSeconds: number,
 ): string {
-  const back = takeBack(kind, place);
-  const watch = quoteArgv([
+  const revertCommand = takeBack(kind, target);
+  const startRevertTimer = quoteArgv([
     ...["systemd-run", "--quiet", "--collect", `--unit=${drillName}`],
     `--description=Takes the drill "${kind}" back (pulumi-pacemaker)`,
-    ...[`--on-active=${seconds}`, "--timer-property=AccuracySec=1s"],
-    ...["/bin/sh", "-c", back],
+    ...[`--on-active=${revertAfterSeconds}`, "--timer-property=AccuracySec=1s"],
+    ...["/bin/sh", "-c", revertCommand],
   ]);
-  return inTurn(`if grep -qx ${run} ${lockFile}; then echo "the drill was ended before" >&2; exit 6; fi
-${clearWatch}
-${isServiceFault(kind) ? "" : back}
-${check(kind)}
-${watch}
+  return withDrillLock(`if grep -qx ${drillId} ${lockFile}; then echo "the drill was ended before" >&2; exit 6; fi
+${cancelRevertTimer}
+${isServiceFault(kind) ? "" : revertCommand}
+${prerequisiteCheck(kind)}
+${startRevertTimer}
 date +%s.%N
-${fault(kind, place)}`);
+${faultCommand(kind, target)}`);
 }
 
-/** Nothing is begun that could not be done. */
-function check(kind: Kind): string {
+/** Returns shell code that exits before any fault is injected if the node lacks a required tool. */
+function prerequisiteCheck(kind: Kind): string {
   return kind === "cut"
     ? `command -v nft >/dev/null || { echo "there is no nft: apt-get install nftables" >&2; exit 5; }`
     : "";
 }
 
-function fault(kind: Kind, { node, unit, instance }: Place): string {
+/** Returns the shell code that causes the fault itself. */
+function faultCommand(
+  kind: Kind,
+  { node, unit, instance }: FaultTarget,
+): string {
   switch (kind) {
     case "standby":
       return quoteArgv([
@@ -138,39 +161,52 @@ function fault(kind: Kind, { node, unit, instance }: Place): string {
         ...["--lifetime", "reboot", "--update", "on"],
       ]);
     case "stop-node":
-      // As "pcs cluster stop" does: first Pacemaker, which moves away what it runs, then corosync. It takes a while.
+      // Like "pcs cluster stop": stop Pacemaker first, which moves the resources away, then corosync. This is slow, so
+      // do not wait for it.
       return `systemd-run --quiet --collect --no-block --unit=${drillName}-stop /bin/sh -c 'systemctl stop pacemaker.service && systemctl stop corosync.service'`;
     case "cut":
-      // Each further link has a port of its own: by itself the next one.
+      // Each corosync link has its own port, by default the next one after 5405. Drop the default ports and any
+      // configured ones.
       return `configured=$(sed -n 's/^[[:space:]]*mcastport:[[:space:]]*\\([0-9]\\{1,\\}\\).*/udp dport \\1 drop;/p' /etc/corosync/corosync.conf)
 drop="udp dport 5405-5412 drop; $(echo $configured)"
 nft -f - <<END
-table inet ${tableName} {
+table inet ${nftTableName} {
   chain in { type filter hook input priority -300; $drop }
   chain out { type filter hook output priority -300; $drop }
 }
 END`;
     case "kill":
       return instance === undefined
-        ? signalUnit("KILL", unit)
+        ? signalUnitCommand("KILL", unit)
         : `${instanceFunctions}\nkill -KILL $(masterIn "$(queueOf ${instance})")`;
     case "hang":
-      return signalUnit("STOP", unit);
+      return signalUnitCommand("STOP", unit);
   }
 }
 
-const clearWatch = `systemctl stop ${drillName}.timer 2>/dev/null || :
+const cancelRevertTimer = `systemctl stop ${drillName}.timer 2>/dev/null || :
 systemctl reset-failed ${drillName}.service 2>/dev/null || :`;
 
-/** Takes the fault back now; the node's own watch goes only once that is done. */
-export function endFault(kind: Kind, place: Place, run: string): string {
-  return inTurn(`echo ${run} >&9
+/**
+ * Returns the script that marks the drill as ended and reverts the fault. It cancels the node's timer only if the
+ * revert succeeds.
+ */
+export function endFault(
+  kind: Kind,
+  target: FaultTarget,
+  drillId: string,
+): string {
+  return withDrillLock(`echo ${drillId} >&9
 ${kind === "stop-node" ? `systemctl stop ${drillName}-stop.service 2>/dev/null || :` : ""}
-${takeBack(kind, place)} || exit
-${clearWatch}`);
+${takeBack(kind, target)} || exit
+${cancelRevertTimer}`);
 }
 
-/** What the node's Pacemaker and Postfix have logged since a moment, in seconds since the epoch. */
+/**
+ * Returns the script that prints the node's log entries about Pacemaker operations and Postfix starts.
+ *
+ * @param since The time of the earliest entry, in seconds since the epoch.
+ */
 export function readLog(since: number, instance = usualInstance): string {
   return `${prelude}
 ${instanceFunctions}

@@ -1,4 +1,4 @@
-/** What a drill runs on the nodes, and asks them. */
+/** Runs the scripts and queries of a drill on the nodes. */
 import type { Kind, MailReport } from "./report";
 import { PacemakerError } from "../../common/errors";
 import { instancesBehind, parseUnit, unitProperties } from "../../model/unit";
@@ -12,66 +12,76 @@ import type { Client } from "./client";
 import { readLog } from "./fault";
 import type { Target } from "./target";
 
+/**
+ * Runs a shell script as root on a node, and throws a PacemakerError if it fails.
+ *
+ * @param action What the script does, worded to follow "the drill could not".
+ */
 export async function shell(
-  member: Member,
-  what: string,
-  stdin: string,
+  node: Member,
+  action: string,
+  script: string,
 ): Promise<{ stdout: string }> {
-  const result = await member.host.exec(["/bin/sh", "-s"], {
-    stdin,
+  const result = await node.host.exec(["/bin/sh", "-s"], {
+    stdin: script,
     rights: "root",
     timeoutSeconds: 90,
   });
   if (result.code === 0) return result;
   throw new PacemakerError(
     "cluster",
-    `the drill could not ${what} on ${member.node} (${member.host.label}), exit code ${result.code}:\n` +
+    `the drill could not ${action} on ${node.node} (${node.host.label}), exit code ${result.code}:\n` +
       `${indent(result.stderr || result.stdout || "no output")}\n` +
       `What was begun is taken back by the node itself ("systemctl list-timers" there shows pulumi-pacemaker-drill).`,
-    member.host.address,
+    node.host.address,
   );
 }
 
-/** A wrapper stays active when its service has died: Pacemaker would never notice, and never start it again. */
+/**
+ * Throws if the target's unit is only a wrapper around other units. A wrapper has no process that could hang, and stays
+ * active when the real service dies, so Pacemaker would never restart it.
+ */
 export async function refuseWrapper(
   kind: Kind,
-  member: Member,
+  node: Member,
   { id, service, unit }: Target,
 ): Promise<void> {
   if (unit === undefined) return;
   const { stdout } = await shell(
-    member,
+    node,
     "ask systemd for the unit",
     quoteArgv([
       ...["systemctl", "show", `--property=${unitProperties.join(",")}`],
       `${unit}.service`,
     ]),
   );
-  const found = parseUnit(unit, stdout);
-  if (!found.isWrapper) return;
-  const real = instancesBehind(found).join(" or ") || "the real unit";
+  const unitInfo = parseUnit(unit, stdout);
+  if (!unitInfo.isWrapper) return;
+  const realUnits = instancesBehind(unitInfo).join(" or ") || "the real unit";
   if (kind === "hang")
     throw new PacemakerError(
       "conflict",
       `${id}: no drill "hang": ${service} runs ${unit}, which is an empty wrapper: it has no process that could hang. ` +
-        `Have it run ${real} first. Nothing was done.`,
+        `Have it run ${realUnits} first. Nothing was done.`,
     );
   throw new PacemakerError(
     "conflict",
     `${id}: no drill "kill": ${service} runs ${unit}, which is an empty wrapper: it counts as running when its service has died, so ` +
-      `that Pacemaker would never start that again. Have it run ${real} first. ` +
+      `that Pacemaker would never start that again. Have it run ${realUnits} first. ` +
       `Nothing was done.`,
   );
 }
 
-/** Undefined: there is no service of systemd's. */
+/**
+ * Returns whether systemd knows the main process of the target's unit, or undefined if the target has no systemd unit.
+ */
 export async function hasMainProcess(
-  member: Member,
+  node: Member,
   { unit }: Target,
 ): Promise<boolean | undefined> {
   if (unit === undefined) return undefined;
   const { stdout } = await shell(
-    member,
+    node,
     "ask systemd for the main process",
     quoteArgv([
       ...["systemctl", "show", "--property=MainPID", "--value"],
@@ -98,7 +108,10 @@ export async function hasCrashReport(
   return stdout.includes(dropInPath(service, unit));
 }
 
-/** In our time. A node that cannot be asked has no part in the history. */
+/**
+ * Returns a node's log entries about the failover, with timestamps converted to the local clock. Returns an empty
+ * string if the node cannot be queried.
+ */
 export async function logOf(
   cluster: Cluster,
   address: string,
@@ -106,23 +119,23 @@ export async function logOf(
   instance: string | undefined,
 ): Promise<string> {
   try {
-    const member = await findNode(cluster, address);
-    const asked = Date.now() / 1000;
-    const clock = await shell(member, "read the clock", "date +%s.%N");
-    const there = Number(clock.stdout);
-    const isOurs = there >= asked && there <= Date.now() / 1000;
-    const ahead = isOurs ? 0 : there - asked;
-    const log = readLog(since + ahead, instance);
-    const { stdout } = await shell(member, "read the log", log);
-    return stdout.replace(/^\d+\.\d+/gm, (at) =>
-      (Number(at) - ahead).toFixed(6),
+    const node = await findNode(cluster, address);
+    const queriedAt = Date.now() / 1000;
+    const clock = await shell(node, "read the clock", "date +%s.%N");
+    const nodeTime = Number(clock.stdout);
+    const clocksAgree = nodeTime >= queriedAt && nodeTime <= Date.now() / 1000;
+    const clockOffset = clocksAgree ? 0 : nodeTime - queriedAt;
+    const logScript = readLog(since + clockOffset, instance);
+    const { stdout } = await shell(node, "read the log", logScript);
+    return stdout.replace(/^\d+\.\d+/gm, (timestamp) =>
+      (Number(timestamp) - clockOffset).toFixed(6),
     );
   } catch {
     return "";
   }
 }
 
-/** In which queue the accepted messages lie. */
+/** Counts the test messages by outcome, and searches each node's queue for the accepted ones. */
 export async function whereMailIs(
   cluster: Cluster,
   { instance }: Target,
@@ -134,16 +147,18 @@ export async function whereMailIs(
   if (instance !== undefined)
     for (const address of cluster.connection.hosts)
       try {
-        const member = await findNode(cluster, address);
+        const node = await findNode(cluster, address);
         const { stdout } = await shell(
-          member,
+          node,
           "list the queue",
           `${instanceFunctions}\ncd "$(queueOf ${instance})" && find incoming maildrop active deferred hold -type f -printf '%f\\n' || :`,
         );
-        const here = stdout.split("\n").filter((id) => ids.has(id)).length;
-        if (here > 0) queued[member.node] = here;
+        const queuedCount = stdout
+          .split("\n")
+          .filter((id) => ids.has(id)).length;
+        if (queuedCount > 0) queued[node.node] = queuedCount;
       } catch {
-        // The outage has been made: what was seen of it is not to be lost.
+        // The drill has already caused its outage, so report the unreadable queue instead of losing the measurements.
         unread.push(address);
       }
   const count = (outcome: string): number =>
@@ -154,6 +169,7 @@ export async function whereMailIs(
     refused: count("refused"),
     unanswered: count("unanswered"),
     delivered:
-      accepted - Object.values(queued).reduce((sum, one) => sum + one, 0),
+      accepted -
+      Object.values(queued).reduce((sum, nodeCount) => sum + nodeCount, 0),
   };
 }

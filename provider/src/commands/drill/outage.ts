@@ -1,54 +1,63 @@
-/** What a client saw that connected all the time. */
+/** Computes outages from the connection attempts of the drill's client. */
 
+/** One connection attempt of the drill's client. It is unrelated to Pacemaker's probe operation. */
 export interface Probe {
-  /** Milliseconds since the epoch: when it began, and when it was answered or given up. */
+  /** When the attempt began, in milliseconds since the epoch. */
   readonly began: number;
+  /** When the attempt was answered or failed, in milliseconds since the epoch. */
   readonly ended: number;
   readonly ok: boolean;
 }
 
 export interface Outage {
-  /** Milliseconds since the epoch: the last answer before the longest pause, and the first one after it. */
+  /** The time of the last answer before the outage, in milliseconds since the epoch. */
   readonly from: number;
+  /** The time of the first answer after the outage, in milliseconds since the epoch. */
   readonly to: number;
 }
 
-/** The longest pause between two answers, from a moment on. Undefined: there were not two. */
+/**
+ * Returns the longest gap between two consecutive answers, among the gaps that end at or after `since`. Returns
+ * undefined if there is no such gap.
+ */
 export function longestPause(
   probes: readonly Probe[],
   since: number,
 ): Outage | undefined {
-  const answers = probes
+  const answerTimes = probes
     .filter(({ ok }) => ok)
     .map(({ ended }) => ended)
-    .sort((one, other) => one - other);
-  const before = answers.filter((at) => at < since).at(-1);
-  const after = answers.filter((at) => at >= since);
-  const all = before === undefined ? after : [before, ...after];
+    .sort((a, b) => a - b);
+  const before = answerTimes.filter((time) => time < since).at(-1);
+  const after = answerTimes.filter((time) => time >= since);
+  const times = before === undefined ? after : [before, ...after];
   let longest: Outage | undefined;
-  for (let index = 1; index < all.length; index++) {
-    const pause = { from: all[index - 1]!, to: all[index]! };
-    if (!longest || pause.to - pause.from > longest.to - longest.from)
-      longest = pause;
+  for (let index = 1; index < times.length; index++) {
+    const gap = { from: times[index - 1]!, to: times[index]! };
+    if (!longest || gap.to - gap.from > longest.to - longest.from)
+      longest = gap;
   }
   return longest;
 }
 
-/** Pieces of time in which a client was served or not, for a picture. */
+/**
+ * Returns the intervals in which the client was served, for the timeline. Answers at most `maxGapMs` apart form one
+ * interval.
+ */
 export function servedPieces(
   probes: readonly Probe[],
-  longest: number,
+  maxGapMs: number,
 ): Outage[] {
-  const answers = probes
+  const answerTimes = probes
     .filter(({ ok }) => ok)
     .map(({ ended }) => ended)
-    .sort((one, other) => one - other);
-  const pieces: Outage[] = [];
-  for (const at of answers) {
-    const last = pieces.at(-1);
-    if (last && at - last.to <= longest)
-      pieces[pieces.length - 1] = { from: last.from, to: at };
-    else pieces.push({ from: at, to: at });
+    .sort((a, b) => a - b);
+  const intervals: Outage[] = [];
+  for (const time of answerTimes) {
+    const last = intervals.at(-1);
+    if (last && time - last.to <= maxGapMs)
+      intervals[intervals.length - 1] = { from: last.from, to: time };
+    else intervals.push({ from: time, to: time });
   }
-  return pieces;
+  return intervals;
 }

@@ -1,49 +1,51 @@
-/** What Pacemaker's own log says of a failover, and how long each part of it took. */
+/** Splits a failover into timed phases, using the logs of Pacemaker and Postfix. */
 
+/** A log entry of pacemaker-controld about a resource operation. */
 export interface Operation {
-  /** Seconds since the epoch. */
+  /** The time of the entry, in seconds since the epoch. */
   readonly at: number;
   readonly node: string;
   readonly resource: string;
-  /** "start", "stop", "monitor", ... */
+  /** The operation's name, such as "start", "stop" or "monitor". */
   readonly task: string;
+  /** Whether the entry records the request of the operation ("asked") or its result ("done"). */
   readonly stage: "asked" | "done";
 }
 
 export interface History {
   readonly operations: readonly Operation[];
-  /** When a Postfix master said that it had started, and where. */
+  /** The time and node of each "daemon started" entry of a Postfix master process. */
   readonly daemons: readonly { readonly at: number; readonly node: string }[];
 }
 
 /**
- * Reads `journalctl --output=short-unix` of pacemaker-controld and postfix/master. The words are the same from Pacemaker 2.0
- * to 3.0 ("Requesting local execution of stop operation for X on N", "Result of stop operation for X on N: ok").
+ * Parses the `journalctl --output=short-unix` lines of pacemaker-controld and postfix/master. Pacemaker 2.0 to 3.0 use
+ * the same wording: "Requesting local execution of stop operation for X on N" and "Result of stop operation for X on N:
+ * ok".
  */
 export function parseJournal(text: string): History {
   const operations: Operation[] = [];
   const daemons: { at: number; node: string }[] = [];
   for (const line of text.split("\n")) {
-    const [, time = "", node = "", words = ""] =
+    const [, time = "", node = "", message = ""] =
       /^(\d+\.\d+) (\S+) (.*)$/.exec(line) ?? [];
     const at = Number(time);
-    if (/ daemon started /.test(words) && !/-drain(-\S+)?$/.test(words))
+    if (/ daemon started /.test(message) && !/-drain(-\S+)?$/.test(message))
       daemons.push({ at, node });
-    const [, how, task = "", resource = "", where = ""] =
+    const [, entryType, task = "", resource = "", operationNode = ""] =
       /(Requesting local execution|Result) of (\w+) operation for (\S+) on ([^\s:]+)/.exec(
-        words,
+        message,
       ) ?? [];
-    if (how)
+    if (entryType)
       operations.push({
-        ...{ at, node: where, resource, task },
-        stage: how === "Result" ? "done" : "asked",
+        ...{ at, node: operationNode, resource, task },
+        stage: entryType === "Result" ? "done" : "asked",
       });
   }
-  const inOrder = (one: { at: number }, other: { at: number }): number =>
-    one.at - other.at;
+  const byTime = (a: { at: number }, b: { at: number }): number => a.at - b.at;
   return {
-    operations: operations.sort(inOrder),
-    daemons: daemons.sort(inOrder),
+    operations: operations.sort(byTime),
+    daemons: daemons.sort(byTime),
   };
 }
 
@@ -57,55 +59,70 @@ export const phaseNames = [
 
 export interface Phase {
   readonly name: (typeof phaseNames)[number];
-  /** Seconds since the epoch. */
+  /** The start of the phase. Both `from` and `to` are in seconds since the epoch. */
   readonly from: number;
   readonly to: number;
 }
 
 export interface Failover {
-  /** When the fault was made, and when a client was served again; seconds since the epoch. */
+  /** When the fault was injected, in seconds since the epoch. */
   readonly fault: number;
+  /** When a client was served again, in seconds since the epoch. */
   readonly served: number;
+  /** The id of the address resource. */
   readonly address: string;
-  /** The service; undefined where the address alone moves. */
+  /** The id of the service resource. Undefined if only the address moves. */
   readonly service?: string | undefined;
-  /** All that moves with the address. */
+  /** The ids of all resources that move with the address. */
   readonly members?: readonly string[];
   readonly history: History;
 }
 
 /**
- * How the time from the fault to the next greeting was spent. `detect`: until Pacemaker orders the first thing; `stop`: until
- * the last of it has stopped; `address`: until the address is up; `start`: until the service's process is there; `banner`:
- * until a client is greeted. What did not happen is left out: a service that is restarted in its place keeps its address.
+ * Splits the time from the fault to the next greeting into phases. A phase that did not occur is omitted; for example,
+ * a service that restarts on the same node keeps its address.
+ *
+ * - `detect` ends when Pacemaker requests the first start or stop.
+ * - `stop` ends when the last resource has stopped.
+ * - `address` ends when the address is up.
+ * - `start` ends when the service's process is running.
+ * - `banner` ends when a client is greeted.
  */
 export function phasesOf(failover: Failover): Phase[] {
   const { fault, served, address, service, members = [], history } = failover;
-  const ours = history.operations.filter(
+  const operations = history.operations.filter(
     ({ at, resource, task }) =>
       at >= fault &&
       at <= served &&
       [address, service, ...members].includes(resource) &&
       (task === "start" || task === "stop"),
   );
-  const done = (task: string, resource?: string): number | undefined =>
-    ours
-      .filter((one) => one.stage === "done" && one.task === task)
-      .filter((one) => resource === undefined || one.resource === resource)
+  const lastCompletedAt = (
+    task: string,
+    resource?: string,
+  ): number | undefined =>
+    operations
+      .filter(
+        (operation) => operation.stage === "done" && operation.task === task,
+      )
+      .filter(
+        (operation) =>
+          resource === undefined || operation.resource === resource,
+      )
       .at(-1)?.at;
-  const started =
+  const serviceStartedAt =
     history.daemons.filter(({ at }) => at >= fault && at <= served).at(-1)
-      ?.at ?? done("start", service);
-  const ends: [Phase["name"], number | undefined][] = [
-    ["detect", ours.find(({ stage }) => stage === "asked")?.at],
-    ["stop", done("stop")],
-    ["address", done("start", address)],
-    ["start", started],
+      ?.at ?? lastCompletedAt("start", service);
+  const phaseEnds: [Phase["name"], number | undefined][] = [
+    ["detect", operations.find(({ stage }) => stage === "asked")?.at],
+    ["stop", lastCompletedAt("stop")],
+    ["address", lastCompletedAt("start", address)],
+    ["start", serviceStartedAt],
     ["banner", served],
   ];
   const phases: Phase[] = [];
   let from = fault;
-  for (const [name, to] of ends) {
+  for (const [name, to] of phaseEnds) {
     if (to === undefined || to <= from) continue;
     phases.push({ name, from, to });
     from = to;

@@ -1,4 +1,4 @@
-/** Whether a drill may be done. */
+/** The preflight checks that decide whether a drill is safe to run. */
 import { hangDetectionMs, isServiceFault, type Kind } from "./report";
 import { PacemakerError } from "../../common/errors";
 import { isFencing, type Cib } from "../../model/cib";
@@ -14,34 +14,43 @@ import { heldByOperator } from "../../diagnosis/explain";
 import type { Observation } from "../../cluster/cibReader";
 import type { Target } from "./target";
 
-interface Request {
+interface DrillRequest {
   readonly kind: Kind;
-  /** How long it may take until clients are served again. */
+  /** How long the failover may take until clients are served again. */
   readonly seconds: number;
   readonly allowsUncheckedHang?: boolean;
-  /** Whether systemd tells Pacemaker when the service's main process ends. */
+  /** Whether systemd notifies Pacemaker when the service's main process exits. */
   readonly reportsCrashes?: boolean | undefined;
 }
 
-/** `postfix stop` waits 5 s for a hung master before it kills it, and Pacemaker needs up to 2 s to see the result. */
-const hungStopMs = 10_000;
+/**
+ * The shortest stop timeout that a `hang` drill accepts. `postfix stop` waits 5 s for a hung master before it kills it,
+ * and Pacemaker needs up to 2 s to see the result.
+ */
+const minStopTimeoutMs = 10_000;
 
 /** Returns the reason to refuse a `kill` drill if Pacemaker would not notice the killed service in time. */
-function whyNoKill(
+function findKillRefusal(
   target: Target,
-  { seconds, reportsCrashes }: Request,
+  { seconds, reportsCrashes }: DrillRequest,
 ): string | undefined {
-  const { service, monitorIntervalMs: interval } = target;
+  const { service, monitorIntervalMs: intervalMs } = target;
   if (reportsCrashes) return undefined;
-  if (interval === undefined)
+  if (intervalMs === undefined)
     return `${service} has no monitor that is enabled, so Pacemaker would never notice, and never start it again`;
-  if (interval >= seconds * 1000)
-    return `the monitor of ${service} comes every ${interval / 1000} s: give more than that by --seconds`;
+  if (intervalMs >= seconds * 1000)
+    return `the monitor of ${service} comes every ${intervalMs / 1000} s: give more than that by --seconds`;
   return undefined;
 }
 
-/** Why a hung service would not be noticed in time, or could not be stopped, if that is so. */
-function whyNoHang(target: Target, request: Request): string | undefined {
+/**
+ * Returns the reason to refuse a `hang` drill if the hang would not be detected in time, or the stop of the service
+ * would time out.
+ */
+function findHangRefusal(
+  target: Target,
+  request: DrillRequest,
+): string | undefined {
   const { service, node, healthCheck, stopTimeoutMs = Infinity } = target;
   if (!healthCheck?.isRunning) {
     if (request.allowsUncheckedHang) return undefined;
@@ -56,58 +65,63 @@ function whyNoHang(target: Target, request: Request): string | undefined {
       `To make the hang anyway, give its length by --seconds`
     );
   }
-  const detection = hangDetectionMs(healthCheck.settings);
-  if (detection >= request.seconds * 1000)
-    return `the health check ${healthCheck.id} needs up to ${detection / 1000} s to notice a hang: give more than that by --seconds`;
-  if (stopTimeoutMs < hungStopMs)
+  const detectionMs = hangDetectionMs(healthCheck.settings);
+  if (detectionMs >= request.seconds * 1000)
+    return `the health check ${healthCheck.id} needs up to ${detectionMs / 1000} s to notice a hang: give more than that by --seconds`;
+  if (stopTimeoutMs < minStopTimeoutMs)
     return (
       `the stop of ${service} times out after ${stopTimeoutMs / 1000} s, and a hung Postfix needs longer to stop. After a failed stop, ` +
-      `Pacemaker fences ${node} or blocks the service. Set timeouts.stop to ${hungStopMs / 1000} s or more`
+      `Pacemaker fences ${node} or blocks the service. Set timeouts.stop to ${minStopTimeoutMs / 1000} s or more`
     );
   return undefined;
 }
 
 /**
- * Refuses a drill that the cluster would not survive, by Pacemaker's own simulation, or that would meet an operator at work.
+ * Refuses a drill if the cluster is degraded or in maintenance, if the fault would go undetected or cause fencing, or
+ * if Pacemaker's simulation shows that resources would have no node to run on.
  *
- * @throws PacemakerError (conflict) that says why.
+ * @throws PacemakerError (conflict) with the reason.
  */
 export async function refuseDrill(
   target: Target,
   observation: Observation,
-  request: Request,
+  request: DrillRequest,
 ): Promise<void> {
   const { kind } = request;
   const { status, cib, member } = observation;
-  const refuse = (why: string): never => {
+  const refuse = (reason: string): never => {
     throw new PacemakerError(
       "conflict",
-      `${target.id}: no drill "${kind}": ${why}. Nothing was done.`,
+      `${target.id}: no drill "${kind}": ${reason}. Nothing was done.`,
     );
   };
-  const held = heldByOperator(status, cib, target.members);
-  if (held) refuse(`${held.why} ("${held.wayOut}" ends it)`);
-  const away = status.nodes.filter(
+  const operatorHold = heldByOperator(status, cib, target.members);
+  if (operatorHold)
+    refuse(`${operatorHold.why} ("${operatorHold.wayOut}" ends it)`);
+  const unavailableNodes = status.nodes.filter(
     ({ online, pending, standby, maintenance }) =>
       !online || pending || standby || maintenance,
   );
-  if (away.length > 0)
+  if (unavailableNodes.length > 0)
     refuse(
-      `${away.map(({ name }) => name).join(", ")} is offline, in standby or in maintenance: a drill is for a cluster at rest`,
+      `${unavailableNodes.map(({ name }) => name).join(", ")} is offline, in standby or in maintenance: a drill is for a cluster at rest`,
     );
   if (isServiceFault(kind) && target.service === undefined)
     refuse(`there is no systemd service among ${target.members.join(", ")}`);
   if (isServiceFault(kind)) {
-    const why = (kind === "kill" ? whyNoKill : whyNoHang)(target, request);
-    if (why !== undefined) refuse(why);
+    const reason = (kind === "kill" ? findKillRefusal : findHangRefusal)(
+      target,
+      request,
+    );
+    if (reason !== undefined) refuse(reason);
   }
-  const monitors = cib.primitives.get(target.service ?? "")?.operations ?? [];
-  const isFatal = monitors.some(
+  const operations = cib.primitives.get(target.service ?? "")?.operations ?? [];
+  const fencesOnFailure = operations.some(
     ({ name, attributes }) =>
       name === "monitor" &&
-      (attributes["on-fail"] ?? usualOnFail(cib)) === "fence",
+      (attributes["on-fail"] ?? defaultOnFail(cib)) === "fence",
   );
-  if (isServiceFault(kind) && status.fencing && isFatal)
+  if (isServiceFault(kind) && status.fencing && fencesOnFailure)
     refuse(
       `fencing is on, and the monitor of ${target.service} has on-fail=fence: that would power ${target.node} off`,
     );
@@ -124,71 +138,79 @@ export async function refuseDrill(
     );
   if (kind === "stop-node" || kind === "cut") {
     const votes = await votesOf(member);
-    const why = noQuorumWithout(votes, [target.node]);
-    if (why !== undefined) refuse(why);
-    if (kind === "cut" && goesOnAlone(status, votes, target.node))
+    const reason = noQuorumWithout(votes, [target.node]);
+    if (reason !== undefined) refuse(reason);
+    if (kind === "cut" && keepsRunningWhenIsolated(status, votes, target.node))
       refuse(
         `${target.node} would go on by itself, and the stack would run twice: one vote is a quorum in a cluster of two, and ` +
           `no-quorum-policy may say so as well. A drill "stop-node" has the others take over`,
       );
   }
-  // With its own words for a lost node (--node-down), crm_simulate 3.0 ends before it has an outcome: so a copy says it.
+  // Simulate the loss of the node by putting it in standby in a copy of the CIB. With `--node-down`, crm_simulate 3.0
+  // exits before it prints a result.
   const script = `file=$(mktemp) && trap 'rm -f "$file"' EXIT && /usr/sbin/cibadmin --query >"$file" &&
 CIB_file="$file" /usr/sbin/crm_attribute --node ${target.node} --name standby --update on &&
 /usr/sbin/crm_simulate --xml-file "$file" --simulate --output-as=xml`;
   const simulated = await read(member, ["/bin/sh", "-c", script]);
   const outcome = parse(member, "crm_simulate", simulated, parseOutcome);
-  const lost = target.members.filter(
-    (one) =>
-      !(outcome.get(one) ?? []).some(
+  const unplacedMembers = target.members.filter(
+    (id) =>
+      !(outcome.get(id) ?? []).some(
         ({ role, nodes }) =>
           role === "Started" &&
           nodes.length > 0 &&
           !nodes.includes(target.node),
       ),
   );
-  if (lost.length > 0)
+  if (unplacedMembers.length > 0)
     refuse(
-      `by Pacemaker's own simulation ${lost.join(", ")} would run nowhere without ${target.node}. "pcs constraint" and ` +
+      `by Pacemaker's own simulation ${unplacedMembers.join(", ")} would run nowhere without ${target.node}. "pcs constraint" and ` +
         `"pcs resource failcount" show bans and failures, which may be why`,
     );
-  // A killed or hung service takes nothing else away; all other faults take the whole node.
-  const others = [...status.resources.values()].filter(
+  // A `kill` or `hang` affects only the service. The other faults remove the whole node, so its other resources must
+  // also be able to move.
+  const unplacedOthers = [...status.resources.values()].filter(
     ({ id, nodes, orphaned }) =>
       !isServiceFault(kind) &&
       !orphaned &&
       nodes.includes(target.node) &&
       !target.members.includes(id) &&
       !isFencing(cib.primitives.get(id)) &&
-      !(outcome.get(id) ?? []).some((one) => one.nodes.length > 0),
+      !(outcome.get(id) ?? []).some((placement) => placement.nodes.length > 0),
   );
-  if (others.length > 0)
+  if (unplacedOthers.length > 0)
     refuse(
-      `${others.map(({ id }) => id).join(", ")} runs on ${target.node} too, and by Pacemaker's own simulation would run nowhere without ` +
+      `${unplacedOthers.map(({ id }) => id).join(", ")} runs on ${target.node} too, and by Pacemaker's own simulation would run nowhere without ` +
         `it. A drill "kill" is about the stack's service alone`,
     );
 }
 
-/** What the defaults of all operations say; one with a rule may hold. */
-function usualOnFail(cib: Cib): string | undefined {
-  const sets = children(
+/**
+ * Returns "fence" if any set of op_defaults has on-fail=fence. Sets with a rule count too, because the rule may apply.
+ */
+function defaultOnFail(cib: Cib): string | undefined {
+  const onFailValues = children(
     child(configurationOf(cib), "op_defaults"),
     "meta_attributes",
   ).map((set) => readSet(set).values["on-fail"]);
-  return sets.includes("fence") ? "fence" : undefined;
+  return onFailValues.includes("fence") ? "fence" : undefined;
 }
 
-/** Whether a node that hears no other goes on with what it runs: by its own votes, or without a quorum. */
-function goesOnAlone(
+/**
+ * Whether a node that is cut off from the others keeps running its resources, because no-quorum-policy allows it or
+ * because the node may still have quorum.
+ */
+function keepsRunningWhenIsolated(
   { quorumPolicy = "stop" }: ClusterStatus,
   votes: Votes | undefined,
   node: string,
 ): boolean {
   if (["ignore", "freeze"].includes(quorumPolicy)) return true;
   if (votes === undefined) return false;
-  const own = votes.of.get(node) ?? 1;
-  const device = votes.of.get("Qdevice") ?? 0;
-  // Only the nodes are parted. The device votes for one side, and of two equal ones for either.
-  const mayWin = 2 * own >= votes.total - device;
-  return own + (mayWin ? device : 0) >= votes.needed;
+  const nodeVotes = votes.of.get(node) ?? 1;
+  const deviceVotes = votes.of.get("Qdevice") ?? 0;
+  // The cut separates only the nodes, so the quorum device stays reachable. It votes for one partition, and may choose
+  // either of two equal ones.
+  const mayGetDeviceVotes = 2 * nodeVotes >= votes.total - deviceVotes;
+  return nodeVotes + (mayGetDeviceVotes ? deviceVotes : 0) >= votes.needed;
 }

@@ -1,11 +1,13 @@
+/** Defines the report of a drill and formats it as text and JSON. */
 import { table } from "../format/table";
 import type { Outage } from "./outage";
 import type { Phase } from "./phases";
 
+/** The faults that a drill can inject: the values of `--kind`. */
 export const kinds = ["standby", "kill", "hang", "stop-node", "cut"] as const;
 export type Kind = (typeof kinds)[number];
 
-/** Whether the fault hits the service alone. All other kinds take the whole node away. */
+/** Whether the fault affects only the service. The other faults take the whole node out of service. */
 export function isServiceFault(kind: Kind): boolean {
   return kind === "kill" || kind === "hang";
 }
@@ -19,28 +21,28 @@ export interface CheckSettings {
 }
 
 /**
- * The longest time that the check waits before it acts on a hang: for its next monitor, and then for each attempt. In hot standby
- * it also waits, from the end of the first attempt, for the next monitor of another node.
+ * Returns the longest time until the health check acts on a hang: one monitor interval plus the timeout of each
+ * attempt. In hot standby it also waits, from the end of the first attempt, for the next monitor on another node.
  */
 export function hangDetectionMs(check: CheckSettings): number {
   const { intervalMs, timeoutMs, failures, isHot } = check;
-  const laterAttempts = (failures - 1) * timeoutMs;
+  const laterAttemptsMs = (failures - 1) * timeoutMs;
   return (
-    intervalMs + timeoutMs + Math.max(laterAttempts, isHot ? intervalMs : 0)
+    intervalMs + timeoutMs + Math.max(laterAttemptsMs, isHot ? intervalMs : 0)
   );
 }
 
-/** What became of the messages that were sent during a drill. */
+/** The outcome of the test messages that were sent during a drill. */
 export interface MailReport {
   readonly sent: number;
-  /** The server has taken them on: these must not be lost. */
+  /** The messages that the server accepted. These must not be lost. */
   readonly accepted: number;
   readonly refused: number;
-  /** The session broke before an answer: a client sends such a message again. */
+  /** The messages whose session broke before the reply. A real client would send them again. */
   readonly unanswered: number;
-  /** Of those accepted, by node: what lies in its queue. */
+  /** The number of accepted messages that are still queued, by node. */
   readonly queued: Readonly<Record<string, number>>;
-  /** Of those accepted: what lies in no queue any more, of those that could be read. */
+  /** The number of accepted messages that are in none of the queues that could be read. */
   readonly delivered: number;
   /** The hosts whose queue could not be read. */
   readonly unread: readonly string[];
@@ -51,30 +53,35 @@ export interface DrillReport {
   readonly target: string;
   readonly address: string;
   readonly port: number;
+  /** The node that ran the target before the fault. */
   readonly from: string;
+  /** The node that served clients after the fault. */
   readonly to: string;
-  /** Milliseconds since the epoch. */
+  /** When the fault was injected, in milliseconds since the epoch. */
   readonly fault: number;
   readonly outage?: Outage | undefined;
-  /** Set if nothing ended a hang for this long. The outage then lasted until the drill took the fault back. */
+  /**
+   * Set to the time limit if a hang caused no failover within it. The outage then lasted until the drill reverted the
+   * fault.
+   */
   readonly noFailoverWithinMs?: number;
-  /** The longest pause after it was put back. */
+  /** The longest gap between answers after the fault was reverted. */
   readonly onReturn?: Outage | undefined;
   readonly phases: readonly Phase[];
   readonly probes: number;
   readonly failedProbes: number;
   readonly sessionsReset: number;
   readonly mail?: MailReport | undefined;
-  /** What bounds each kind, as it is set on this cluster, in milliseconds. */
+  /** The settings of this cluster that limit how long it takes to detect each kind of fault. */
   readonly bounds: {
     readonly monitorIntervalMs?: number | undefined;
     readonly tokenMs?: number | undefined;
     readonly consensusMs?: number | undefined;
-    /** Whether systemd knows the service's main process, and so sees it end. */
+    /** Whether systemd knows the service's main process, and therefore notices when it exits. */
     readonly hasMainProcess?: boolean | undefined;
-    /** Whether systemd tells Pacemaker when that process ends. */
+    /** Whether systemd notifies Pacemaker when the main process exits. */
     readonly reportsCrashes?: boolean | undefined;
-    /** Of a health check that runs on the node. */
+    /** The settings of the health check, if one runs on the node. */
     readonly healthCheck?: CheckSettings | undefined;
   };
 }
@@ -82,7 +89,7 @@ export interface DrillReport {
 export const milliseconds = (outage: Outage | undefined): number =>
   outage ? Math.round(outage.to - outage.from) : 0;
 
-/** The report for programs: times in milliseconds; `outageBeganMs` is that after the fault. */
+/** Returns the report for `--json`. Durations are in milliseconds, and `outageBeganMs` is relative to the fault. */
 export function asJson(report: DrillReport): object {
   const { fault, outage, onReturn, phases, ...others } = report;
   return {
@@ -100,9 +107,10 @@ export function asJson(report: DrillReport): object {
   };
 }
 
-const seconds = (value: number): string => `${(value / 1000).toFixed(2)} s`;
+const formatSeconds = (durationMs: number): string =>
+  `${(durationMs / 1000).toFixed(2)} s`;
 
-/** Where the stack went, for the title of a report. */
+/** Describes between which nodes the stack moved, or that it did not fail over, for the title of a report. */
 export function describeMove(report: DrillReport): string {
   const { from, to, noFailoverWithinMs } = report;
   return noFailoverWithinMs === undefined
@@ -110,19 +118,19 @@ export function describeMove(report: DrillReport): string {
     : `on ${from}: no failover within ${noFailoverWithinMs / 1000} s`;
 }
 
-/** The report for a person. */
+/** Formats the report as a title and a table for the terminal. */
 export function asText(report: DrillReport): string {
   const { kind, target, address, port, mail } = report;
   const rows = [
-    ["outage, as a client saw it", seconds(milliseconds(report.outage))],
+    ["outage, as a client saw it", formatSeconds(milliseconds(report.outage))],
     ...report.phases.map(({ name, from: begin, to: end }) => [
       `  ${name}`,
-      seconds((end - begin) * 1000),
+      formatSeconds((end - begin) * 1000),
     ]),
-    ["after it was put back", seconds(milliseconds(report.onReturn))],
+    ["after it was put back", formatSeconds(milliseconds(report.onReturn))],
     ["sessions reset", String(report.sessionsReset)],
     ...(mail ? mailRows(mail) : []),
-    ...boundRows(report),
+    ...detectionRows(report),
   ];
   return (
     `${kind}: ${target} (${address}:${port}) ${describeMove(report)}\n` +
@@ -149,9 +157,9 @@ function mailRows(mail: MailReport): string[][] {
   ];
 }
 
-/** Which setting bounds the detection, and where it is set. */
-function boundRows({ kind, bounds }: DrillReport): string[][] {
-  if (kind === "hang") return [hangRow(bounds.healthCheck)];
+/** Returns the table rows that say how soon the fault is detected, and which setting controls that time. */
+function detectionRows({ kind, bounds }: DrillReport): string[][] {
+  if (kind === "hang") return [hangDetectionRow(bounds.healthCheck)];
   if (kind === "kill" && bounds.reportsCrashes)
     return [["detected", "at once: systemd reports the crash to Pacemaker"]];
   if (kind === "kill")
@@ -160,7 +168,7 @@ function boundRows({ kind, bounds }: DrillReport): string[][] {
       : [
           [
             "detected within",
-            `${seconds(bounds.monitorIntervalMs)}: the monitor's interval (monitorInterval)`,
+            `${formatSeconds(bounds.monitorIntervalMs)}: the monitor's interval (monitorInterval)`,
           ],
           ...(bounds.hasMainProcess === false
             ? [
@@ -177,13 +185,13 @@ function boundRows({ kind, bounds }: DrillReport): string[][] {
       : [
           [
             "detected within",
-            `${seconds(bounds.tokenMs + (bounds.consensusMs ?? 0))}: corosync's token and consensus (pcs cluster config update totem token=MS)`,
+            `${formatSeconds(bounds.tokenMs + (bounds.consensusMs ?? 0))}: corosync's token and consensus (pcs cluster config update totem token=MS)`,
           ],
         ];
   return [["detected", "at once: the cluster itself is told"]];
 }
 
-function hangRow(check: CheckSettings | undefined): string[] {
+function hangDetectionRow(check: CheckSettings | undefined): string[] {
   if (!check)
     return [
       "detected",
@@ -192,7 +200,7 @@ function hangRow(check: CheckSettings | undefined): string[] {
   const { intervalMs, timeoutMs, failures } = check;
   return [
     "detected within",
-    `${seconds(hangDetectionMs(check))}: the health check (healthCheck: interval ${intervalMs / 1000} s, ` +
+    `${formatSeconds(hangDetectionMs(check))}: the health check (healthCheck: interval ${intervalMs / 1000} s, ` +
       `timeout ${timeoutMs / 1000} s, failures ${failures})`,
   ];
 }

@@ -1,3 +1,4 @@
+/** Runs a failover drill from the preflight checks to the report. */
 import { randomBytes } from "node:crypto";
 import { longestPause, type Probe } from "./outage";
 import { parseJournal, phasesOf, type History } from "./phases";
@@ -22,26 +23,33 @@ import { atRest, enough, servedAgain, until } from "./wait";
 
 export interface DrillOptions {
   readonly kind: Kind;
-  /** The group, or address; default: the only one. */
+  /** The id of the group or address resource. May be omitted if the cluster has only one. */
   readonly group?: string | undefined;
   readonly port: number;
   /** Whether the client waits for a greeting ("220"). */
   readonly greets: boolean;
-  /** How long the failover, and the way back, may take each, in seconds. */
+  /**
+   * The time limit in seconds. It applies once to the failover and once to the recovery after the fault is reverted.
+   */
   readonly seconds: number;
-  /** Whether a hang is made also where no health check would notice it. Clients then wait for all of `seconds`. */
+  /**
+   * Whether a `hang` drill may run although no health check would detect the hang. Clients then get no answer for
+   * `seconds`.
+   */
   readonly allowsUncheckedHang?: boolean;
   readonly mail?: ClientOptions["mail"];
+  /** Receives progress messages. */
   readonly tell: (text: string) => void;
   readonly signal: AbortSignal;
 }
 
 /**
- * Makes one fault on the node that runs the stack, watches from a client until another node (or the same one) serves again,
- * and takes the fault back, whatever happened meanwhile. The node takes it back by itself where it is lost to us.
+ * Injects one fault on the node that runs the stack, and watches with a client until any node serves the address again.
+ * The fault is always reverted. If the connection to the node is lost, a systemd timer on the node reverts it.
  *
- * @throws PacemakerError (conflict) before anything is done where the stack would not survive it; (timeout) where it was not
- *   served again in time: by then it is taken back. After a hang without a health check, the report says that instead.
+ * @throws PacemakerError (conflict) before any change, if the stack would not survive the fault.
+ * @throws PacemakerError (timeout) after reverting the fault, if clients were not served again in time. For a hang
+ *   without a health check, the report states this instead.
  */
 export async function drill(
   cluster: Cluster,
@@ -52,22 +60,22 @@ export async function drill(
   const reportsCrashes =
     kind === "kill" ? await hasCrashReport(cluster, target) : undefined;
   await refuseDrill(target, observation, { ...options, reportsCrashes });
-  const member = await findNode(cluster, target.node);
-  if (isServiceFault(kind)) await refuseWrapper(kind, member, target);
+  const faultNode = await findNode(cluster, target.node);
+  if (isServiceFault(kind)) await refuseWrapper(kind, faultNode, target);
   const bounds = {
     monitorIntervalMs: target.monitorIntervalMs,
     ...parseToken(
-      (await shell(member, "read corosync's settings", "corosync-cmapctl"))
+      (await shell(faultNode, "read corosync's settings", "corosync-cmapctl"))
         .stdout,
     ),
-    hasMainProcess: await hasMainProcess(member, target),
+    hasMainProcess: await hasMainProcess(faultNode, target),
     reportsCrashes,
     healthCheck: target.healthCheck?.isRunning
       ? target.healthCheck.settings
       : undefined,
   };
-  const run = `drill-${randomBytes(6).toString("hex")}`;
-  const began = Date.now();
+  const drillId = `drill-${randomBytes(6).toString("hex")}`;
+  const startedAt = Date.now();
   const client = startClient(
     {
       ip: target.ip,
@@ -75,84 +83,107 @@ export async function drill(
       greets,
       ...(options.mail && { mail: options.mail }),
     },
-    run,
+    drillId,
   );
   try {
-    if (!(await until(10, signal, () => client.served(began) >= enough)))
+    if (!(await until(10, signal, () => client.served(startedAt) >= enough)))
       throw new PacemakerError(
         "connect",
         `${target.ip}:${port} does not answer this machine: ${client.probes.length} attempts, ${client.served(0)} answers. Run the ` +
           `drill where clients are, and see the port (--client-port). Nothing was done.`,
       );
-    if (signal.aborted) throw interrupted(target);
+    if (signal.aborted) throw interruptedError(target);
     tell(`${kind} on ${target.node}, where ${target.id} runs`);
     const { group } =
       observation.cib.primitives.get(target.service ?? "") ?? {};
-    const place = { ...target, isMember: group !== undefined };
-    let fault = Date.now();
-    let failed: unknown;
-    let to: string | undefined;
+    const faultTarget = { ...target, isMember: group !== undefined };
+    let faultAt = Date.now();
+    let drillError: unknown;
+    let servingNode: string | undefined;
     try {
-      const made = await shell(
-        member,
+      const injection = await shell(
+        faultNode,
         `make the fault "${kind}"`,
-        makeFault(kind, place, run, 2 * seconds + 30),
+        makeFault(kind, faultTarget, drillId, 2 * seconds + 30),
       );
-      // The node's own word for the moment, where its clock is ours.
-      const said = Number(made.stdout.trim().split("\n")[0]) * 1000;
-      if (said >= fault && said <= Date.now()) fault = said;
-      // It may be on its way out: others are asked.
+      // The script prints the exact time of the fault. Use it if it is plausible by the local clock.
+      const reportedFaultAt =
+        Number(injection.stdout.trim().split("\n")[0]) * 1000;
+      if (reportedFaultAt >= faultAt && reportedFaultAt <= Date.now())
+        faultAt = reportedFaultAt;
+      // The faulty node may be leaving the cluster, so send further queries to another node.
       if (cluster.member?.node === target.node)
         loseMember(cluster, cluster.member);
-      to = await servedAgain(cluster, target, client, fault, options);
+      servingNode = await servedAgain(
+        cluster,
+        target,
+        client,
+        faultAt,
+        options,
+      );
     } catch (error) {
-      failed = error;
+      drillError = error;
     }
-    const back = Date.now();
+    const revertedAt = Date.now();
     tell("taking it back");
-    const takeBack = () =>
-      shell(member, "take the fault back", endFault(kind, place, run));
-    const killed = kind === "kill" ? target.service : undefined;
-    // Of a killed service, any member can forget the failure, also where this node is lost to us.
-    if (killed === undefined) await takeBack();
-    else await cleanUp(cluster, killed, target.node).catch(() => undefined);
+    const revertFault = () =>
+      shell(
+        faultNode,
+        "take the fault back",
+        endFault(kind, faultTarget, drillId),
+      );
+    const killedService = kind === "kill" ? target.service : undefined;
+    // Reverting a kill only means cleaning up the failure. Any node can do that, even if the target node is
+    // unreachable.
+    if (killedService === undefined) await revertFault();
+    else
+      await cleanUp(cluster, killedService, target.node).catch(() => undefined);
     try {
       await atRest(cluster, target, client, seconds);
     } finally {
-      // Where we did not wait for it, Pacemaker or the health check has noticed the failure only now.
-      if (killed !== undefined) await cleanUp(cluster, killed, target.node);
-      if (isServiceFault(kind)) await takeBack();
+      // If the wait for the failover ended early, Pacemaker or the health check may only now have recorded the failure.
+      if (killedService !== undefined)
+        await cleanUp(cluster, killedService, target.node);
+      if (isServiceFault(kind)) await revertFault();
     }
-    if (failed) throw failed;
-    if (signal.aborted) throw interrupted(target);
+    if (drillError) throw drillError;
+    if (signal.aborted) throw interruptedError(target);
     await client.stop();
-    // Without a failover, the outage has lasted until the fault was taken back.
-    const noFailover = to === undefined;
+    // Without a failover, the outage lasted until after the fault was reverted, so the later probes count too.
+    const noFailover = servingNode === undefined;
     const outage = longestPause(
-      client.probes.filter(({ began: at }) => noFailover || at <= back),
-      fault,
+      client.probes.filter(({ began: at }) => noFailover || at <= revertedAt),
+      faultAt,
     );
-    const returned = Math.max(back, (outage?.to ?? 0) + 1);
+    const recoveryFrom = Math.max(revertedAt, (outage?.to ?? 0) + 1);
     const logs = await Promise.all(
       cluster.connection.hosts.map((address) =>
-        logOf(cluster, address, fault / 1000 - 1, target.instance),
+        logOf(cluster, address, faultAt / 1000 - 1, target.instance),
       ),
     );
-    const found = parseJournal(logs.join("\n"));
-    // Another stack's Postfix may have moved as well.
+    const loggedHistory = parseJournal(logs.join("\n"));
+    // If the target is not Postfix, ignore Postfix starts in the log: they belong to another stack that moved too.
     const history: History =
-      target.instance === undefined ? { ...found, daemons: [] } : found;
+      target.instance === undefined
+        ? { ...loggedHistory, daemons: [] }
+        : loggedHistory;
     return {
       probes: client.probes,
       report: {
         ...{ kind, target: target.id, address: target.ip, port },
-        ...{ from: target.node, to: to ?? target.node, fault, outage, bounds },
+        ...{
+          from: target.node,
+          to: servingNode ?? target.node,
+          fault: faultAt,
+          outage,
+          bounds,
+        },
         ...(noFailover && { noFailoverWithinMs: seconds * 1000 }),
-        onReturn: longestPause(client.probes, returned),
+        onReturn: longestPause(client.probes, recoveryFrom),
         phases:
           outage && !noFailover
             ? phasesOf({
-                ...{ fault: fault / 1000, served: outage.to / 1000, history },
+                ...{ fault: faultAt / 1000, served: outage.to / 1000, history },
                 ...{ address: target.addressId, service: target.service },
                 members: target.members,
               })
@@ -170,7 +201,7 @@ export async function drill(
   }
 }
 
-function interrupted({ id }: Target): PacemakerError {
+function interruptedError({ id }: Target): PacemakerError {
   return new PacemakerError(
     "timeout",
     `${id}: the drill was interrupted. What it had done is taken back.`,

@@ -1,4 +1,4 @@
-/** What a drill is about. */
+/** Finds the target of a drill in the CIB: the address, its service and health check, and the node that runs them. */
 import { PacemakerError } from "../../common/errors";
 import type { CheckSettings } from "./report";
 import type { Primitive } from "../../model/cib";
@@ -13,35 +13,40 @@ import { unitIn } from "../../postfix/remote/strandedMail";
 import { observe, type Observation } from "../../cluster/cibReader";
 
 export interface Target {
-  /** The group, or the address that stands alone. */
+  /** The id of the group, or of the address resource if it is in no group. */
   readonly id: string;
+  /** The ids of the group's members, or only the address resource if it is in no group. */
   readonly members: readonly string[];
   readonly addressId: string;
   readonly ip: string;
+  /** The id of the systemd resource that serves the address, if there is one. */
   readonly service?: string;
   readonly unit?: string;
-  /** Of Postfix. */
+  /** The Postfix instance, if the service is Postfix. */
   readonly instance?: string;
   readonly monitorIntervalMs?: number;
   readonly stopTimeoutMs?: number | undefined;
   readonly healthCheck?: HealthCheck | undefined;
+  /** The node that runs the target before the drill. */
   readonly node: string;
 }
 
 interface HealthCheck {
   readonly id: string;
-  /** Whether it is started on the active node, with a monitor that is enabled. */
+  /** Whether the health check is started on the active node and has an enabled monitor. */
   readonly isRunning: boolean;
   readonly settings: CheckSettings;
 }
 
-const isAddress = (found: Primitive | undefined): boolean =>
-  found?.agent === "ocf:heartbeat:IPaddr2" && found.options.ip !== undefined;
+const isAddressResource = (primitive: Primitive | undefined): boolean =>
+  primitive?.agent === "ocf:heartbeat:IPaddr2" &&
+  primitive.options.ip !== undefined;
 
 /**
- * Finds what the drill is about: the group, or the address, with that id; without one, the only group with an address.
+ * Finds the group or address resource with the given id. Without an id, it selects the cluster's only candidate: a
+ * group with an address, or an address outside any group.
  *
- * @throws PacemakerError (conflict) where there is none, or it does not run on one node.
+ * @throws PacemakerError (conflict) if there is no such target, or its members are not all started on one node.
  */
 export async function findTarget(
   cluster: Cluster,
@@ -50,77 +55,96 @@ export async function findTarget(
   const observation = await observe(cluster);
   const { cib, status } = observation;
   const groups = [...cib.groups.values()].filter(({ members }) =>
-    members.some((member) => isAddress(cib.primitives.get(member))),
+    members.some((member) => isAddressResource(cib.primitives.get(member))),
   );
   const candidates = [
     ...groups.map((group) => group.id),
     ...[...cib.primitives.values()]
-      .filter((one) => one.group === undefined && isAddress(one))
-      .map((one) => one.id),
+      .filter(
+        (primitive) =>
+          primitive.group === undefined && isAddressResource(primitive),
+      )
+      .map((primitive) => primitive.id),
   ];
-  const chosen = id ?? (candidates.length === 1 ? candidates[0] : undefined);
+  const targetId = id ?? (candidates.length === 1 ? candidates[0] : undefined);
   const members =
-    chosen === undefined
+    targetId === undefined
       ? undefined
-      : (cib.groups.get(chosen)?.members ??
-        (isAddress(cib.primitives.get(chosen)) ? [chosen] : undefined));
-  const addressId = members?.find((one) => isAddress(cib.primitives.get(one)));
-  if (chosen === undefined || !members || addressId === undefined)
+      : (cib.groups.get(targetId)?.members ??
+        (isAddressResource(cib.primitives.get(targetId))
+          ? [targetId]
+          : undefined));
+  const addressId = members?.find((memberId) =>
+    isAddressResource(cib.primitives.get(memberId)),
+  );
+  if (targetId === undefined || !members || addressId === undefined)
     throw new PacemakerError(
       "conflict",
       `${id ?? "the drill"}: name a group with an address, or an address, by --group. The cluster has these: ` +
         `${candidates.join(", ") || "none"}. Nothing was done.`,
     );
   const nodes = new Set(
-    members.map((one) => {
-      const found = status.resources.get(one);
-      return found?.role === "Started" ? found.nodes.join(" and ") : "nowhere";
+    members.map((memberId) => {
+      const resource = status.resources.get(memberId);
+      return resource?.role === "Started"
+        ? resource.nodes.join(" and ")
+        : "nowhere";
     }),
   );
   const [node = ""] = nodes;
   if (nodes.size !== 1 || !status.nodes.some(({ name }) => name === node))
     throw new PacemakerError(
       "conflict",
-      `${chosen}: ${members.join(", ")} must run on one node, and are on ${[...nodes].join(", ")}. Fix that first ("pcs ` +
+      `${targetId}: ${members.join(", ")} must run on one node, and are on ${[...nodes].join(", ")}. Fix that first ("pcs ` +
         `status" says what is wrong). Nothing was done.`,
     );
-  const services = members.filter((one) => unitIn(cib, one) !== undefined);
+  const services = members.filter(
+    (memberId) => unitIn(cib, memberId) !== undefined,
+  );
   const service =
-    // A milter may start after Postfix.
-    services.find((one) => instanceOf(unitIn(cib, one)!) !== undefined) ??
+    // Prefer Postfix to the group's last service, which may be a milter.
+    services.find(
+      (serviceId) => instanceOf(unitIn(cib, serviceId)!) !== undefined,
+    ) ??
     services.at(-1) ??
-    besideAlone(observation, members, node);
+    findHotStandbyService(observation, members, node);
   return {
     observation,
     target: {
-      ...{ id: chosen, members, addressId, node },
+      ...{ id: targetId, members, addressId, node },
       ip: cib.primitives.get(addressId)!.options.ip!,
-      ...(service === undefined ? {} : serviceIn(observation, service, node)),
+      ...(service === undefined
+        ? {}
+        : readServiceDetails(observation, service, node)),
     },
   };
 }
 
-/** Beside an address that stands alone, Postfix may stand by hot, in a clone. */
-function besideAlone(
+/**
+ * Returns the Postfix resource that serves an address with no other group members. In hot standby, Postfix runs in a
+ * clone instead of in the address's group.
+ */
+function findHotStandbyService(
   { cib, status }: Observation,
   members: readonly string[],
   node: string,
 ): string | undefined {
   const [address = "", ...others] = members;
   if (others.length > 0) return undefined;
-  const found = [...cib.primitives.keys()].filter(
-    (one) =>
-      instanceOf(unitIn(cib, one) ?? "") !== undefined &&
-      (status.resources.get(one)?.nodes ?? []).includes(node),
+  const postfixIds = [...cib.primitives.keys()].filter(
+    (id) =>
+      instanceOf(unitIn(cib, id) ?? "") !== undefined &&
+      (status.resources.get(id)?.nodes ?? []).includes(node),
   );
-  // Another instance may run there as well, for another address.
-  const bound = found.find((one) =>
-    standbyOf(cib, one)?.addresses.includes(address),
+  // The node may also run another instance for another address, so prefer the one that this address follows.
+  const followedId = postfixIds.find((id) =>
+    standbyOf(cib, id)?.addresses.includes(address),
   );
-  return bound ?? (found.length === 1 ? found[0] : undefined);
+  return followedId ?? (postfixIds.length === 1 ? postfixIds[0] : undefined);
 }
 
-function serviceIn(
+/** Returns the fields of a drill's target that describe its systemd service. */
+function readServiceDetails(
   observation: Observation,
   service: string,
   node: string,
@@ -131,7 +155,7 @@ function serviceIn(
   const primitive = cib.primitives.get(service)!;
   const monitorIntervalMs = monitorIntervalOf(primitive);
   const stopTimeout = operationOf(primitive, "stop")?.attributes.timeout;
-  const healthCheck = checkOf(observation, service, node);
+  const healthCheck = readHealthCheck(observation, service, node);
   return {
     ...{ service, unit, healthCheck },
     stopTimeoutMs: parseDuration(stopTimeout ?? ""),
@@ -140,7 +164,7 @@ function serviceIn(
   };
 }
 
-/** In milliseconds; undefined if no monitor is enabled. */
+/** Returns the monitor interval in milliseconds, or undefined if the primitive has no enabled monitor. */
 function monitorIntervalOf(primitive: Primitive): number | undefined {
   const monitor = monitorOf(primitive);
   return monitor && !isFalse(monitor.attributes.enabled)
@@ -148,7 +172,10 @@ function monitorIntervalOf(primitive: Primitive): number | undefined {
     : undefined;
 }
 
-function checkOf(
+/**
+ * Returns the settings of a service's health check and whether it runs on `node`, or undefined if the service has none.
+ */
+function readHealthCheck(
   { cib, status }: Observation,
   service: string,
   node: string,
@@ -170,19 +197,25 @@ function checkOf(
   };
 }
 
-/** The one attribute of corosync's that bounds how long a silent node counts as there. */
+/**
+ * Parses corosync's token and consensus timeouts from the output of `corosync-cmapctl`. Together they limit how long a
+ * silent node still counts as part of the cluster.
+ */
 export function parseToken(text: string): {
   tokenMs?: number;
   consensusMs?: number;
 } {
-  const value = (name: string): number | undefined => {
-    const found = new RegExp(
+  const readTimeout = (name: string): number | undefined => {
+    const digits = new RegExp(
       `^runtime\\.config\\.totem\\.${name} \\(u32\\) = (\\d+)`,
       "m",
     ).exec(text)?.[1];
-    return found === undefined ? undefined : Number(found);
+    return digits === undefined ? undefined : Number(digits);
   };
-  const [tokenMs, consensusMs] = [value("token"), value("consensus")];
+  const [tokenMs, consensusMs] = [
+    readTimeout("token"),
+    readTimeout("consensus"),
+  ];
   return {
     ...(tokenMs === undefined ? {} : { tokenMs }),
     ...(consensusMs === undefined ? {} : { consensusMs }),

@@ -1,4 +1,4 @@
-/** What a drill waits for: the failover, and the cluster's rest afterwards. */
+/** The two waits of a drill: for the failover, and for the cluster to become stable after the fault is reverted. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { isServiceFault, type Kind } from "./report";
 import { PacemakerError } from "../../common/errors";
@@ -8,7 +8,7 @@ import { observe, observePlans } from "../../cluster/cibReader";
 import type { Client } from "./client";
 import type { Target } from "./target";
 
-/** How often a client must be served in a row before the next step. */
+/** How many of the client's connection attempts must succeed before the drill takes its next step. */
 export const enough = 25;
 
 interface WaitOptions {
@@ -17,23 +17,25 @@ interface WaitOptions {
   readonly signal: AbortSignal;
 }
 
-/** Polls until the condition holds or the signal aborts. Returns false if the time has run out. */
+/** Polls until the condition holds or the signal aborts, and returns true in both cases. Returns false on timeout. */
 export async function until(
   seconds: number,
   signal: AbortSignal | undefined,
-  reached: () => boolean | Promise<boolean>,
+  condition: () => boolean | Promise<boolean>,
 ): Promise<boolean> {
-  const end = Date.now() + seconds * 1000;
-  while (!(await reached())) {
+  const deadline = Date.now() + seconds * 1000;
+  while (!(await condition())) {
     if (signal?.aborted) return true;
-    if (Date.now() > end) return false;
+    if (Date.now() > deadline) return false;
     await sleep(200, undefined, { signal }).catch(() => undefined);
   }
   return true;
 }
 
-/** What the cluster says of itself; a node on its way out or in may have no answer. */
-async function statusOf(cluster: Cluster): Promise<ClusterStatus | undefined> {
+/** Returns the cluster status, or undefined if the query fails, as it can on a node that is leaving or joining. */
+async function tryReadStatus(
+  cluster: Cluster,
+): Promise<ClusterStatus | undefined> {
   try {
     return (await observe(cluster)).status;
   } catch {
@@ -42,36 +44,39 @@ async function statusOf(cluster: Cluster): Promise<ClusterStatus | undefined> {
 }
 
 /**
- * Waits until the fault has shown and clients are served again. Returns the node that serves, or undefined for a hang that no
- * health check watches and that nothing has ended in time.
+ * Waits until the fault has taken effect and clients are served again. Returns the node that serves them, or undefined
+ * if a hang without a running health check lasted until the time limit.
+ *
+ * @throws PacemakerError (timeout) in all other cases in which the time limit is reached.
  */
 export async function servedAgain(
   cluster: Cluster,
   target: Target,
   client: Client,
-  fault: number,
+  faultAt: number,
   { kind, seconds, signal }: WaitOptions,
 ): Promise<string | undefined> {
-  const failures = (): number[] =>
+  const failureTimes = (): number[] =>
     client.probes
-      .filter(({ ok, began }) => !ok && began >= fault)
+      .filter(({ ok, began }) => !ok && began >= faultAt)
       .map(({ ended }) => ended);
   const isServed = (): boolean =>
-    client.served(failures().at(-1) ?? fault) >= enough;
-  let to = target.node;
+    client.served(failureTimes().at(-1) ?? faultAt) >= enough;
+  let servingNode = target.node;
   const isInTime = await until(seconds, signal, async () => {
-    // A killed or hung service is Started until Pacemaker learns of it, so only the client shows these faults.
-    if (isServiceFault(kind) && failures().length === 0) return false;
-    // The status is read after the client is served. An older one could still name the old node.
+    // Pacemaker reports a killed or hung service as Started until it detects the fault, so wait for a client failure
+    // first.
+    if (isServiceFault(kind) && failureTimes().length === 0) return false;
+    // Read the status only after the client is served. An earlier status could still name the old node.
     if (!isServed()) return false;
-    const node = nodeOf(target, await statusOf(cluster));
+    const node = findActiveNode(target, await tryReadStatus(cluster));
     if (node === undefined) return false;
     if (!isServiceFault(kind) && node === target.node) return false;
-    to = node;
+    servingNode = node;
     return isServed();
   });
-  if (isInTime) return to;
-  if (isServiceFault(kind) && failures().length === 0)
+  if (isInTime) return servingNode;
+  if (isServiceFault(kind) && failureTimes().length === 0)
     throw new PacemakerError(
       "timeout",
       `${target.id}: ${target.service} was ${kind === "kill" ? "killed" : "made to hang"}, and clients of ${target.ip} were served all the time, for ${seconds} s: another ` +
@@ -85,47 +90,59 @@ export async function servedAgain(
   );
 }
 
-/** The node on which all members are started, if there is one. */
-function nodeOf(
+/** Returns the node on which all of the target's members are started, or undefined if there is no such node. */
+function findActiveNode(
   { members }: Target,
   status: ClusterStatus | undefined,
 ): string | undefined {
   const nodes = new Set(
-    members.map((one) => {
-      const found = status?.resources.get(one);
-      return found?.role === "Started" ? found.nodes[0] : undefined;
+    members.map((id) => {
+      const resource = status?.resources.get(id);
+      return resource?.role === "Started" ? resource.nodes[0] : undefined;
     }),
   );
   return nodes.size === 1 ? [...nodes][0] : undefined;
 }
 
-/** After it was taken back: all nodes are there again, and the client is served. */
+/**
+ * Waits, after the fault is reverted, until all nodes are online, the target is started with no actions scheduled, and
+ * the client is served.
+ *
+ * @throws PacemakerError (timeout) if that takes longer than `seconds`.
+ */
 export async function atRest(
   cluster: Cluster,
   target: Target,
   client: Client,
   seconds: number,
 ): Promise<void> {
-  // In hot standby the service is no member. The next failover needs it, and its check, on the old node too.
-  const watched = [...target.members, target.service, target.healthCheck?.id];
+  // In hot standby the service is not among `members`. Wait for it and its health check too, because the next failover
+  // needs both on the old node.
+  const watchedIds = [
+    ...target.members,
+    target.service,
+    target.healthCheck?.id,
+  ];
   const isInTime = await until(seconds, undefined, async () => {
     const since = Date.now();
-    const status = await statusOf(cluster);
+    const status = await tryReadStatus(cluster);
     if (!status) return false;
-    const isThere = status.nodes.every(
+    const areNodesOnline = status.nodes.every(
       ({ online, pending, standby }) => online && !pending && !standby,
     );
-    const isUp = target.members.every((one) => {
-      const found = status.resources.get(one);
-      return found?.role === "Started" && found.pending === undefined;
+    const areMembersStarted = target.members.every((id) => {
+      const resource = status.resources.get(id);
+      return resource?.role === "Started" && resource.pending === undefined;
     });
-    if (!isThere || !isUp) return false;
-    // It may be about to go back to where it was.
-    const plans = await observePlans(cluster, status).catch(() => undefined);
-    const isPlanned = plans?.actions.some(
-      ({ resource, blocked }) => watched.includes(resource) && !blocked,
+    if (!areNodesOnline || !areMembersStarted) return false;
+    // The scheduler may be about to move the target back to its original node.
+    const transition = await observePlans(cluster, status).catch(
+      () => undefined,
     );
-    if (!plans || isPlanned) return false;
+    const hasScheduledActions = transition?.actions.some(
+      ({ resource, blocked }) => watchedIds.includes(resource) && !blocked,
+    );
+    if (!transition || hasScheduledActions) return false;
     await sleep(1000);
     return client.served(since) >= enough;
   });
