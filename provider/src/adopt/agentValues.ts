@@ -1,6 +1,6 @@
 /**
- * What agents write into the configuration for themselves. It changes with a failover, or with the hardware: a program that declared
- * it would say what was, and write that back.
+ * Keeps the values that resource agents write into the CIB themselves out of an adopted program. These values change
+ * with a failover or with the hardware, so a program that declared them would write stale values back.
  */
 import type { Cib, Primitive } from "../model/cib";
 import { parseBoolean } from "../model/values";
@@ -8,80 +8,92 @@ import { omit } from "./spelling";
 
 type Values = Readonly<Record<string, string>>;
 
-/** Attributes of nodes and properties of the cluster, by what their names have in common. */
-const names: readonly RegExp[] = [
-  /^master-/, // how fit for promotion an instance is: pgsqlms, of PAF, keeps it for ever
+/** Name patterns of the node attributes and cluster properties that agents maintain. */
+const agentValuePatterns: readonly RegExp[] = [
+  /^master-/, // promotion scores; pgsqlms (from PAF) stores them as permanent attributes
   /-data-status$/, // pgsql
   /_REPL_INFO$/, // mysql, mariadb and redis
   /^db2hadr-/, // db2
-  /^(hana|lpa)_/, // SAPHana, SAPHanaController, and what SAP HANA itself calls
+  /^(hana|lpa)_/, // SAPHana, SAPHanaController, and the hooks that SAP HANA calls
   /^azure[-_](events|sap)/, // azure-events, azure-events-az and azure-sap-zone
   /^rmq-node-attr-/, // rabbitmq-cluster
   /^#health-/,
 ];
 
-/** What is measured: of nodes by NodeUtilization, of machines by the agents that run them. Else a person has said it. */
-const measured = ["cpu", "host_memory", "hv_memory"];
+/**
+ * The utilization attributes that agents can measure: NodeUtilization for nodes, and the virtual machine agents for
+ * their guests. Without such an agent, they were set by an operator.
+ */
+const measurableAttributes = ["cpu", "host_memory", "hv_memory"];
 
-/** By agent: whether it measures where its option autoset_utilization_... is not set. */
-const measuring: Readonly<Record<string, boolean>> = {
+/** For each virtual machine agent, the default of its `autoset_utilization_*` options. */
+const autosetDefaults: Readonly<Record<string, boolean>> = {
   "ocf:heartbeat:VirtualDomain": true,
   "ocf:heartbeat:Xen": false,
 };
 
-interface Parted {
-  /** What is left for a program to declare. */
-  readonly given: Record<string, string>;
+interface FilteredValues {
+  /** The values that the program should declare. */
+  readonly declarable: Record<string, string>;
+  /** A note that names the omitted values, for a comment in the program. Empty if none were omitted. */
   readonly left: readonly string[];
 }
 
-export function withoutAgents(values: Values): Parted {
-  return parted(
+/** Removes the node attributes or cluster properties that agents maintain. */
+export function withoutAgents(values: Values): FilteredValues {
+  return omitAgentValues(
     values,
     Object.keys(values).filter((name) =>
-      names.some((pattern) => pattern.test(name)),
+      agentValuePatterns.some((pattern) => pattern.test(name)),
     ),
   );
 }
 
-/** The same of what a node has for resources. */
-export function withoutMeasured(cib: Cib, utilization: Values): Parted {
+/** Removes the measured attributes from a node's utilization if the cluster has a NodeUtilization resource. */
+export function withoutMeasured(cib: Cib, utilization: Values): FilteredValues {
   const isMeasured = [...cib.primitives.values()].some(
     ({ agent }) => agent === "ocf:heartbeat:NodeUtilization",
   );
-  return parted(
+  return omitAgentValues(
     utilization,
-    isMeasured ? measured.filter((name) => name in utilization) : [],
+    isMeasured
+      ? measurableAttributes.filter((name) => name in utilization)
+      : [],
   );
 }
 
-/** The same of what a resource needs. */
+/** Removes the attributes from a resource's utilization that its virtual machine agent sets or unsets automatically. */
 export function withoutOwnMeasured(
   { agent, options }: Primitive,
   utilization: Values,
-): Parted {
-  const usual = measuring[agent];
-  const isOn = (option: string, otherwise = false): boolean =>
+): FilteredValues {
+  const autosetDefault = autosetDefaults[agent];
+  const isEnabled = (option: string, fallback = false): boolean =>
     options[option] === undefined
-      ? otherwise
+      ? fallback
       : parseBoolean(options[option]) === true;
-  const isAgents = (name: string): boolean =>
-    isOn(`autoset_utilization_${name}`, usual) ||
-    isOn(`unset_utilization_${name}`);
-  return parted(
+  const isSetByAgent = (name: string): boolean =>
+    isEnabled(`autoset_utilization_${name}`, autosetDefault) ||
+    isEnabled(`unset_utilization_${name}`);
+  return omitAgentValues(
     utilization,
-    usual === undefined
+    autosetDefault === undefined
       ? []
-      : measured.filter((name) => name in utilization && isAgents(name)),
+      : measurableAttributes.filter(
+          (name) => name in utilization && isSetByAgent(name),
+        ),
   );
 }
 
-function parted(values: Values, agents: readonly string[]): Parted {
+function omitAgentValues(
+  values: Values,
+  agentValueNames: readonly string[],
+): FilteredValues {
   return {
-    given: omit(values, ...agents),
+    declarable: omit(values, ...agentValueNames),
     left:
-      agents.length === 0
+      agentValueNames.length === 0
         ? []
-        : [`${agents.join(", ")}, which an agent says itself`],
+        : [`${agentValueNames.join(", ")}, which an agent says itself`],
   };
 }

@@ -1,17 +1,17 @@
-/** Expressions and statements of TypeScript as text, laid out as Prettier does it. */
+/** Prints TypeScript expressions and statements with the layout that Prettier would give them. */
 
 /**
- * What stands in the program as it is, such as `mail.resourceId`; a list; or an object. What has the name "..." in one is spread
- * into it.
+ * A TypeScript expression: source text that is printed verbatim (such as `mail.resourceId`), an array, or an object. In
+ * an object, the key "..." stands for a spread, and undefined values are skipped.
  */
 export type Code =
   string | readonly Code[] | { readonly [name: string]: Code | undefined };
 
-const width = 80;
+const printWidth = 80;
 
-/** A text in quotation marks: those that need the fewest backslashes. */
+/** Returns a string literal for the text, with the kind of quotes that needs fewer escapes. */
 export function quoted(text: string): string {
-  const count = (mark: string) => text.split(mark).length;
+  const count = (quote: string) => text.split(quote).length;
   const json = JSON.stringify(text)
     .replace(/\u2028/g, "\\u2028")
     .replace(/\u2029/g, "\\u2029");
@@ -20,7 +20,7 @@ export function quoted(text: string): string {
     : json;
 }
 
-/** A comment: whatever the text holds, it stays one. */
+/** Turns the text into `//` comments. Splits at every JavaScript line terminator, so no text can escape the comment. */
 export function commented(text: string): string {
   return text
     .split(/\r\n|[\n\r\u2028\u2029]/)
@@ -28,99 +28,113 @@ export function commented(text: string): string {
     .join("\n");
 }
 
-/** `const NAME = new CLASS(ARGUMENTS);` */
+/** Prints `const VARIABLE = new CLASS(ARGUMENTS);`, or only the `new` expression if there is no variable. */
 export function construction(
   variable: string | undefined,
   className: string,
   args: readonly Code[],
 ): string {
   const start = `${variable === undefined ? "" : `const ${variable} = `}new ${className}(`;
-  const whole = args.map(flat);
-  const line = `${start}${whole.join(", ")});`;
-  if (!whole.includes(undefined) && line.length <= width) return line;
-  const last = args.at(-1)!;
-  const others = args.slice(0, -1);
-  const before = `${start}${others.map((one) => `${flat(one)}, `).join("")}`;
+  const flatArgs = args.map(printOneLine);
+  const line = `${start}${flatArgs.join(", ")});`;
+  if (!flatArgs.includes(undefined) && line.length <= printWidth) return line;
+  const lastArg = args.at(-1)!;
+  const leadingArgs = args.slice(0, -1);
+  const firstLine = `${start}${leadingArgs.map((arg) => `${printOneLine(arg)}, `).join("")}`;
+  // Prettier "hugs" a final object or array: it opens on the line of the call, and only its content is indented.
   const isHugged =
-    typeof last === "object" &&
-    others.every((one) => typeof one === "string") &&
-    before.length < width;
+    typeof lastArg === "object" &&
+    leadingArgs.every((arg) => typeof arg === "string") &&
+    firstLine.length < printWidth;
   return isHugged
-    ? `${before}${broken(last, 0)});`
-    : `${start}\n${args.map((one) => `  ${print(one, 2, 2)},`).join("\n")}\n);`;
+    ? `${firstLine}${printMultiline(lastArg, 0)});`
+    : `${start}\n${args.map((arg) => `  ${printExpression(arg, 2, 2)},`).join("\n")}\n);`;
 }
 
-/** On one line; undefined where it never stands on one. */
-function flat(code: Code): string | undefined {
+/** Prints the expression on one line. Returns undefined if it contains an array that Prettier always breaks. */
+function printOneLine(code: Code): string | undefined {
   if (typeof code === "string") return code;
   const parts = isList(code)
-    ? code.map(flat)
-    : entriesOf(code).map(([name, value]) => {
-        const text = flat(value);
-        return text && `${keyOf(name)}${text}`;
+    ? code.map(printOneLine)
+    : definedEntries(code).map(([name, value]) => {
+        const text = printOneLine(value);
+        return text && `${printKey(name)}${text}`;
       });
-  if (parts.includes(undefined) || (isList(code) && isTable(code)))
+  if (parts.includes(undefined) || (isList(code) && mustBreakArray(code)))
     return undefined;
   const inner = parts.join(", ");
   return isList(code) ? `[${inner}]` : inner === "" ? "{}" : `{ ${inner} }`;
 }
 
-/** @param column where it begins on its line, of which a comma or the like is the end */
-function print(code: Code, indent: number, column: number): string {
-  const line = flat(code);
+/**
+ * Prints the expression on one line if it fits, and on several lines otherwise.
+ *
+ * @param column The column at which the expression starts. One more column is reserved for a trailing comma.
+ */
+function printExpression(code: Code, indent: number, column: number): string {
+  const line = printOneLine(code);
   return typeof code === "string" ||
-    (line !== undefined && column + line.length < width)
+    (line !== undefined && column + line.length < printWidth)
     ? line!
-    : broken(code, indent);
+    : printMultiline(code, indent);
 }
 
-function broken(code: Exclude<Code, string>, indent: number): string {
-  const inner = indent + 2;
+/** Prints an array or object with one element per line. */
+function printMultiline(code: Exclude<Code, string>, indent: number): string {
+  const innerIndent = indent + 2;
   const lines = isList(code)
-    ? code.map((one) => print(one, inner, inner))
-    : entriesOf(code).map(([name, value]) => {
-        const key = keyOf(name);
-        const text = print(value, inner, inner + key.length);
-        // A text that is too long stands below its name, unless that is so short that little is gained.
+    ? code.map((element) => printExpression(element, innerIndent, innerIndent))
+    : definedEntries(code).map(([name, value]) => {
+        const key = printKey(name);
+        const text = printExpression(
+          value,
+          innerIndent,
+          innerIndent + key.length,
+        );
+        // Prettier moves a string that does not fit below its key, unless the key has fewer than five characters.
         const isTooLong =
           /^["']/.test(text) &&
-          inner + key.length + text.length >= width &&
+          innerIndent + key.length + text.length >= printWidth &&
           key.length >= "abcde: ".length;
         return isTooLong
-          ? `${key.trimEnd()}\n${" ".repeat(inner + 2)}${text}`
+          ? `${key.trimEnd()}\n${" ".repeat(innerIndent + 2)}${text}`
           : `${key}${text}`;
       });
   const [open, close] = isList(code) ? "[]" : "{}";
   return [
     open,
-    ...lines.map((line) => `${" ".repeat(inner)}${line},`),
+    ...lines.map((line) => `${" ".repeat(innerIndent)}${line},`),
     `${" ".repeat(indent)}${close}`,
   ].join("\n");
 }
 
 const isList = (code: Code): code is readonly Code[] => Array.isArray(code);
 
-const entriesOf = (
+const definedEntries = (
   code: Exclude<Code, string | readonly Code[]>,
 ): [string, Code][] =>
   Object.entries(code).flatMap(([name, value]) =>
     value === undefined ? [] : [[name, value]],
   );
 
-/** What stands before the value. */
-const keyOf = (name: string): string =>
+/** Returns the text before a value in an object literal: `key: `, quoted if necessary, or `...` for a spread. */
+const printKey = (name: string): string =>
   name === "..."
     ? name
     : `${/^[A-Za-z_$][\w$]*$/.test(name) ? name : quoted(name)}: `;
 
-/** Several lists or objects, each of several parts, have a line each. */
-function isTable(list: readonly Code[]): boolean {
-  const isObject = (one: Code) => typeof one === "object" && !isList(one);
-  const count = (one: Code) =>
-    typeof one === "string" ? 0 : Object.keys(one).length;
+/**
+ * Whether Prettier breaks this array even if it fits on one line. It does so for two or more arrays, or two or more
+ * objects, that each have more than one element.
+ */
+function mustBreakArray(list: readonly Code[]): boolean {
+  const isObject = (element: Code) =>
+    typeof element === "object" && !isList(element);
+  const count = (element: Code) =>
+    typeof element === "string" ? 0 : Object.keys(element).length;
   return (
     list.length > 1 &&
     (list.every(isList) || list.every(isObject)) &&
-    list.every((one) => count(one) > 1)
+    list.every((element) => count(element) > 1)
   );
 }

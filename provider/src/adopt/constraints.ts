@@ -1,4 +1,4 @@
-/** Constraints of the cluster, as the classes of this package declare them. */
+/** Converts the constraints in a CIB to declarations. */
 import type { Cib, Constraint } from "../model/cib";
 import { temporary } from "../model/constraints";
 import { parseBoolean } from "../model/values";
@@ -24,22 +24,27 @@ import { plainValue } from "./spelling";
 type Values = Readonly<Record<string, string>>;
 
 export function constraintsIn(cib: Cib): Found[] {
-  return cib.constraints.map(constraintOf);
+  return cib.constraints.map(convertConstraint);
 }
 
-function constraintOf(constraint: Constraint): Found {
+/**
+ * Converts one constraint. It is reported as undeclared if it is temporary, or if the inputs of its resource type
+ * cannot reproduce it exactly.
+ */
+function convertConstraint(constraint: Constraint): Found {
   const { kind, id, attributes, element } = constraint;
-  const passing = temporary(constraint);
-  // Declared, it would be made again once it is gone, and DRBD's would keep a healthy node from being promoted.
-  if (passing)
+  const temporaryInfo = temporary(constraint);
+  // Pulumi would recreate a declared temporary constraint after its removal. A recreated DRBD fencing constraint would
+  // prevent promotion on a healthy node.
+  if (temporaryInfo)
     return {
       id,
       why:
-        passing.end === undefined
+        temporaryInfo.end === undefined
           ? "is DRBD's, which takes it away itself once it has synchronized the data"
-          : passing.by === "provider"
+          : temporaryInfo.by === "provider"
             ? `is a hold that a failed run has left ("pulumi up" on that stack ends it)`
-            : `is an operator's move or ban ("${passing.end}" ends it)`,
+            : `is an operator's move or ban ("${temporaryInfo.end}" ends it)`,
     };
   const rule = child(element, "rule");
   const sets = children(element, "resource_set");
@@ -50,86 +55,112 @@ function constraintOf(constraint: Constraint): Found {
     };
   if (sets.some((set) => "id-ref" in set.attributes))
     return { id, why: "refers to a set of another constraint" };
-  const names = constraintInputs[kind].attributes;
-  const { score, ...given } = inputsOf(
+  const attributeNames = constraintInputs[kind].attributes;
+  const { score, ...attributeInputs } = attributesToInputs(
     {
-      // An old order says it by its score.
+      // Old order constraints have a score instead of a kind.
       ...(kind === "order" ? { kind: usualBeside(kind, attributes).kind } : {}),
       ...attributes,
       ...rule?.attributes,
     },
-    names,
+    attributeNames,
     usual[kind],
   );
   const inputs = {
-    ...given,
+    ...attributeInputs,
     rule: rule && spellRule(rule),
     sets: sets.map((set) => ({
-      resources: children(set, "resource_ref").map((one) => one.attributes.id),
-      ...inputsOf(set.attributes, setInputs, usualOfSet),
+      resources: children(set, "resource_ref").map(
+        (reference) => reference.attributes.id,
+      ),
+      ...attributesToInputs(set.attributes, setInputs, usualOfSet),
     })),
-    // The schema of a location has no default for it, so `fitted` would not leave it out.
+    // The LocationConstraint schema has no default score, so INFINITY would not be dropped with the other defaults.
     score: kind === "location" && score === "INFINITY" ? undefined : score,
   };
-  const found = fitted(id, [
+  const declaration = fitted(id, [
     { kind: `${kind}Constraint` as ProviderName, inputs },
   ]);
-  if (!isDeclaration(found)) return found;
+  if (!isDeclaration(declaration)) return declaration;
   const differences = constraintDifferences(
     constraint,
     declaredConstraint(kind, {
-      // What the class gives where the program does not.
-      ...("score" in names && !("scoreAttribute" in found.inputs)
+      // The SDK class defaults the score to INFINITY.
+      ...("score" in attributeNames && !("scoreAttribute" in declaration.inputs)
         ? { score: "INFINITY" }
         : {}),
-      ...found.inputs,
+      ...declaration.inputs,
       resourceId: id,
     }),
   );
   return differences.length === 0
-    ? found
+    ? declaration
     : { id, why: `cannot be said: ${differences.join("; ")}` };
 }
 
-/** By input, without what is said by saying nothing. */
-function inputsOf(found: Values, names: Values, implied: Values): Inputs {
-  const given = Object.entries(names).flatMap(([input, name]) => {
-    const value = found[name];
-    if (value === undefined || isImplied(found, name, value, implied))
-      return [];
-    return [[input, spelled(name, value)] as const];
-  });
-  return Object.fromEntries(given);
+/**
+ * Converts XML attributes to inputs, and omits those that have their default value.
+ *
+ * @param attributeNames Maps each input name to its XML attribute name.
+ */
+function attributesToInputs(
+  attributes: Values,
+  attributeNames: Values,
+  defaults: Values,
+): Inputs {
+  const attributeInputs = Object.entries(attributeNames).flatMap(
+    ([input, name]) => {
+      const value = attributes[name];
+      if (
+        value === undefined ||
+        isDefaultValue(attributes, name, value, defaults)
+      )
+        return [];
+      return [[input, toInputValue(name, value)] as const];
+    },
+  );
+  return Object.fromEntries(attributeInputs);
 }
 
-function isImplied(
-  found: Values,
+/** Whether the attribute can be omitted because Pacemaker would assume the same value. */
+function isDefaultValue(
+  attributes: Values,
   name: string,
   value: string,
-  implied: Values,
+  defaults: Values,
 ): boolean {
-  const usually = implied[name];
-  if (usually === undefined || !sameAttribute(name, value, usually))
+  const defaultValue = defaults[name];
+  if (defaultValue === undefined || !sameAttribute(name, value, defaultValue))
     return false;
-  const isUsual = (other: string) =>
-    sameAttribute(other, found[other] ?? implied[other], implied[other]!);
-  // What Pacemaker takes where these are not said depends on the other one.
-  if (name === "then-action") return isUsual("first-action");
-  if (name === "loss-policy") return isUsual("rsc-role");
-  return name !== "symmetrical" || isUsual("kind");
+  const hasDefaultValue = (other: string) =>
+    sameAttribute(
+      other,
+      attributes[other] ?? defaults[other],
+      defaults[other]!,
+    );
+  // The defaults of then-action, loss-policy and symmetrical each depend on another attribute.
+  if (name === "then-action") return hasDefaultValue("first-action");
+  if (name === "loss-policy") return hasDefaultValue("rsc-role");
+  return name !== "symmetrical" || hasDefaultValue("kind");
 }
 
-/** The words of the inputs: what a configuration says otherwise is spelled as these are. */
-const words = [
+/**
+ * The roles, actions and order kinds as the inputs spell them. Equivalent spellings in the CIB are converted to these.
+ */
+const canonicalKeywords = [
   ...["Started", "Stopped", "Promoted", "Unpromoted"],
   ...["start", "stop", "promote", "demote"],
   ...["Mandatory", "Optional", "Serialize"],
 ];
 
-function spelled(name: string, value: string): unknown {
+/** Converts the value of an XML attribute to the type and spelling that its input expects. */
+function toInputValue(name: string, value: string): unknown {
   if (["symmetrical", "sequential", "require-all"].includes(name))
     return parseBoolean(value);
   if (name === "score")
     return plainValue(value.toUpperCase().replace(/^\+/, ""));
-  return words.find((word) => sameAttribute(name, value, word)) ?? value;
+  return (
+    canonicalKeywords.find((keyword) => sameAttribute(name, value, keyword)) ??
+    value
+  );
 }

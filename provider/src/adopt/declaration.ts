@@ -1,29 +1,34 @@
+/** The types that describe how `adopt` declares the objects of a CIB in a program. */
 import type { ProviderName } from "../sdk/providerText";
 
-/** What a resource of this package is given, without the connection and its id: plain, as its handlers see it. */
+/**
+ * The inputs of a resource as plain values, the way its handlers receive them, without `connection` and `resourceId`.
+ */
 export type Inputs = Readonly<Record<string, unknown>>;
 
-/** An object of the cluster, or settings of it, as a resource of this package declares them. */
+/** A CIB object, or a set of cluster settings, expressed as one resource of this package. */
 export interface Declaration {
+  /** The resource type. */
   readonly kind: ProviderName;
-  /** Its resourceId, and what Pulumi calls it. */
+  /** Both the `resourceId` and the Pulumi name of the resource. */
   readonly id: string;
   readonly inputs: Inputs;
-  /** What of it is not declared, and why: that stays as it is. */
+  /** Notes on the parts of the object that the inputs leave out. Those parts stay unchanged in the cluster. */
   readonly left: readonly string[];
 }
 
-/** What cannot be declared, and why. */
+/** A CIB object that the program cannot declare. */
 export interface Undeclared {
   readonly id: string;
+  /** The reason, worded to follow the id in a sentence, such as "is a remote node". */
   readonly why: string;
-  /** What a person knows it by, where it is a part of something else. */
-  readonly of?: string;
+  /** For an attribute set, the name by which the user selects its owner: a node name, or "properties". */
+  readonly owner?: string;
 }
 
+/** The result of converting one CIB object. */
 export type Found = Declaration | Undeclared;
 
-/** The declarations among what was found. */
-export function isDeclaration(found: Found): found is Declaration {
-  return "kind" in found;
+export function isDeclaration(converted: Found): converted is Declaration {
+  return "kind" in converted;
 }

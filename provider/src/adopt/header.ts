@@ -1,126 +1,145 @@
-/** What a person is told at the head of the program: what it is, and what its stack has to know. */
+/** Builds the comment at the top of an adopted program, with the commands that configure its Pulumi stack. */
 import type { Connection } from "../common/connection";
 import { portOf, userOf } from "../common/connection";
 import { endpointOf } from "../ssh/endpoint";
 import { quoteArgv } from "../ssh/quote";
 import type { Secret } from "./program";
 
-/** By host: the key by which it is known. */
+/** The SSH host keys of each host. */
 export type KnownKeys = Readonly<Record<string, string | readonly string[]>>;
 
-/** Where a connection's key comes from: a file, or the ssh agent, in which a public key selects it. */
+/** Where the login key of a connection comes from: a file, or the SSH agent, where a public key identifies it. */
 export type KeySource =
   { readonly file: string } | { readonly publicKey: string };
 
-/** How `--ssh-config` has made the connection. */
+/** What `--ssh-config` resolved from the user's SSH configuration. */
 export interface SshConfigUse {
-  /** For the connection, then for its proxy, and so on. */
+  /** The key source of the connection, then of its proxy, and so on. */
   readonly keySources: readonly (KeySource | undefined)[];
-  /** The arguments with which ssh reaches the first node. */
+  /** The ssh arguments that connect to the first node. */
   readonly firstNode: readonly string[];
 }
 
-/** What the command was given, and what it has found. */
+/** The options and results of the `adopt` command that affect the header. */
 export interface Told {
-  /** Where the private key is. */
+  /** The path of the private key file. */
   readonly identity?: string | undefined;
-  /** Where the hosts' keys are. */
+  /** The path of the known_hosts file. */
   readonly knownHosts?: string | undefined;
   readonly sshConfig?: SshConfigUse | undefined;
-  /** Whether "pulumi up" would change something, or not take over all. */
+  /** Whether `pulumi up` would change something, or could not adopt everything. */
   readonly hasChanges?: boolean;
 }
 
 /**
- * @param keysOf the keys by which the hosts of a connection are known
- * @returns no secret, but for each the command that sets it
+ * Returns the text of the header, without comment markers. It contains no secret values, only the commands that set
+ * them.
+ *
+ * @param hostKeysOf Returns the SSH host keys for the hosts of a connection.
  */
 export function headOf(
   connection: Connection,
   secrets: readonly Secret[],
-  keysOf: (connection: Connection) => KnownKeys,
-  told: Told = {},
+  hostKeysOf: (connection: Connection) => KnownKeys,
+  headerOptions: Told = {},
 ): string {
-  const commands = [
-    ...loginsOf(connection),
-    ...secrets.map((secret) => commandOf(connection, secret, told)),
+  const secretCommands = [
+    ...passwordCommands(connection),
+    ...secrets.map((secret) =>
+      setSecretCommand(connection, secret, headerOptions),
+    ),
   ];
-  const keyAt = (depth: number): KeySource =>
-    told.sshConfig?.keySources[depth] ?? {
-      file: told.identity ?? "~/.ssh/id_ed25519",
+  const keySourceAt = (depth: number): KeySource =>
+    headerOptions.sshConfig?.keySources[depth] ?? {
+      file: headerOptions.identity ?? "~/.ssh/id_ed25519",
     };
   return [
     `The cluster of ${connection.hosts.join(", ")}, as it stands.`,
-    told.hasChanges
+    headerOptions.hasChanges
       ? `Made by "pulumi-pacemaker adopt". First read its messages: they say what "pulumi up" would change, or cannot take over.`
       : `Made by "pulumi-pacemaker adopt": "pulumi up" takes all of it over, and changes nothing.`,
     "",
     "These commands store the connection in the stack. Run them once:",
-    ...commandsFor(connection, keysOf, keyAt).map((line) => `    ${line}`),
-    ...agentNotes(connection),
-    ...(commands.length > 0
+    ...connectionCommands(connection, hostKeysOf, keySourceAt).map(
+      (line) => `    ${line}`,
+    ),
+    ...sshAgentNotes(connection),
+    ...(secretCommands.length > 0
       ? [
           "",
           "The secrets, which the stack holds encrypted. Paste these last: they may ask for a value, or a login.",
-          ...together(commands).map((line) => `    ${line}`),
+          ...groupCommands(secretCommands).map((line) => `    ${line}`),
         ]
       : []),
   ].join("\n");
 }
 
-/** A file as a word of a shell, which puts the home folder in the place of a leading "~". */
-function wordOf(file: string): string {
+/** Quotes a path for the shell, but leaves a leading `~/` unquoted so that the shell expands it. */
+function quotePath(file: string): string {
   return file.startsWith("~/")
     ? `~/${quoteArgv([file.slice(2)])}`
     : quoteArgv([file]);
 }
 
-/** A shell reads all of a group before it runs the first: else, what asks for a value would take the next command for it. */
-function together(commands: readonly string[]): readonly string[] {
+/**
+ * Wraps several commands in braces, so that the shell reads all of them before it runs the first. Otherwise a command
+ * that prompts for a value would read the next pasted line as the answer.
+ */
+function groupCommands(commands: readonly string[]): readonly string[] {
   return commands.length > 1 ? ["{", ...commands, "}"] : commands;
 }
 
-function commandsFor(
+/**
+ * Returns the `pulumi config set` commands that store the connection and its proxies, except for passwords.
+ *
+ * @param depth 0 for the connection itself, 1 for its proxy, and so on.
+ */
+function connectionCommands(
   connection: Connection,
-  keysOf: (connection: Connection) => KnownKeys,
-  keyAt: (depth: number) => KeySource,
+  hostKeysOf: (connection: Connection) => KnownKeys,
+  keySourceAt: (depth: number) => KeySource,
   depth = 0,
 ): string[] {
   const path = `pacemaker:connection${".proxy".repeat(depth)}`;
   const { hosts, port, user, sudo, insecureIgnoreHostKey, proxy } = connection;
-  const set = (name: string, value: unknown) =>
+  const setCommand = (name: string, value: unknown) =>
     quoteArgv([
       ...["pulumi", "config", "set", "--path"],
       ...[`${path}.${name}`, String(value)],
     ]);
-  const plain = { port, user, sudo, insecureIgnoreHostKey };
+  const scalarSettings = { port, user, sudo, insecureIgnoreHostKey };
   return [
-    ...hosts.map((host, index) => set(`hosts[${index}]`, host)),
-    ...Object.entries(plain).flatMap(([name, value]) =>
-      value === undefined ? [] : [set(name, value)],
+    ...hosts.map((host, index) => setCommand(`hosts[${index}]`, host)),
+    ...Object.entries(scalarSettings).flatMap(([name, value]) =>
+      value === undefined ? [] : [setCommand(name, value)],
     ),
-    ...Object.entries(keysOf(connection)).flatMap(([host, keys]) => {
+    ...Object.entries(hostKeysOf(connection)).flatMap(([host, keys]) => {
       const name = `hostKeys[${JSON.stringify(host)}]`;
       return typeof keys === "string"
-        ? [set(name, keys)]
-        : keys.map((key, index) => set(`${name}[${index}]`, key));
+        ? [setCommand(name, keys)]
+        : keys.map((key, index) => setCommand(`${name}[${index}]`, key));
     }),
     ...(connection.privateKey === undefined
       ? []
-      : [setKeyCommand(`${path}.privateKey`, keyAt(depth))]),
-    ...(proxy ? commandsFor(proxy, keysOf, keyAt, depth + 1) : []),
+      : [setKeyCommand(`${path}.privateKey`, keySourceAt(depth))]),
+    ...(proxy
+      ? connectionCommands(proxy, hostKeysOf, keySourceAt, depth + 1)
+      : []),
   ];
 }
 
 function setKeyCommand(path: string, source: KeySource): string {
-  const set = `pulumi config set --path --secret ${path}`;
+  const setCommand = `pulumi config set --path --secret ${path}`;
   return "file" in source
-    ? `${set} <${wordOf(source.file)}`
-    : `${set} ${quoteArgv([source.publicKey])}`;
+    ? `${setCommand} <${quotePath(source.file)}`
+    : `${setCommand} ${quoteArgv([source.publicKey])}`;
 }
 
-/** The path of an agent's socket is valid on one machine only, so it is not stored in the stack. */
-function agentNotes(connection: Connection | undefined): string[] {
+/**
+ * Returns a reminder to set SSH_AUTH_SOCK for each connection or proxy that names an SSH agent socket. The socket's
+ * path is valid on one machine only, so it is not stored in the stack.
+ */
+function sshAgentNotes(connection: Connection | undefined): string[] {
   if (!connection) return [];
   const { agentSocketPath, hosts, proxy } = connection;
   return [
@@ -130,12 +149,12 @@ function agentNotes(connection: Connection | undefined): string[] {
           "",
           `If the key for ${hosts[0]} is in the ssh agent at ${JSON.stringify(agentSocketPath)}, set SSH_AUTH_SOCK to that path.`,
         ]),
-    ...agentNotes(proxy),
+    ...sshAgentNotes(proxy),
   ];
 }
 
-/** What the person types to log in, there and at the jump hosts. */
-function loginsOf(
+/** Returns commands that prompt for the passwords and key passphrases of the connection and its jump hosts. */
+function passwordCommands(
   connection: Connection,
   path = "pacemaker:connection",
 ): string[] {
@@ -144,72 +163,85 @@ function loginsOf(
     ...(["privateKeyPassword", "password"] as const)
       .filter((name) => connection[name] !== undefined)
       .map((name) =>
-        typed(
+        withPromptLabel(
           `${name} of ${userOf(connection)}@${hosts[0]}`,
           `pulumi config set --path --secret ${path}.${name}`,
         ),
       ),
-    ...(proxy ? loginsOf(proxy, `${path}.proxy`) : []),
+    ...(proxy ? passwordCommands(proxy, `${path}.proxy`) : []),
   ];
 }
 
-/** Pulumi does not say whose value it asks for. */
-const typed = (what: string, command: string): string =>
-  `${quoteArgv(["echo", `${what}:`])} && ${command}`;
+/** Echoes a label before the command, because Pulumi's prompt does not say which value it is asking for. */
+const withPromptLabel = (label: string, command: string): string =>
+  `${quoteArgv(["echo", `${label}:`])} && ${command}`;
 
 /**
- * A node tells the options of resources; all else the person types. What a node could not tell is not set: an empty secret would be one
- * all the same. The parentheses keep the value out of the person's shell.
+ * Returns the shell command that stores a secret in the stack's configuration. A resource option is read from the first
+ * node over SSH; the user is prompted for any other secret. If the read fails, nothing is stored, because Pulumi would
+ * accept an empty secret. The subshell keeps the value out of the user's shell variables.
  */
-function commandOf(
+function setSecretCommand(
   connection: Connection,
   { key, id, name, isOption }: Secret,
   { identity, knownHosts, sshConfig }: Told,
 ): string {
-  const set = `pulumi config set --secret ${key}`;
-  if (!isOption) return typed(`${name} of ${id}`, set);
+  const setCommand = `pulumi config set --secret ${key}`;
+  if (!isOption) return withPromptLabel(`${name} of ${id}`, setCommand);
   const [host = ""] = connection.hosts;
-  const jumps = jumpsOf(connection.proxy);
+  const jumpHosts = listJumpHosts(connection.proxy);
   const options = [
-    ...(identity === undefined ? [] : [`-i ${wordOf(identity)}`]),
+    ...(identity === undefined ? [] : [`-i ${quotePath(identity)}`]),
     ...(knownHosts === undefined
       ? []
-      : [quoteArgv(["-o", `UserKnownHostsFile=${listedFile(knownHosts)}`])]),
+      : [
+          quoteArgv([
+            "-o",
+            `UserKnownHostsFile=${quoteForSshOption(knownHosts)}`,
+          ]),
+        ]),
   ];
-  // Only the alias makes ssh use the configured keys and known_hosts files of the node and of its jump hosts.
+  // With --ssh-config, connect by the alias: only then does ssh use the keys and known_hosts files that are configured
+  // for the node and its jump hosts.
   const destination = sshConfig?.firstNode ?? [
-    ...(jumps.length === 0 ? [] : ["-J", jumps.join(",")]),
+    ...(jumpHosts.length === 0 ? [] : ["-J", jumpHosts.join(",")]),
     ...(portOf(connection) === 22 ? [] : ["-p", String(portOf(connection))]),
     `${userOf(connection)}@${host}`,
   ];
-  const rest = quoteArgv([
+  const destinationAndCommand = quoteArgv([
     ...destination,
-    ...asRoot(connection, [
+    ...withSudoIfNeeded(connection, [
       ...["/usr/sbin/crm_resource", "--resource", id],
       ...["--get-parameter", name],
     ]),
   ]);
-  // Without -n, it would read the commands that a person has pasted after this one.
-  const ssh = ["ssh -n", ...options, rest].join(" ");
-  return `(VALUE="$(${ssh})" && printf %s "$VALUE" | ${set})`;
+  // Without -n, ssh would consume the commands that the user pasted after this one.
+  const ssh = ["ssh -n", ...options, destinationAndCommand].join(" ");
+  return `(VALUE="$(${ssh})" && printf %s "$VALUE" | ${setCommand})`;
 }
 
-/** As ssh reads it in an option that may name several; "~" it understands itself. */
-const listedFile = (file: string): string =>
+/** Quotes a path that contains whitespace, because UserKnownHostsFile takes a list of paths. ssh expands `~` itself. */
+const quoteForSshOption = (file: string): string =>
   /\s/.test(file) ? `"${file}"` : file;
 
-/** The jump hosts as ssh wants them: the one that is reached first leads. */
-function jumpsOf(proxy: Connection | undefined): string[] {
+/** Returns the jump hosts in the order that `ssh -J` expects: the first hop comes first. */
+function listJumpHosts(proxy: Connection | undefined): string[] {
   if (!proxy) return [];
   const { user, label } = endpointOf(proxy, proxy.hosts[0] ?? "");
-  return [...jumpsOf(proxy.proxy), `${user}@${label}`];
+  return [...listJumpHosts(proxy.proxy), `${user}@${label}`];
 }
 
-/** With sudo, where the connection says so; where it says nothing, a user who is not root may need it, or not. */
-function asRoot(connection: Connection, argv: readonly string[]): string[] {
-  const bySudo = ["sudo", "-n", ...argv];
-  if (connection.sudo === true) return bySudo;
+/**
+ * Adds sudo to a remote command according to the connection's `sudo` setting. If that is unset and the user is not
+ * root, the command is tried without sudo first, and then with it.
+ */
+function withSudoIfNeeded(
+  connection: Connection,
+  argv: readonly string[],
+): string[] {
+  const sudoArgv = ["sudo", "-n", ...argv];
+  if (connection.sudo === true) return sudoArgv;
   return connection.sudo === false || userOf(connection) === "root"
     ? [...argv]
-    : [`${quoteArgv(argv)} 2>/dev/null || ${quoteArgv(bySudo)}`];
+    : [`${quoteArgv(argv)} 2>/dev/null || ${quoteArgv(sudoArgv)}`];
 }

@@ -1,4 +1,4 @@
-/** The objects of a health check, as the input `healthCheck` of an SmtpStack declares them. */
+/** Recognizes the CIB objects of a health check, and converts them to the `healthCheck` input of an SmtpStack. */
 import { isDeepStrictEqual } from "node:util";
 import { validateHealthCheck } from "../sdk/components/healthCheck";
 import {
@@ -14,28 +14,32 @@ import { omit } from "./spelling";
 
 export interface HealthCheck {
   readonly id: string;
-  /** The value of the input: what is not the default. */
+  /** The value of the `healthCheck` input. Fields that have their default value are omitted. */
   readonly inputs: Inputs;
-  /** The primitive, its clone and the constraint. */
+  /** The declarations that the input replaces: the check's primitive, its clone and the location constraint. */
   readonly parts: readonly Declaration[];
 }
 
 const defaults: Inputs = { ...healthCheckDefaults, port: 25 };
 
+/** Whether the declaration is the primitive that runs our health check agent. */
 export function isCheck({ kind, id, inputs }: Declaration): boolean {
   return kind === "primitive" && inputs.agent === checkAgent(id);
 }
 
-/** The id of the service that a check watches. */
+/** Returns the id of the service that a health check monitors. */
 export function checkedBy({ inputs }: Declaration): string {
   return String((inputs.options as Inputs | undefined)?.service);
 }
 
-/** Returns undefined unless all three objects are exactly what an SmtpStack would declare for that address. */
+/**
+ * Converts a health check to the `healthCheck` input. Returns undefined unless its primitive, clone and constraint are
+ * exactly what an SmtpStack would declare for this address.
+ */
 export function asHealthCheck(
   check: Declaration,
   address: Declaration,
-  withId: Lookup<Declaration>,
+  lookUpById: Lookup<Declaration>,
 ): HealthCheck | undefined {
   const { options = {}, operations = {} } = check.inputs as {
     options?: { port?: number; timeout?: number; failures?: number };
@@ -44,8 +48,8 @@ export function asHealthCheck(
   const { port = 0, timeout = 0, failures = 0 } = options;
   const interval = operations.monitor?.interval ?? "";
   const settings = { interval, timeout: `${timeout}s`, failures, port };
-  if (!isValid(settings)) return undefined;
-  const { id: ban, rule, score } = banConstraint(check.id);
+  if (!areValidSettings(settings)) return undefined;
+  const { id: banId, rule, score } = banConstraint(check.id);
   const expected: Record<string, Inputs> = {
     [check.id]: {
       agent: checkAgent(check.id),
@@ -60,9 +64,9 @@ export function asHealthCheck(
       operations: checkOperations({ interval, timeout, failures }),
     },
     [cloneOf(check.id)]: { resource: check.id },
-    [ban]: { resource: address.id, rule, score },
+    [banId]: { resource: address.id, rule, score },
   };
-  const parts = withId(Object.keys(expected)).filter(({ id, inputs }) =>
+  const parts = lookUpById(Object.keys(expected)).filter(({ id, inputs }) =>
     isDeepStrictEqual(inputs, expected[id]),
   );
   if (parts.length !== Object.keys(expected).length) return undefined;
@@ -72,7 +76,7 @@ export function asHealthCheck(
   return { id: check.id, inputs: Object.fromEntries(inputs), parts };
 }
 
-function isValid(settings: Inputs): boolean {
+function areValidSettings(settings: Inputs): boolean {
   try {
     validateHealthCheck("", settings);
     return true;
@@ -81,36 +85,56 @@ function isValid(settings: Inputs): boolean {
   }
 }
 
-/** The timeout of start and stop that the agent advises. */
+/** The start and stop timeout in the metadata of the health check agent. */
 const advisedTimeout = "60s";
 
-/** Prepares the declarations of all checks and of the services that they watch, whether or not an SmtpStack will take them. */
+/**
+ * Returns a function that adjusts a declaration for health checks, whether or not it later becomes part of an
+ * SmtpStack. A monitored service gets `reportCrashes`, and a check loses the start and stop timeouts that its agent
+ * advises anyway.
+ */
 export function withHealthChecks(
   declarations: readonly Declaration[],
-): (one: Declaration) => Declaration {
-  const checked = new Set(declarations.filter(isCheck).map(checkedBy));
-  return (one) => {
-    if (one.kind === "systemdResource" && checked.has(one.id))
-      return { ...one, inputs: { ...one.inputs, reportCrashes: true } };
-    if (!isCheck(one) || one.inputs.operations === undefined) return one;
+): (declaration: Declaration) => Declaration {
+  const checkedServiceIds = new Set(
+    declarations.filter(isCheck).map(checkedBy),
+  );
+  return (declaration) => {
+    if (
+      declaration.kind === "systemdResource" &&
+      checkedServiceIds.has(declaration.id)
+    )
+      return {
+        ...declaration,
+        inputs: { ...declaration.inputs, reportCrashes: true },
+      };
+    if (!isCheck(declaration) || declaration.inputs.operations === undefined)
+      return declaration;
     const operations = Object.entries(
-      one.inputs.operations as Record<string, Inputs>,
-    ).map(([name, given]) => [
+      declaration.inputs.operations as Record<string, Inputs>,
+    ).map(([name, operation]) => [
       name,
-      name !== "monitor" && given.timeout === advisedTimeout
-        ? omit(given, "timeout")
-        : given,
+      name !== "monitor" && operation.timeout === advisedTimeout
+        ? omit(operation, "timeout")
+        : operation,
     ]);
     return {
-      ...one,
-      inputs: { ...one.inputs, operations: Object.fromEntries(operations) },
+      ...declaration,
+      inputs: {
+        ...declaration.inputs,
+        operations: Object.fromEntries(operations),
+      },
     };
   };
 }
 
-/** A check that is declared by itself relies on files that only an SmtpStack installs. */
-export function withAgentLeft(one: Declaration): Declaration {
-  const agent =
+/**
+ * Adds a note to a health check that is declared outside an SmtpStack: only an SmtpStack installs its agent's files.
+ */
+export function withAgentLeft(declaration: Declaration): Declaration {
+  const note =
     "the files of its agent on the nodes, which only the input healthCheck of an SmtpStack installs and removes";
-  return isCheck(one) ? { ...one, left: [...one.left, agent] } : one;
+  return isCheck(declaration)
+    ? { ...declaration, left: [...declaration.left, note] }
+    : declaration;
 }

@@ -1,4 +1,4 @@
-/** Postfix that stands by hot, as an SmtpStack makes it: a clone, and an address that follows it. */
+/** Recognizes a hot-standby SmtpStack in a CIB: a Postfix clone, and a floating IP that constraints tie to it. */
 import { isDeepStrictEqual } from "node:util";
 import type { Cib } from "../model/cib";
 import { indexById } from "../model/lookup";
@@ -13,62 +13,77 @@ import { specialOf } from "./resources";
 import { plainValues } from "./spelling";
 
 export interface HotStack {
-  /** The ids in the cluster of all that it is made of. */
+  /** The CIB ids of the address, the service, the clone and the constraints. */
   readonly ids: readonly string[];
-  /** The clone's: the rest stands where that does. */
+  /** The id of the clone. The stack's declarations take the clone's position in the program. */
   readonly clone: string;
-  readonly found: readonly Found[];
+  /** The address, the service and the group that declare the stack. */
+  readonly declarations: readonly Found[];
 }
 
-export function hotStacksIn(cib: Cib, agents: AgentActions): HotStack[] {
-  const constraints = indexById(cib.constraints);
-  return [...cib.clones.values()].flatMap((found) => {
-    const { id: clone, content, meta } = found;
+/**
+ * Finds the clones whose ids, meta attributes and constraints match what an SmtpStack with `standby: "hot"` creates.
+ * Each is declared as an address, a service and a hot-standby ResourceGroup, although the CIB has no such group.
+ */
+export function hotStacksIn(cib: Cib, agentActions: AgentActions): HotStack[] {
+  const constraintsById = indexById(cib.constraints);
+  return [...cib.clones.values()].flatMap((cloneResource) => {
+    const { id: clone, content, meta } = cloneResource;
     const [, name] = /^(.+)_service$/.exec(content) ?? [];
     const service = cib.primitives.get(content);
     const address = cib.primitives.get(`${name}_ip`);
     if (name === undefined || !service || !address?.isAlone) return [];
     const bindings = bindingsOf([address.id], clone);
-    const isWhole =
+    const matchesSmtpStack =
       clone === cloneOf(content) &&
       isDeepStrictEqual(plainValues(meta), { interleave: true }) &&
       service.agent.startsWith("systemd:postfix") &&
       isDeepStrictEqual(plainValues(service.meta), hotMeta) &&
       Object.keys(address.meta).length === 0 &&
       bindings.every((binding) =>
-        constraints([binding.id]).some((one) => isBinding(one, binding)),
+        constraintsById([binding.id]).some((constraint) =>
+          isBinding(constraint, binding),
+        ),
       );
-    const [ofAddress, ofService] = [address, service].map((one) => {
-      const special = specialOf(cib, one, agents);
-      return (
-        special && {
-          ...special,
-          left: [
-            ...[...special.left, ...partsLeft(one)],
-            ...Object.keys(utilizationOf(one)).map(
-              (name) => `utilization.${name}`,
-            ),
-          ],
-        }
-      );
-    });
-    if (!isWhole || !ofAddress || !ofService) return [];
+    const [addressCandidate, serviceCandidate] = [address, service].map(
+      (primitive) => {
+        const candidate = specialOf(cib, primitive, agentActions);
+        return (
+          candidate && {
+            ...candidate,
+            left: [
+              ...[...candidate.left, ...partsLeft(primitive)],
+              ...Object.keys(utilizationOf(primitive)).map(
+                (name) => `utilization.${name}`,
+              ),
+            ],
+          }
+        );
+      },
+    );
+    if (!matchesSmtpStack || !addressCandidate || !serviceCandidate) return [];
     const group = `${name}-stack`;
     const standby = "hot";
     const members = [address.id, content];
-    const hot = { meta: hotMeta, addresses: [ofAddress.inputs.ip], standby };
+    const hotInputs = {
+      meta: hotMeta,
+      addresses: [addressCandidate.inputs.ip],
+      standby,
+    };
     return [
       {
         ids: [...members, clone, ...bindings.map(({ id }) => id)],
         clone,
-        found: [
-          fitted(address.id, [withInputs(ofAddress, { group })]),
-          fitted(content, [withInputs(ofService, { group, ...hot })]),
+        declarations: [
+          fitted(address.id, [withInputs(addressCandidate, { group })]),
+          fitted(content, [
+            withInputs(serviceCandidate, { group, ...hotInputs }),
+          ]),
           fitted(group, [
             {
               kind: "resourceGroup",
               inputs: { members, standby },
-              left: partsLeft(found),
+              left: partsLeft(cloneResource),
             },
           ]),
         ],
@@ -78,6 +93,6 @@ export function hotStacksIn(cib: Cib, agents: AgentActions): HotStack[] {
 }
 
 const withInputs = (
-  one: NonNullable<ReturnType<typeof specialOf>>,
+  candidate: NonNullable<ReturnType<typeof specialOf>>,
   inputs: object,
-) => ({ ...one, inputs: { ...one.inputs, ...inputs } });
+) => ({ ...candidate, inputs: { ...candidate.inputs, ...inputs } });

@@ -1,4 +1,4 @@
-/** From a cluster's configuration to what a program declares of it. */
+/** Converts a CIB to the declarations of a Pulumi program, for the `adopt` command and for `pulumi import`. */
 import type { Cib } from "../model/cib";
 import { indexBy } from "../model/lookup";
 import { constraintsIn } from "./constraints";
@@ -26,25 +26,26 @@ import {
 } from "./settings";
 import { asStacks } from "./stack";
 
+/** The content of an adopted program, before it is printed. */
 export interface Adopted {
-  /** In the order in which a program says it: what others name comes first. */
+  /** The sections in program order: an object comes before the objects that refer to it. */
   readonly sections: readonly Section[];
   readonly undeclared: readonly Undeclared[];
 }
 
-/** All that the configuration holds, each object by itself, by what a program calls its section. */
-export function objectsIn(cib: Cib, agents: AgentActions) {
-  const resources = resourcesIn(cib, agents);
-  const isDevice = (one: Found) =>
-    isDeclaration(one) && one.kind === "stonithDevice";
+/** Converts every object in the CIB separately, and groups the results by the title of their program section. */
+export function objectsIn(cib: Cib, agentActions: AgentActions) {
+  const resources = resourcesIn(cib, agentActions);
+  const isFenceDevice = (object: Found) =>
+    isDeclaration(object) && object.kind === "stonithDevice";
   return {
-    Fencing: [...resources.filter(isDevice), ...levelDeclarations(cib)],
+    Fencing: [...resources.filter(isFenceDevice), ...levelDeclarations(cib)],
     "Settings of the cluster": [
       ...propertyDeclarations(cib),
       ...defaultsDeclarations(cib),
       ...nodeDeclarations(cib),
     ],
-    Resources: resources.filter((one) => !isDevice(one)),
+    Resources: resources.filter((object) => !isFenceDevice(object)),
     Tags: tagDeclarations(cib),
     Constraints: constraintsIn(cib),
     Alerts: alertDeclarations(cib),
@@ -52,66 +53,75 @@ export function objectsIn(cib: Cib, agents: AgentActions) {
   };
 }
 
-/** The same as a person would declare it: Postfix with its address as one. */
-export function adopted(cib: Cib, agents: AgentActions): Adopted {
-  const hotStacksWith = indexBy(hotStacksIn(cib, agents), ({ ids }) => ids);
-  const withHot = (found: readonly Found[]): Found[] =>
-    found.flatMap((one) => {
-      const [stack] = hotStacksWith([one.id]);
-      if (!stack) return [one];
-      return one.id === stack.clone ? stack.found : [];
-    });
-  const objects = objectsIn(cib, agents);
-  const all = {
-    ...objects,
-    Resources: withHot(objects.Resources),
-    Constraints: withHot(objects.Constraints),
-  };
-  const separate = {
-    sections: Object.entries(all).map(([title, found]) => ({
-      title,
-      declarations: found.filter(isDeclaration),
-    })),
-    undeclared: Object.values(all)
-      .flat()
-      .filter((one): one is Undeclared => !isDeclaration(one)),
-  };
-  const checked = changing(
-    separate,
-    withHealthChecks(declarationsOf(separate)),
+/**
+ * Converts the CIB to a program's declarations. Postfix, its address and its health check get the inputs that an
+ * SmtpStack would give them, so that they can be printed as one component.
+ */
+export function adopted(cib: Cib, agentActions: AgentActions): Adopted {
+  const hotStacksById = indexBy(
+    hotStacksIn(cib, agentActions),
+    ({ ids }) => ids,
   );
-  return changing(checked, asStacks(declarationsOf(checked)));
+  const mergeHotStacks = (converted: readonly Found[]): Found[] =>
+    converted.flatMap((object) => {
+      const [stack] = hotStacksById([object.id]);
+      if (!stack) return [object];
+      return object.id === stack.clone ? stack.declarations : [];
+    });
+  const objects = objectsIn(cib, agentActions);
+  const objectsBySection = {
+    ...objects,
+    Resources: mergeHotStacks(objects.Resources),
+    Constraints: mergeHotStacks(objects.Constraints),
+  };
+  const program = {
+    sections: Object.entries(objectsBySection).map(([title, converted]) => ({
+      title,
+      declarations: converted.filter(isDeclaration),
+    })),
+    undeclared: Object.values(objectsBySection)
+      .flat()
+      .filter((object): object is Undeclared => !isDeclaration(object)),
+  };
+  const withChecksAdjusted = changing(
+    program,
+    withHealthChecks(declarationsOf(program)),
+  );
+  return changing(
+    withChecksAdjusted,
+    asStacks(declarationsOf(withChecksAdjusted)),
+  );
 }
 
 export function declarationsOf({ sections }: Adopted): Declaration[] {
   return sections.flatMap(({ declarations }) => declarations);
 }
 
-/** The same with some of the declarations changed. */
+/** Returns a copy of the program with `transform` applied to every declaration. */
 export function changing(
   { sections, undeclared }: Adopted,
-  change: (one: Declaration) => Declaration,
+  transform: (declaration: Declaration) => Declaration,
 ): Adopted {
   return {
     sections: sections.map(({ title, declarations }) => ({
       title,
-      declarations: declarations.map(change),
+      declarations: declarations.map(transform),
     })),
     undeclared,
   };
 }
 
-/** The same without some of the declarations. */
+/** Returns a copy of the program with only the declarations that pass `isKept`, and with `moreUndeclared` appended. */
 export function keeping(
   { sections, undeclared }: Adopted,
-  isKept: (one: Declaration) => boolean,
-  more: readonly Undeclared[] = [],
+  isKept: (declaration: Declaration) => boolean,
+  moreUndeclared: readonly Undeclared[] = [],
 ): Adopted {
   return {
     sections: sections.map(({ title, declarations }) => ({
       title,
       declarations: declarations.filter(isKept),
     })),
-    undeclared: [...undeclared, ...more],
+    undeclared: [...undeclared, ...moreUndeclared],
   };
 }

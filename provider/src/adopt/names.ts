@@ -1,7 +1,7 @@
-/** What a program calls things. */
+/** Chooses the variable names and configuration keys of an adopted program. */
 
-/** Words that no variable can have, or that the program has for something else. */
-const taken = new Set(
+/** JavaScript's reserved words, and identifiers that the generated program or its runtime already uses. */
+const reservedNames = new Set(
   (
     "arguments await break case catch class config const continue debugger default delete do else enum eval export extends " +
     "false finally for function if implements import in instanceof interface let new null package pacemaker private " +
@@ -10,7 +10,9 @@ const taken = new Set(
   ).split(" "),
 );
 
-/** "mail_ip" as "mailIp". */
+/**
+ * Joins words into an identifier: "mail_ip" becomes "mailIp". Prepends "_" if the result does not start with a letter.
+ */
 export function camelCase(...words: readonly string[]): string {
   const parts = words.flatMap((word) => word.split(/[^A-Za-z0-9]+/));
   const name = parts
@@ -24,16 +26,19 @@ export function camelCase(...words: readonly string[]): string {
   return /^[A-Za-z]/.test(name) ? name : `_${name}`;
 }
 
-/** Gives each its own name: the first that is free of those proposed, or else a numbered one. */
-export function nameGiver(): (...proposed: readonly string[]) => string {
-  const given = new Set(taken);
-  return (...proposed) => {
-    let name = proposed.find((one) => !given.has(one));
+/**
+ * Returns a function that allocates unique names. It picks the first unused candidate, or appends a number to the first
+ * candidate if all are in use.
+ */
+export function nameGiver(): (...candidates: readonly string[]) => string {
+  const usedNames = new Set(reservedNames);
+  return (...candidates) => {
+    let name = candidates.find((candidate) => !usedNames.has(candidate));
     for (let count = 2; name === undefined; count += 1) {
-      const numbered = `${proposed[0]}${count}`;
-      if (!given.has(numbered)) name = numbered;
+      const numbered = `${candidates[0]}${count}`;
+      if (!usedNames.has(numbered)) name = numbered;
     }
-    given.add(name);
+    usedNames.add(name);
     return name;
   };
 }

@@ -1,4 +1,7 @@
-/** The operations of a resource, as far as they are not what the agent advises: pcs writes all of these into the configuration. */
+/**
+ * Converts the operations of a primitive to inputs. pcs writes the operations that the agent advises into the CIB by
+ * itself, so the program declares only those that differ.
+ */
 import type { Cib, Operation, Primitive } from "../model/cib";
 import { parseDuration, sameDuration } from "../model/duration";
 import type { Action } from "../model/metadata";
@@ -17,49 +20,65 @@ import type { Inputs } from "./declaration";
 import { partsOfOperation } from "./parts";
 import { plainValues, spelledDuration } from "./spelling";
 
-/** By agent, as pcs spells it: what it advises. */
+/** The actions in the metadata of each agent, keyed by the agent's name as pcs spells it. */
 export type AgentActions = ReadonlyMap<string, readonly Action[]>;
 
-interface Operations {
+interface OperationInputs {
   readonly inputs: Inputs;
+  /** Notes on the operations, or parts of them, that the inputs cannot express. */
   readonly left: readonly string[];
 }
 
-/** Of a resource that takes `operations`. */
+/** Builds the `operations` input of a Primitive or a StonithDevice. */
 export function operationsInput(
   primitive: Primitive,
-  agents: AgentActions,
-): Operations {
-  const advised = writtenByPcs(primitive, agents);
+  agentActions: AgentActions,
+): OperationInputs {
+  const advised = advisedActions(primitive, agentActions);
   const monitors = recurringMonitors(primitive);
   // pcs writes none of the agent's monitors if one is declared, so the program declares all of them or none.
   const hasAdvisedMonitors =
-    monitors.every((one) => isAdvised(one, advised)) &&
+    monitors.every((monitor) => isAdvised(monitor, advised)) &&
     monitors.length === advised.filter(({ name }) => name === "monitor").length;
-  const own = primitive.operations.filter((one) =>
-    monitors.includes(one) ? !hasAdvisedMonitors : !isAdvised(one, advised),
+  // Of several operations with the same name (for monitors, the same role), only the first can be declared.
+  const customized = primitive.operations.filter((operation) =>
+    monitors.includes(operation)
+      ? !hasAdvisedMonitors
+      : !isAdvised(operation, advised),
   );
-  const declared = own.filter(
-    (one) =>
-      operationOf(primitive, one.name, one.attributes.role)?.id === one.id,
+  const declared = customized.filter(
+    (operation) =>
+      operationOf(primitive, operation.name, operation.attributes.role)?.id ===
+      operation.id,
   );
-  const inputOf = (name: string): Inputs | Inputs[] => {
-    const all = declared.filter((one) => one.name === name).map(attributesOf);
-    return all.length === 1 ? all[0]! : all;
+  const inputForName = (name: string): Inputs | Inputs[] => {
+    const entries = declared
+      .filter((operation) => operation.name === name)
+      .map(toOperationInput);
+    return entries.length === 1 ? entries[0]! : entries;
   };
   return {
     inputs: {
       operations: Object.fromEntries(
-        declared.map(({ name }) => [name, inputOf(name)]),
+        declared.map(({ name }) => [name, inputForName(name)]),
       ),
     },
     left: [
-      ...own.filter((one) => !declared.includes(one)).map(leftOut),
-      ...own
-        .map((one) =>
-          declared.includes(one)
-            ? { ...one, nested: withCheckLevel(one.nested ?? [], one.id, "") }
-            : one,
+      ...customized
+        .filter((operation) => !declared.includes(operation))
+        .map(describeOperation),
+      ...customized
+        .map((operation) =>
+          declared.includes(operation)
+            ? {
+                ...operation,
+                nested: withCheckLevel(
+                  operation.nested ?? [],
+                  operation.id,
+                  "",
+                ),
+              }
+            : operation,
         )
         .flatMap(partsOfOperation),
     ],
@@ -67,35 +86,37 @@ export function operationsInput(
 }
 
 /**
- * Of a resource that takes `monitorInterval` and `timeouts`.
+ * Builds the `monitorInterval` and `timeouts` inputs of a FloatingIp or a SystemdResource.
  *
- * @returns undefined where nothing looks after it again and again, which cannot be said so.
+ * @returns undefined if the primitive has no recurring monitor, which these inputs cannot express.
  */
 export function timesInput(
   cib: Cib,
   primitive: Primitive,
-  agents: AgentActions,
-): Operations | undefined {
+  agentActions: AgentActions,
+): OperationInputs | undefined {
   const monitor = monitorOf(primitive);
   if (!monitor) return undefined;
-  const advised = writtenByPcs(primitive, agents);
-  const said = ["start", "stop", "monitor"].map((name) =>
+  const advised = advisedActions(primitive, agentActions);
+  const supported = ["start", "stop", "monitor"].map((name) =>
     operationOf(primitive, name),
   );
-  const timeouts = said.flatMap((one) => {
-    const timeout = one?.attributes.timeout;
-    if (!one || timeout === undefined) return [];
-    // A monitor that is created without a timeout gets the cluster's default for operations, if there is one.
-    const isImplied =
-      sameDuration(timeout, usualTimeout(primitive.agent, one.name)) &&
-      !(one.name === "monitor" && hasDefaultTimeout(cib));
-    return isImplied ? [] : [[one.name, spelledDuration(timeout)] as const];
+  const timeouts = supported.flatMap((operation) => {
+    const timeout = operation?.attributes.timeout;
+    if (!operation || timeout === undefined) return [];
+    // A monitor that is created without a timeout gets the timeout from op_defaults, if one is set.
+    const isDefault =
+      sameDuration(timeout, usualTimeout(primitive.agent, operation.name)) &&
+      !(operation.name === "monitor" && hasDefaultTimeout(cib));
+    return isDefault
+      ? []
+      : [[operation.name, spelledDuration(timeout)] as const];
   });
-  const others = primitive.operations.filter(
-    (one) =>
-      !isAdvised(one, advised) &&
-      (!said.some((known) => known?.id === one.id) ||
-        Object.keys(one.attributes).some((name) => name !== "timeout")),
+  const unsupported = primitive.operations.filter(
+    (operation) =>
+      !isAdvised(operation, advised) &&
+      (!supported.some((candidate) => candidate?.id === operation.id) ||
+        Object.keys(operation.attributes).some((name) => name !== "timeout")),
   );
   return {
     inputs: {
@@ -103,12 +124,13 @@ export function timesInput(
       timeouts: Object.fromEntries(timeouts),
     },
     left: [
-      ...others.map(leftOut),
+      ...unsupported.map(describeOperation),
       ...primitive.operations.flatMap(partsOfOperation),
     ],
   };
 }
 
+/** Whether any set in op_defaults has a timeout. */
 function hasDefaultTimeout(cib: Cib): boolean {
   const defaults = child(configurationOf(cib), "op_defaults");
   return (
@@ -119,7 +141,8 @@ function hasDefaultTimeout(cib: Cib): boolean {
   );
 }
 
-function attributesOf({ interval, attributes, nested }: Operation): Inputs {
+/** Converts an operation to an entry of the `operations` input. */
+function toOperationInput({ interval, attributes, nested }: Operation): Inputs {
   const { timeout, role, ...others } = attributes;
   const level = checkLevelOf({ nested });
   return {
@@ -136,28 +159,31 @@ function attributesOf({ interval, attributes, nested }: Operation): Inputs {
 }
 
 /** Returns the actions of the agent that pcs writes as operations when it creates the resource. */
-function writtenByPcs({ agent }: Primitive, agents: AgentActions): Action[] {
-  return (agents.get(agent) ?? []).filter(({ name }) =>
+function advisedActions(
+  { agent }: Primitive,
+  agentActions: AgentActions,
+): Action[] {
+  return (agentActions.get(agent) ?? []).filter(({ name }) =>
     agent.startsWith("stonith:")
       ? name === "monitor"
       : !["meta-data", "status", "validate-all"].includes(name),
   );
 }
 
-/** Whether pcs writes it so by itself. */
+/** Whether the operation equals one that the agent advises, so that pcs would create it without being told to. */
 function isAdvised(
   { id, name, interval, attributes, nested = [] }: Operation,
   advised: readonly Action[],
 ): boolean {
   const { timeout = "0s", role, ...others } = attributes;
-  const usual = name === "monitor" ? "60s" : "0s";
+  const defaultInterval = name === "monitor" ? "60s" : "0s";
   return (
     Object.keys(others).length === 0 &&
     withCheckLevel(nested, id, "").length === 0 &&
     advised.some(
       (action) =>
         action.name === name &&
-        sameDuration(action.attributes.interval ?? usual, interval) &&
+        sameDuration(action.attributes.interval ?? defaultInterval, interval) &&
         sameDuration(action.attributes.timeout ?? "0s", timeout) &&
         (action.attributes.depth ?? "0") ===
           (checkLevelOf({ nested }) ?? "0") &&
@@ -166,8 +192,9 @@ function isAdvised(
   );
 }
 
-function leftOut({ name, interval, attributes }: Operation): string {
-  const all = { interval, ...attributes };
-  const words = Object.entries(all).map((pair) => pair.join("="));
-  return `the operation ${name} (${words.join(" ")})`;
+/** Describes an operation for a note, such as "the operation start (interval=0s timeout=30s)". */
+function describeOperation({ name, interval, attributes }: Operation): string {
+  const settings = { interval, ...attributes };
+  const pairs = Object.entries(settings).map((pair) => pair.join("="));
+  return `the operation ${name} (${pairs.join(" ")})`;
 }

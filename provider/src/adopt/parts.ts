@@ -1,4 +1,7 @@
-/** Parts of an object that no input of its class is for. They stay, but whoever makes the object anew has to know of them. */
+/**
+ * Describes the parts of a CIB object that no input can express. They stay in the cluster, but the program would not
+ * recreate them, so it lists them in a comment.
+ */
 import type { AttributeSet } from "../model/attributes";
 import type { Clone, Group, Operation, Primitive } from "../model/cib";
 import { readSet } from "../model/settings";
@@ -7,14 +10,15 @@ import { pairsInWords } from "../model/secrets";
 
 type Values = Readonly<Record<string, string>>;
 
-/** A set of names and values, as far as a comment tells of it. */
-interface Told {
+/** The fields of an attribute set that are needed to describe it. */
+interface SetSummary {
   readonly id: string;
+  /** Whether the set applies only under a rule. */
   readonly isRuled: boolean;
   readonly values: Values;
 }
 
-/** What an operator says for a time, in words. */
+/** Returns a note for each of `names` that is set in `values`. These are temporary settings that operators control. */
 export function operatorsIn(
   values: Values,
   names: readonly string[],
@@ -26,18 +30,28 @@ export function operatorsIn(
   );
 }
 
-/** @param whose what has the values, where that is not the object itself */
-function setInWords({ id, isRuled, values }: Told, whose = ""): string[] {
+/**
+ * Returns a note that lists the values of the set, with secrets masked, or no note if the set is empty.
+ *
+ * @param ownerSuffix Says what the values belong to, if not to the object itself, such as " of the recipient x".
+ */
+function describeSet(
+  { id, isRuled, values }: SetSummary,
+  ownerSuffix = "",
+): string[] {
   return Object.keys(values).length === 0
     ? []
     : [
         pairsInWords(values) +
-          whose +
+          ownerSuffix +
           (isRuled ? `, which holds only while the rule of ${id} does` : ""),
       ];
 }
 
-/** Of a resource, a group or a clone: sets under a rule, options of what holds others, and what people say of it. */
+/**
+ * Describes what a primitive, group or clone has that cannot be declared: its description, attribute sets with a rule,
+ * and the instance attributes of a group or clone.
+ */
 export function partsLeft({
   kind,
   source,
@@ -46,18 +60,20 @@ export function partsLeft({
   const { element, metaSets, optionSets } = source;
   const { description = "" } = element.attributes;
   const isRuled = (set: AttributeSet) => set.kind === "rule";
-  const inWords = (sets: readonly AttributeSet[], whose?: string) =>
-    sets.flatMap((set) => setInWords({ ...set, isRuled: isRuled(set) }, whose));
+  const describeSets = (sets: readonly AttributeSet[], ownerSuffix?: string) =>
+    sets.flatMap((set) =>
+      describeSet({ ...set, isRuled: isRuled(set) }, ownerSuffix),
+    );
   return [
     ...(description === "" ? [] : [pairsInWords({ description })]),
     ...(kind === "primitive"
-      ? inWords(optionSets.filter(isRuled))
-      : inWords(optionSets, " of all that it holds")),
-    ...inWords(metaSets.filter(isRuled)),
+      ? describeSets(optionSets.filter(isRuled))
+      : describeSets(optionSets, " of all that it holds")),
+    ...describeSets(metaSets.filter(isRuled)),
   ];
 }
 
-/** Of an operation: what the agent is given for that one alone, such as OCF_CHECK_LEVEL. */
+/** Describes the attribute sets nested in an operation, such as the one that holds OCF_CHECK_LEVEL. */
 export function partsOfOperation({
   name,
   interval,
@@ -66,17 +82,20 @@ export function partsOfOperation({
   return nested
     .map(readSet)
     .flatMap((set) =>
-      setInWords(set, ` of the operation ${name} (interval=${interval})`),
+      describeSet(set, ` of the operation ${name} (interval=${interval})`),
     );
 }
 
-/** Of an alert or a recipient: all sets but the one of each kind that is declared. */
-export function partsOfAlert(element: XmlElement, whose = ""): string[] {
-  return ["instance_attributes", "meta_attributes"].flatMap((kind) => {
-    const sets = children(element, kind).map(readSet);
+/**
+ * Describes the attribute sets of an alert or recipient that are not declared. Only the first set of instance
+ * attributes and the first set of meta attributes without a rule are declared.
+ */
+export function partsOfAlert(element: XmlElement, ownerSuffix = ""): string[] {
+  return ["instance_attributes", "meta_attributes"].flatMap((elementName) => {
+    const sets = children(element, elementName).map(readSet);
     const declared = sets.find(({ isRuled }) => !isRuled);
     return sets
       .filter((set) => set !== declared)
-      .flatMap((set) => setInWords(set, whose));
+      .flatMap((set) => describeSet(set, ownerSuffix));
   });
 }

@@ -1,59 +1,65 @@
-/** The text of the program. */
+/** Prints the TypeScript source of an adopted program. */
 import { commented, construction, quoted, type Code } from "./code";
 import type { Declaration, Inputs, Undeclared } from "./declaration";
 import { camelCase, nameGiver } from "./names";
 import { isSecret } from "../model/secrets";
 import { statementsOf, type Statement } from "./statements";
 
-/** What is declared of one sort, such as the constraints. */
+/** A titled part of the program, such as "Constraints". */
 export interface Section {
   readonly title: string;
   readonly declarations: readonly Declaration[];
 }
 
-/** A value that the program takes from the stack's configuration. */
+/** A secret value that the program reads from the stack's configuration. */
 export interface Secret {
-  /** Its name there. */
+  /** The configuration key. */
   readonly key: string;
-  /** What has it in the cluster, and as which input. */
+  /** The Pulumi name of the resource that has the secret. If `isOption` is true, this is also its CIB id. */
   readonly id: string;
+  /** The name of the option, attribute or input that holds the secret. */
   readonly name: string;
-  /** Whether it is an option of a resource: a node tells those. */
+  /** Whether the secret is an option of a cluster resource, which crm_resource can read on a node. */
   readonly isOption: boolean;
 }
 
-/** Inputs that are given an object of the program itself. */
-const byObject = "resource withResource first then resources with after".split(
-  " ",
-);
+/** Inputs that refer to another object by its Pulumi resource. */
+const resourceReferenceInputs =
+  "resource withResource first then resources with after".split(" ");
 
-/** Inputs that are given an object's id. */
-const byId = "members devices reference id".split(" ");
+/** Inputs that refer to another object by its `resourceId` output. */
+const idReferenceInputs = "members devices reference id".split(" ");
 
-/** Inputs that hold names and values of others, in which nothing names an object. */
-const foreign =
+/** Inputs that hold free-form names and values. Nothing inside them is treated as a reference to another object. */
+const freeFormInputs =
   "options meta properties values attributes utilization operations hosts timeouts".split(
     " ",
   );
 
 /**
- * @param undeclared what the program leaves as it is
- * @param head what to know and to do before the first `pulumi up`, given the secrets that the program needs
+ * Returns the source text of the program.
+ *
+ * @param undeclared The objects that the program leaves out. They are listed in a comment at its end.
+ * @param header Returns the text of the opening comment, given the secrets that the program reads.
  */
 export function programText(
   sections: readonly Section[],
   undeclared: readonly Undeclared[],
-  head: (secrets: readonly Secret[]) => string,
+  header: (secrets: readonly Secret[]) => string,
 ): string {
   const statements = statementsOf(
     sections.flatMap(({ declarations }) => declarations),
   );
   const secrets: Secret[] = [];
-  const write = writerOf(statements, secrets);
-  const parts = sections.flatMap(({ title, declarations }) => {
+  const printStatement = createStatementPrinter(statements, secrets);
+  const sectionTexts = sections.flatMap(({ title, declarations }) => {
     const inSection = new Set(declarations);
-    const own = statements.filter(({ parts }) => inSection.has(parts[0]!));
-    const blocks = blocksOf(own).map((block) => block.map(write).join("\n"));
+    const sectionStatements = statements.filter(({ parts }) =>
+      inSection.has(parts[0]!),
+    );
+    const blocks = splitIntoBlocks(sectionStatements).map((block) =>
+      block.map(printStatement).join("\n"),
+    );
     return blocks.length === 0 ? [] : [`// ${title}\n${blocks.join("\n\n")}`];
   });
   const hasSecrets = secrets.length > 0;
@@ -61,14 +67,20 @@ export function programText(
     ...(hasSecrets ? [`import * as pulumi from "@pulumi/pulumi";`] : []),
     `import * as pacemaker from "pulumi-pacemaker";`,
   ];
-  const left = undeclared.map(({ id, why }) => commented(`- ${id} ${why}`));
+  const undeclaredComments = undeclared.map(({ id, why }) =>
+    commented(`- ${id} ${why}`),
+  );
   return [
-    commented(head(secrets)),
+    commented(header(secrets)),
     imports.join("\n"),
     ...(hasSecrets ? [`const config = new pulumi.Config();`] : []),
-    ...parts,
-    ...(left.length > 0
-      ? [["// Not declared, and left as it is:", ...left].join("\n")]
+    ...sectionTexts,
+    ...(undeclaredComments.length > 0
+      ? [
+          ["// Not declared, and left as it is:", ...undeclaredComments].join(
+            "\n",
+          ),
+        ]
       : []),
     "",
   ]
@@ -76,83 +88,103 @@ export function programText(
     .replace(/\n+$/, "\n");
 }
 
-/** What belongs to one group or clone stands by itself. */
-function blocksOf(statements: readonly Statement[]): Statement[][] {
+/**
+ * Splits statements into blocks, which are printed with blank lines between them. A group or clone forms a block with
+ * its members. Consecutive standalone statements share a block.
+ */
+function splitIntoBlocks(statements: readonly Statement[]): Statement[][] {
   const blocks: Statement[][] = [];
-  const wholeOf = ({ className, name, inputs }: Statement) =>
+  const ownerOf = ({ className, name, inputs }: Statement) =>
     inputs.group ?? (className === "Clone" ? inputs.resource : name);
-  const sizes = new Map<unknown, number>();
-  for (const whole of statements.map(wholeOf))
-    sizes.set(whole, (sizes.get(whole) ?? 0) + 1);
-  /** The groups, clones and single resources of the last block. */
-  const inLast = new Set<unknown>();
-  for (const one of statements) {
-    const last = blocks.at(-1);
-    const whole = wholeOf(one);
-    const isLoose = inLast.size === last?.length && sizes.get(whole) === 1;
-    if (last && (inLast.has(whole) || isLoose)) last.push(one);
+  const statementCounts = new Map<unknown, number>();
+  for (const owner of statements.map(ownerOf))
+    statementCounts.set(owner, (statementCounts.get(owner) ?? 0) + 1);
+  /** The names of the groups, clones and standalone resources in the last block. */
+  const ownersInLastBlock = new Set<unknown>();
+  for (const statement of statements) {
+    const lastBlock = blocks.at(-1);
+    const owner = ownerOf(statement);
+    const continuesStandaloneBlock =
+      ownersInLastBlock.size === lastBlock?.length &&
+      statementCounts.get(owner) === 1;
+    if (lastBlock && (ownersInLastBlock.has(owner) || continuesStandaloneBlock))
+      lastBlock.push(statement);
     else {
-      blocks.push([one]);
-      inLast.clear();
+      blocks.push([statement]);
+      ownersInLastBlock.clear();
     }
-    inLast.add(whole);
+    ownersInLastBlock.add(owner);
   }
   return blocks;
 }
 
-/** Writes one statement after the other. */
-function writerOf(
+/**
+ * Returns a function that prints one statement. Call it in program order: it remembers the variables that earlier
+ * statements declared. Each secret that it replaces with a configuration lookup is appended to `secrets`.
+ */
+function createStatementPrinter(
   statements: readonly Statement[],
   secrets: Secret[],
 ): (statement: Statement) => string {
-  const newVariable = nameGiver();
-  const newKey = nameGiver();
-  const named = namedLater(statements);
-  /** By id in the cluster: how the program reaches the object, once it is declared. */
-  const known = new Map<string, string>();
+  const allocateVariable = nameGiver();
+  const allocateConfigKey = nameGiver();
+  const referencedIds = findReferencedIds(statements);
+  /** Maps the CIB id of each object printed so far to the expression that refers to it, such as `mail.group`. */
+  const expressionsById = new Map<string, string>();
 
-  /** @param within the input that holds names and values of others, and the value */
-  const codeOf = (
+  /**
+   * Converts an input value to code. Ids of earlier objects become references, and secrets become
+   * `config.requireSecret` calls.
+   *
+   * @param name The key under which the value is stored.
+   * @param freeFormInput The name of the free-form input that contains the value, if any.
+   */
+  const toCode = (
     value: unknown,
-    of: Statement,
+    statement: Statement,
     name = "",
-    within?: string,
+    freeFormInput?: string,
   ): Code => {
     if (Array.isArray(value))
-      return value.map((one, index) =>
-        codeOf(
-          one,
-          // Several may have a secret of the same name.
+      return value.map((element, index) =>
+        toCode(
+          element,
+          // Number the recipients, because several of them may have a secret with the same name.
           name === "recipients" && value.length > 1
-            ? { ...of, name: `${of.name} recipient ${index + 1}` }
-            : of,
+            ? { ...statement, name: `${statement.name} recipient ${index + 1}` }
+            : statement,
           name,
-          within,
+          freeFormInput,
         ),
       );
     if (typeof value === "object" && value !== null)
       return Object.fromEntries(
-        Object.entries(value as Inputs).map(([key, one]) => [
+        Object.entries(value as Inputs).map(([key, field]) => [
           key,
-          codeOf(
-            one,
-            of,
+          toCode(
+            field,
+            statement,
             key,
-            within ?? (foreign.includes(name) ? name : undefined),
+            freeFormInput ?? (freeFormInputs.includes(name) ? name : undefined),
           ),
         ]),
       );
-    const object = within === undefined ? known.get(String(value)) : undefined;
-    if (object !== undefined && byObject.includes(name)) return object;
-    if (object !== undefined && byId.includes(name))
-      return `${object}.resourceId`;
-    if (name === "agent" && of.isAnyAgent && within === undefined)
+    const reference =
+      freeFormInput === undefined
+        ? expressionsById.get(String(value))
+        : undefined;
+    if (reference !== undefined && resourceReferenceInputs.includes(name))
+      return reference;
+    if (reference !== undefined && idReferenceInputs.includes(name))
+      return `${reference}.resourceId`;
+    if (name === "agent" && statement.isAnyAgent && freeFormInput === undefined)
       return `${quoted(String(value))} as string`;
-    if (!isSecret(name, value, within))
+    if (!isSecret(name, value, freeFormInput))
       return typeof value === "string" ? quoted(value) : String(value);
-    const key = newKey(camelCase(of.name, name));
-    const isOption = within === "options" && of.className !== "Alert";
-    secrets.push({ key, id: of.name, name, isOption });
+    const key = allocateConfigKey(camelCase(statement.name, name));
+    const isOption =
+      freeFormInput === "options" && statement.className !== "Alert";
+    secrets.push({ key, id: statement.name, name, isOption });
     return `config.requireSecret(${quoted(key)})`;
   };
 
@@ -167,18 +199,20 @@ function writerOf(
     } = statement;
     const args = [
       quoted(name),
-      codeOf(inputs, statement),
+      toCode(inputs, statement),
       ...(dependsOn.length > 0
-        ? [{ dependsOn: dependsOn.map((id) => known.get(id)!) }]
+        ? [{ dependsOn: dependsOn.map((id) => expressionsById.get(id)!) }]
         : []),
     ];
-    const isNamed = Object.keys(objects).some((id) => named.has(id));
-    const variable = isNamed
-      ? newVariable(camelCase(name), camelCase(name, className))
+    const isReferenced = Object.keys(objects).some((id) =>
+      referencedIds.has(id),
+    );
+    const variable = isReferenced
+      ? allocateVariable(camelCase(name), camelCase(name, className))
       : undefined;
     if (variable !== undefined)
-      for (const [id, way] of Object.entries(objects))
-        known.set(id, `${variable}${way}`);
+      for (const [id, accessPath] of Object.entries(objects))
+        expressionsById.set(id, `${variable}${accessPath}`);
     return [
       ...(left.length > 0
         ? [commented(`Left as it is: ${left.join("; ")}.`)]
@@ -188,26 +222,26 @@ function writerOf(
   };
 }
 
-/** The ids of what a later statement names. */
-function namedLater(statements: readonly Statement[]): Set<string> {
-  const declared = new Set<string>();
-  const named = new Set<string>();
-  const look = (value: unknown, name: string): void => {
-    if (Array.isArray(value)) for (const one of value) look(one, name);
+/** Returns the ids of the objects that a later statement refers to. Only their statements need a variable. */
+function findReferencedIds(statements: readonly Statement[]): Set<string> {
+  const declaredIds = new Set<string>();
+  const referencedIds = new Set<string>();
+  const visit = (value: unknown, name: string): void => {
+    if (Array.isArray(value)) for (const element of value) visit(element, name);
     else if (typeof value === "object" && value !== null)
-      for (const [key, one] of Object.entries(value as Inputs)) {
-        if (!foreign.includes(key)) look(one, key);
+      for (const [key, field] of Object.entries(value as Inputs)) {
+        if (!freeFormInputs.includes(key)) visit(field, key);
       }
     else if (
-      [...byObject, ...byId].includes(name) &&
-      declared.has(String(value))
+      [...resourceReferenceInputs, ...idReferenceInputs].includes(name) &&
+      declaredIds.has(String(value))
     )
-      named.add(String(value));
+      referencedIds.add(String(value));
   };
   for (const { inputs, dependsOn = [], objects } of statements) {
-    look(inputs, "");
-    for (const id of dependsOn) named.add(id);
-    for (const id of Object.keys(objects)) declared.add(id);
+    visit(inputs, "");
+    for (const id of dependsOn) referencedIds.add(id);
+    for (const id of Object.keys(objects)) declaredIds.add(id);
   }
-  return named;
+  return referencedIds;
 }

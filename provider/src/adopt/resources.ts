@@ -1,4 +1,4 @@
-/** Resources, groups and clones of the cluster, as the classes of this package declare them. */
+/** Converts the primitives, groups and clones in a CIB to declarations. */
 import type { Cib, Clone, Group, Primitive } from "../model/cib";
 import { configurationOf } from "../model/settings";
 import { parseBoolean, parsePrefix } from "../model/values";
@@ -12,34 +12,37 @@ import { operationsInput, timesInput, type AgentActions } from "./operations";
 import { operatorsIn, partsLeft } from "./parts";
 import { omit, plainValue, plainValues } from "./spelling";
 
-/** What the operator says of a resource, for a time: no program does. */
-const operators = ["target-role", "is-managed", "maintenance"];
+/** Meta attributes that operators set temporarily. A program never declares them. */
+const operatorMetaAttributes = ["target-role", "is-managed", "maintenance"];
 
-/** All of them in the order in which they stand there, the parts of each before it. */
-export function resourcesIn(cib: Cib, agents: AgentActions): Found[] {
+/** Converts all resources in CIB order. The members of a group or clone come before the group or clone itself. */
+export function resourcesIn(cib: Cib, agentActions: AgentActions): Found[] {
   const resources = child(configurationOf(cib), "resources")?.children ?? [];
-  return resources.flatMap((element) => resourceIn(cib, element, agents));
+  return resources.flatMap((element) =>
+    convertResourceElement(cib, element, agentActions),
+  );
 }
 
-function resourceIn(
+/** Converts one element of the CIB's resources section, preceded by the resources nested in it. */
+function convertResourceElement(
   cib: Cib,
   { name, attributes: { id = "" }, children }: XmlElement,
-  agents: AgentActions,
+  agentActions: AgentActions,
 ): Found[] {
-  const within = () =>
-    children.flatMap((one) =>
-      ["primitive", "group"].includes(one.name)
-        ? resourceIn(cib, one, agents)
+  const convertChildren = () =>
+    children.flatMap((element) =>
+      ["primitive", "group"].includes(element.name)
+        ? convertResourceElement(cib, element, agentActions)
         : [],
     );
   switch (name) {
     case "primitive":
-      return [primitiveOf(cib, cib.primitives.get(id)!, agents)];
+      return [convertPrimitive(cib, cib.primitives.get(id)!, agentActions)];
     case "group":
-      return [...within(), groupOf(cib.groups.get(id)!)];
+      return [...convertChildren(), convertGroup(cib.groups.get(id)!)];
     case "clone":
-    case "master": // what old configurations call a promotable clone
-      return [...within(), cloneOf(cib.clones.get(id)!)];
+    case "master": // the legacy element for a promotable clone
+      return [...convertChildren(), convertClone(cib.clones.get(id)!)];
     case "template":
       return [
         {
@@ -52,33 +55,39 @@ function resourceIn(
   }
 }
 
-function primitiveOf(
+/** Declares a primitive as a StonithDevice, FloatingIp or SystemdResource if possible, and as a Primitive otherwise. */
+function convertPrimitive(
   cib: Cib,
   primitive: Primitive,
-  agents: AgentActions,
+  agentActions: AgentActions,
 ): Found {
   const { id, agent, group, meta } = primitive;
   if (agent === "ocf:pacemaker:remote" || "remote-node" in meta)
     return { id, why: "makes a remote node of the cluster" };
-  const { given, left } = withoutOperators(primitive);
-  const common = { group, meta: plainValues(given) };
+  const { declarable, left } = withoutOperatorMeta(primitive);
+  const common = { group, meta: plainValues(declarable) };
   if (agent.startsWith("stonith:"))
-    return deviceOf(primitive, agents, { meta: common.meta }, left);
-  const operations = operationsInput(primitive, agents);
+    return convertFenceDevice(
+      primitive,
+      agentActions,
+      { meta: common.meta },
+      left,
+    );
+  const operations = operationsInput(primitive, agentActions);
   const utilization = withoutOwnMeasured(primitive, utilizationOf(primitive));
-  // Those classes know of one node alone.
-  const special = primitive.parent
+  // FloatingIp and SystemdResource assume that the resource runs on one node, so they cannot be cloned.
+  const specialized = primitive.parent
     ? undefined
-    : specialOf(cib, primitive, agents);
+    : specialOf(cib, primitive, agentActions);
   return fitted(id, [
-    ...(special
+    ...(specialized
       ? [
           {
-            kind: special.kind,
-            inputs: { ...special.inputs, ...common },
+            kind: specialized.kind,
+            inputs: { ...specialized.inputs, ...common },
             left: [
-              ...[...left, ...special.left],
-              ...Object.keys(utilization.given).map(
+              ...[...left, ...specialized.left],
+              ...Object.keys(utilization.declarable).map(
                 (name) => `utilization.${name}`,
               ),
             ],
@@ -92,18 +101,21 @@ function primitiveOf(
         options: plainValues(primitive.options),
         ...operations.inputs,
         ...common,
-        utilization: plainValues(utilization.given),
+        utilization: plainValues(utilization.declarable),
       },
       left: [...left, ...operations.left, ...utilization.left],
     },
   ]);
 }
 
-/** An address or a service, as the classes declare it that know more of these. */
+/**
+ * Returns the type and inputs that declare the primitive as a FloatingIp or a SystemdResource. Returns undefined if it
+ * has another agent, no recurring monitor, or a netmask that cannot be converted to a prefix length.
+ */
 export function specialOf(
   cib: Cib,
   primitive: Primitive,
-  agents: AgentActions,
+  agentActions: AgentActions,
 ):
   | {
       readonly kind: "floatingIp" | "systemdResource";
@@ -112,111 +124,120 @@ export function specialOf(
     }
   | undefined {
   const { agent, options } = primitive;
-  const times = timesInput(cib, primitive, agents);
-  if (!times) return undefined;
+  const timing = timesInput(cib, primitive, agentActions);
+  if (!timing) return undefined;
   if (agent.startsWith("systemd:"))
     return {
       kind: "systemdResource",
-      ...times,
+      ...timing,
       inputs: {
         unit: shortName(agent.slice("systemd:".length)),
-        ...times.inputs,
+        ...timing.inputs,
       },
     };
   if (agent !== "ocf:heartbeat:IPaddr2") return undefined;
-  const { ip, cidr_netmask: netmask, nic, ...others } = options;
+  const { ip, cidr_netmask: netmask, nic, ...otherOptions } = options;
   const cidrNetmask = netmask === undefined ? undefined : parsePrefix(netmask);
   if (netmask !== undefined && cidrNetmask === undefined) return undefined;
   return {
     kind: "floatingIp",
-    ...times,
+    ...timing,
     inputs: {
-      ...{ ip, cidrNetmask, nic, options: plainValues(others) },
-      ...times.inputs,
+      ...{ ip, cidrNetmask, nic, options: plainValues(otherOptions) },
+      ...timing.inputs,
     },
   };
 }
 
-function deviceOf(
+/**
+ * Declares a fence device. Its pcmk_host_map or pcmk_host_list becomes the `hosts` input, and is left out with a note
+ * if that input rejects it.
+ */
+function convertFenceDevice(
   primitive: Primitive,
-  agents: AgentActions,
+  agentActions: AgentActions,
   common: Inputs,
   left: readonly string[],
 ): Found {
   const { id, agent, options } = primitive;
-  const { pcmk_host_list: list, pcmk_host_map: map } = options;
-  const operations = operationsInput(primitive, agents);
+  const { pcmk_host_list: hostList, pcmk_host_map: hostMap } = options;
+  const operations = operationsInput(primitive, agentActions);
   const inputs = {
     agent: agent.slice("stonith:".length),
     options: plainValues(omit(options, "pcmk_host_list", "pcmk_host_map")),
     ...operations.inputs,
     ...common,
   };
-  const all = [...left, ...operations.left];
+  const notes = [...left, ...operations.left];
   const hosts =
-    map !== undefined
-      ? pairsIn(map)
-      : list?.split(/[\s,;]+/).filter((one) => one !== "");
+    hostMap !== undefined
+      ? parseHostMap(hostMap)
+      : hostList?.split(/[\s,;]+/).filter((host) => host !== "");
   return fitted(id, [
     {
       kind: "stonithDevice",
       inputs: { ...inputs, hosts },
       left:
-        map !== undefined && list !== undefined
-          ? [...all, "options.pcmk_host_list"]
-          : all,
+        hostMap !== undefined && hostList !== undefined
+          ? [...notes, "options.pcmk_host_list"]
+          : notes,
     },
     {
       kind: "stonithDevice",
       inputs,
       left: [
-        ...all,
+        ...notes,
         "the nodes that it is for, which are spelled in a way that hosts does not take",
       ],
     },
   ]);
 }
 
-function pairsIn(map: string): Inputs {
+/** Parses a pcmk_host_map such as "node-01:1;node-02:2" into a map from node name to port. */
+function parseHostMap(hostMap: string): Inputs {
   return Object.fromEntries(
-    map
+    hostMap
       .split(/[\s;]+/)
-      .filter((one) => one !== "")
-      .map((one) => {
-        const [node = "", ...plug] = one.split(/[:=]/);
+      .filter((entry) => entry !== "")
+      .map((entry) => {
+        const [node = "", ...plug] = entry.split(/[:=]/);
         return [node, plainValue(plug.join(":"))];
       }),
   );
 }
 
-function groupOf(group: Group): Found {
+function convertGroup(group: Group): Found {
   const { id, members } = group;
-  const { given, left } = withoutOperators(group);
-  const inputs = { members, meta: plainValues(given) };
+  const { declarable, left } = withoutOperatorMeta(group);
+  const inputs = { members, meta: plainValues(declarable) };
   return fitted(id, [{ kind: "resourceGroup", inputs, left }]);
 }
 
-function cloneOf(clone: Clone): Found {
+function convertClone(clone: Clone): Found {
   const { id, content } = clone;
-  const { given, left } = withoutOperators(clone);
-  const { promotable, "globally-unique": unique, ...others } = given;
-  const isOn = (text = "") => parseBoolean(text) === true || undefined;
+  const { declarable, left } = withoutOperatorMeta(clone);
+  const { promotable, "globally-unique": unique, ...otherMeta } = declarable;
+  const trueOrUndefined = (text = "") =>
+    parseBoolean(text) === true || undefined;
   const inputs = {
     ...{
       resource: content,
-      promotable: isOn(promotable),
-      unique: isOn(unique),
+      promotable: trueOrUndefined(promotable),
+      unique: trueOrUndefined(unique),
     },
-    meta: plainValues(others),
+    meta: plainValues(otherMeta),
   };
   return fitted(id, [{ kind: "clone", inputs, left }]);
 }
 
-/** The meta attributes that a program declares, and what of the object it does not. */
-function withoutOperators(found: Primitive | Group | Clone) {
-  const { meta } = found;
+/** Returns the meta attributes to declare, and notes on the operator's meta attributes and the other omitted parts. */
+function withoutOperatorMeta(resource: Primitive | Group | Clone) {
+  const { meta } = resource;
   return {
-    given: omit(meta, ...operators),
-    left: [...operatorsIn(meta, operators), ...partsLeft(found)],
+    declarable: omit(meta, ...operatorMetaAttributes),
+    left: [
+      ...operatorsIn(meta, operatorMetaAttributes),
+      ...partsLeft(resource),
+    ],
   };
 }

@@ -1,4 +1,4 @@
-/** What of a cluster a person names, and what belongs to it. */
+/** Narrows an adopted program to the ids given on the command line, and to the objects that belong with them. */
 import {
   contentOf,
   type Cib,
@@ -11,18 +11,21 @@ import { cloneOf } from "../model/hotStandby";
 import type { Adopted } from "./index";
 import type { Declaration, Undeclared } from "./declaration";
 
-/** What a person may call it. */
-export function namesOf(one: Declaration | Undeclared): readonly string[] {
-  if (!("kind" in one))
-    return one.of === undefined ? [one.id] : [one.id, one.of];
-  if (one.kind === "nodeAttributes") return [one.id, String(one.inputs.node)];
-  // In the cluster, what stands by hot is a clone and no group.
-  return one.inputs.standby === "hot" && one.kind === "resourceGroup"
-    ? [one.id, cloneOf((one.inputs.members as string[]).at(-1)!)]
-    : [one.id];
+/**
+ * Returns the names by which the user can select the object: its id, and possibly the name of its node, owner or clone.
+ */
+export function namesOf(object: Declaration | Undeclared): readonly string[] {
+  if (!("kind" in object))
+    return object.owner === undefined ? [object.id] : [object.id, object.owner];
+  if (object.kind === "nodeAttributes")
+    return [object.id, String(object.inputs.node)];
+  // A hot-standby group exists in the CIB as a clone, so the clone's id selects it too.
+  return object.inputs.standby === "hot" && object.kind === "resourceGroup"
+    ? [object.id, cloneOf((object.inputs.members as string[]).at(-1)!)]
+    : [object.id];
 }
 
-/** The ids among these that nothing of the cluster has. */
+/** Returns the ids that match no object of the program, declared or undeclared. */
 export function unknownIn(
   { sections, undeclared }: Adopted,
   ids: readonly string[],
@@ -34,86 +37,97 @@ export function unknownIn(
   return ids.filter((id) => !known.has(id));
 }
 
-/** Whether the cluster has it, though there is nothing to declare: a node without attributes, or what stands in a bundle. */
+/**
+ * Whether the id exists in the cluster, even if it has nothing to declare, such as a node without attributes or a
+ * primitive inside a bundle.
+ */
 export function isThere(cib: Cib, id: string): boolean {
   return id === "properties" || cib.nodes.includes(id) || cib.ids.has(id);
 }
 
 /**
- * Only what is named, with the group or clone that holds it, with what that holds, with its health check, and with the constraints and the fencing levels that
- * are about nothing else. Of those that cannot be declared, also what is about more: no other program will have them.
+ * Keeps the objects named by `ids`, the groups and clones that contain them with all their members, and their health
+ * checks. A constraint or fencing level is kept if it refers to selected resources only. An undeclarable constraint is
+ * listed if it refers to any selected resource, because no other program will declare it.
  */
 export function selected(
   cib: Cib,
   { sections, undeclared }: Adopted,
   ids: readonly string[],
 ): Adopted {
-  const hot = sections
+  const hotStacks = sections
     .flatMap(({ declarations }) => declarations)
     .filter(({ kind, inputs }) => kind === "resourceGroup" && inputs.standby)
-    .map((one) => [...namesOf(one), ...(one.inputs.members as string[])]);
-  const hotStacksWith = indexBy(hot, (all) => all);
-  const around = (id: string): readonly string[] =>
-    hotStacksWith([id])[0] ?? wholeOf(cib, id);
-  const named = ids.flatMap(around);
+    .map((group) => [...namesOf(group), ...(group.inputs.members as string[])]);
+  const hotStacksById = indexBy(hotStacks, (stackIds) => stackIds);
+  const relatedIds = (id: string): readonly string[] =>
+    hotStacksById([id])[0] ?? resourceTreeIds(cib, id);
+  const requestedIds = ids.flatMap(relatedIds);
   const checkedStacks = [...cib.primitives.values()]
     .filter(isHealthCheck)
-    .map(({ id, options: { service = id } }) => [id, service].flatMap(around));
-  const whole = new Set([
-    ...named,
-    ...indexBy(checkedStacks, (all) => all)(named).flat(),
+    .map(({ id, options: { service = id } }) =>
+      [id, service].flatMap(relatedIds),
+    );
+  const selectedIds = new Set([
+    ...requestedIds,
+    ...indexBy(checkedStacks, (stackIds) => stackIds)(requestedIds).flat(),
   ]);
-  const isWithin = (id: string) => whole.has(id);
-  const isChosen = (one: Declaration): boolean => {
-    if (namesOf(one).some(isWithin)) return true;
-    const subjects = namedBy(cib, one);
-    return subjects.length > 0 && subjects.every(isWithin);
+  const isSelected = (id: string) => selectedIds.has(id);
+  const shouldKeep = (declaration: Declaration): boolean => {
+    if (namesOf(declaration).some(isSelected)) return true;
+    const referencedIds = referencedResources(cib, declaration);
+    return referencedIds.length > 0 && referencedIds.every(isSelected);
   };
   return {
     sections: sections.map(({ title, declarations }) => ({
       title,
-      declarations: declarations.filter(isChosen),
+      declarations: declarations.filter(shouldKeep),
     })),
-    undeclared: undeclared.filter((one) =>
-      [...namesOf(one), ...constrainedBy(cib, one.id)].some(isWithin),
+    undeclared: undeclared.filter((object) =>
+      [...namesOf(object), ...constrainedResources(cib, object.id)].some(
+        isSelected,
+      ),
     ),
   };
 }
 
-/** The outermost object that holds it, and all that this holds. */
-function wholeOf(cib: Cib, id: string): string[] {
-  const found = cib.primitives.get(id) ?? cib.groups.get(id);
-  const group = found?.kind === "primitive" ? found.group : undefined;
-  const top = found?.parent?.id ?? group ?? id;
-  const content = cib.clones.get(top)?.content;
-  const inner = content ?? top;
-  return [...new Set([id, top, inner, ...contentOf(cib, inner)])];
+/** Returns the ids of the outermost group or clone that contains the resource, and of everything inside it. */
+function resourceTreeIds(cib: Cib, id: string): string[] {
+  const resource = cib.primitives.get(id) ?? cib.groups.get(id);
+  const group = resource?.kind === "primitive" ? resource.group : undefined;
+  const outermost = resource?.parent?.id ?? group ?? id;
+  const content = cib.clones.get(outermost)?.content;
+  const inner = content ?? outermost;
+  return [...new Set([id, outermost, inner, ...contentOf(cib, inner)])];
 }
 
-function namedBy(
+/** Returns the devices of a fencing level, or the resources of a constraint. Other declarations yield none. */
+function referencedResources(
   cib: Cib,
   { kind, id, inputs }: Declaration,
 ): readonly string[] {
   return kind === "stonithLevel"
     ? (inputs.devices as string[])
-    : constrainedBy(cib, id);
+    : constrainedResources(cib, id);
 }
 
-/** The resources that a constraint is about; none where the id is of something else. */
-function constrainedBy(cib: Cib, id: string): readonly string[] {
-  const [found] = cib.memo(indexById<Constraint>, cib.constraints)([id]);
-  if (!found) return [];
-  const pattern = found.attributes["rsc-pattern"];
+/** Returns the ids of the resources that a constraint refers to, or none if `id` is not a constraint. */
+function constrainedResources(cib: Cib, id: string): readonly string[] {
+  const [constraint] = cib.memo(indexById<Constraint>, cib.constraints)([id]);
+  if (!constraint) return [];
+  const pattern = constraint.attributes["rsc-pattern"];
   return pattern === undefined
     ? (cib.memo(indexById<Reference>, cib.references)([id])[0]?.resources ?? [])
-    : matching(cib, pattern);
+    : matchResourcePattern(cib, pattern);
 }
 
-/** The resources that a pattern means; with a "!" before it, all others. */
-function matching(cib: Cib, pattern: string): string[] {
+/**
+ * Returns the resources that match an rsc-pattern. A leading "!" inverts the match. An invalid pattern matches none.
+ */
+function matchResourcePattern(cib: Cib, pattern: string): string[] {
   const isInverted = pattern.startsWith("!");
-  const ids = [cib.primitives, cib.groups, cib.clones].flatMap((all) => [
-    ...all.keys(),
+  const ids = [cib.primitives, cib.groups, cib.clones].flatMap((resources) => [
+    ...resources.keys(),
   ]);
   try {
     const expression = new RegExp(isInverted ? pattern.slice(1) : pattern);

@@ -1,4 +1,6 @@
-/** What is no resource of the cluster, as the classes of this package declare it. */
+/**
+ * Converts fencing levels, cluster properties, resource and operation defaults, and node attributes to declarations.
+ */
 import type { Cib } from "../model/cib";
 import {
   findProperty,
@@ -24,90 +26,103 @@ import { fitted } from "./fit";
 import { operatorsIn } from "./parts";
 import { omit, plainValue, plainValues } from "./spelling";
 
-const isId = (name: string): boolean => idSchema.safeParse(name).success;
+const isValidId = (name: string): boolean => idSchema.safeParse(name).success;
 
-/** The levels of the fencing topology. */
+/** Declares each level of the fencing topology. */
 export function levelDeclarations(cib: Cib): Found[] {
   return levelsIn(cib).map(({ id, target, level, devices }) => {
-    const whom =
+    const targetInputs =
       "attribute" in target
         ? { attribute: { name: target.attribute, value: target.value } }
         : target;
-    // Pacemaker's ids say nothing; a level is known by whom it is for, and its number.
+    // The CIB id of a level is not descriptive, so name it after its node and number if that name is valid and free.
     const name = "node" in target ? `${target.node}-${level}` : id;
-    const isFree = isId(name) && !cib.ids.has(name);
-    const inputs = { ...whom, level, devices };
+    const isFree = isValidId(name) && !cib.ids.has(name);
+    const inputs = { ...targetInputs, level, devices };
     return fitted(isFree ? name : id, [{ kind: "stonithLevel", inputs }]);
   });
 }
 
-/** What Pacemaker says itself, and what an operator says for a time. */
-const notDeclared = [...Object.keys(ownProperties), "maintenance-mode"];
+/** Properties that are never declared: those that Pacemaker writes, and maintenance-mode, which operators control. */
+const excludedProperties = [...Object.keys(ownProperties), "maintenance-mode"];
 
+/** Declares the cluster properties as one ClusterProperties resource named "properties". */
 export function propertyDeclarations(cib: Cib): Found[] {
   const sets = propertySets(cib);
-  const given = valuesOf(sets);
-  const all = withoutOverridden(given, cib.text);
-  const agents = withoutAgents(omit(all, ...notDeclared));
-  const own = withoutRuled(sets, agents.given);
-  const properties = plainValues(own.given);
+  const configured = valuesOf(sets);
+  const effective = withoutOverridden(configured, cib.text);
+  const agentFiltered = withoutAgents(omit(effective, ...excludedProperties));
+  const ruleFiltered = withoutRuleBasedValues(sets, agentFiltered.declarable);
+  const properties = plainValues(ruleFiltered.declarable);
   const left = [
-    ...operatorsIn(all, ["maintenance-mode"]),
-    ...Object.keys(omit(given, ...Object.keys(all))).map(
-      (name) => `${name}, which ${findProperty(all, name).name} overrides`,
+    ...operatorsIn(effective, ["maintenance-mode"]),
+    ...Object.keys(omit(configured, ...Object.keys(effective))).map(
+      (name) =>
+        `${name}, which ${findProperty(effective, name).name} overrides`,
     ),
-    ...agents.left,
-    ...own.left,
+    ...agentFiltered.left,
+    ...ruleFiltered.left,
   ];
   return [
-    ...declaredOr(left, "properties", Object.keys(properties).length > 0, () =>
-      fitted("properties", [
-        { kind: "clusterProperties", inputs: { properties }, left },
-      ]),
+    ...declareOrReport(
+      left,
+      "properties",
+      Object.keys(properties).length > 0,
+      () =>
+        fitted("properties", [
+          { kind: "clusterProperties", inputs: { properties }, left },
+        ]),
     ),
-    ...notPlain(sets, "properties"),
+    ...findUndeclarableSets(sets, "properties"),
   ];
 }
 
-/** What a rule says otherwise at times cannot be declared, as one would hide the other. */
-function withoutRuled(
+/**
+ * Removes the values that a set with a rule also defines. They cannot be declared, because one would hide the other.
+ */
+function withoutRuleBasedValues(
   sets: readonly SettingSet[],
   values: Readonly<Record<string, string>>,
 ) {
   const names = Object.keys(values).filter((name) =>
     sets.some(
       (set) =>
-        set.isRuled && propertyNames(name).some((one) => one in set.values),
+        set.isRuled && propertyNames(name).some((alias) => alias in set.values),
     ),
   );
   return {
-    given: omit(values, ...names),
+    declarable: omit(values, ...names),
     left: names.map((name) => `${name}, which a rule sets too`),
   };
 }
 
-/** Where nothing is to be declared, what is left is said all the same. */
-function declaredOr(
+/**
+ * Returns the result of `declare` if there are values to declare. Otherwise reports the notes in `left`, if any, as an
+ * undeclared object, so that the program still mentions them.
+ */
+function declareOrReport(
   left: readonly string[],
   id: string,
-  isDeclared: boolean,
+  hasValues: boolean,
   declare: () => Found,
 ): Found[] {
-  if (isDeclared) return [declare()];
+  if (hasValues) return [declare()];
   return left.length > 0 ? [{ id, why: `has ${left.join("; ")}` }] : [];
 }
 
-const defaults = [
+const defaultsSections = [
   { of: "resources", section: "rsc_defaults", kind: "resourceDefaults" },
   { of: "operations", section: "op_defaults", kind: "operationDefaults" },
 ] as const;
 
+/** Declares each non-empty set of meta attributes in rsc_defaults and op_defaults. */
 export function defaultsDeclarations(cib: Cib): Found[] {
-  return defaults.flatMap(({ of, section, kind }) =>
+  return defaultsSections.flatMap(({ of, section, kind }) =>
     (child(configurationOf(cib), section)?.children ?? []).flatMap(
-      ({ name, attributes, children: parts }) => {
-        const { id = "", "id-ref": other, score } = attributes;
-        if (other !== undefined) return [referred(other, section)];
+      ({ name, attributes, children: setChildren }) => {
+        const { id = "", "id-ref": referencedId, score } = attributes;
+        if (referencedId !== undefined)
+          return [referencedSet(referencedId, section)];
         if (name !== "meta_attributes")
           return [{ id, why: `is a <${name}>, which no resource declares` }];
         const set = defaultsIn(cib, of, id)!;
@@ -116,52 +131,61 @@ export function defaultsDeclarations(cib: Cib): Found[] {
           rule: ruleOf(set),
           score: score === undefined ? undefined : plainValue(score),
         };
-        return parts.length === 0 ? [] : [fitted(id, [{ kind, inputs }])];
+        return setChildren.length === 0 ? [] : [fitted(id, [{ kind, inputs }])];
       },
     ),
   );
 }
 
+/** Declares the attributes and utilization of each node that has any. Remote nodes are reported as undeclared. */
 export function nodeDeclarations(cib: Cib): Found[] {
-  const names = namesOf(cib.nodes);
+  const resourceNames = chooseNodeResourceNames(cib.nodes);
   return children(child(configurationOf(cib), "nodes"), "node").flatMap(
     ({ attributes: { id = "", uname: node = id, type = "member" } }) => {
       const { attributes, utilization } = nodeSettings(cib, node)!;
-      const all = valuesOf(attributes);
-      const agents = withoutAgents(omit(all, ...modes));
-      const own = withoutRuled(attributes, agents.given);
+      const configured = valuesOf(attributes);
+      const agentFiltered = withoutAgents(omit(configured, ...modes));
+      const ruleFiltered = withoutRuleBasedValues(
+        attributes,
+        agentFiltered.declarable,
+      );
       const capacity = withoutMeasured(cib, valuesOf(utilization));
       const inputs = {
-        attributes: plainValues(own.given),
-        utilization: plainValues(capacity.given),
+        attributes: plainValues(ruleFiltered.declarable),
+        utilization: plainValues(capacity.declarable),
       };
       const left = [
-        ...operatorsIn(all, modes),
-        ...agents.left,
-        ...own.left,
+        ...operatorsIn(configured, modes),
+        ...agentFiltered.left,
+        ...ruleFiltered.left,
         ...capacity.left,
       ];
-      const isDeclared = Object.values(inputs).some(
+      const hasValues = Object.values(inputs).some(
         (values) => Object.keys(values).length > 0,
       );
       if (type !== "member" && type !== "normal")
         return [{ id: node, why: "is a remote node" }];
       return [
-        ...declaredOr(left, node, isDeclared, () =>
-          fitted(names.get(node)!, [
+        ...declareOrReport(left, node, hasValues, () =>
+          fitted(resourceNames.get(node)!, [
             { kind: "nodeAttributes", inputs: { node, ...inputs }, left },
           ]),
         ),
-        ...notPlain([...attributes, ...utilization], node),
+        ...findUndeclarableSets([...attributes, ...utilization], node),
       ];
     },
   );
 }
 
-/** By node: what Pulumi calls its attributes. A name that begins with a digit is no name there. */
-function namesOf(nodes: readonly string[]): ReadonlyMap<string, string> {
-  const names = new Map(nodes.filter(isId).map((node) => [node, node]));
-  for (const node of nodes.filter((one) => !isId(one))) {
+/**
+ * Chooses the name of each node's NodeAttributes resource. A node name that is not a valid id, for example because it
+ * starts with a digit, is sanitized and prefixed with "node-".
+ */
+function chooseNodeResourceNames(
+  nodes: readonly string[],
+): ReadonlyMap<string, string> {
+  const names = new Map(nodes.filter(isValidId).map((node) => [node, node]));
+  for (const node of nodes.filter((name) => !isValidId(name))) {
     let name = `node-${node.replace(/[^A-Za-z0-9_.-]/g, "-")}`;
     while ([...names.values()].includes(name)) name += "-";
     names.set(node, name);
@@ -169,16 +193,23 @@ function namesOf(nodes: readonly string[]): ReadonlyMap<string, string> {
   return names;
 }
 
-/** Sets that do not hold at all times, or stand elsewhere. */
-function notPlain(sets: readonly SettingSet[], of: string): Undeclared[] {
+/** Reports the attribute sets that cannot be declared: those with a rule, and id-ref references to another set. */
+function findUndeclarableSets(
+  sets: readonly SettingSet[],
+  owner: string,
+): Undeclared[] {
   return sets.flatMap(({ id, isRuled, element }) => {
-    const other = element.attributes["id-ref"];
-    if (other !== undefined) return [{ ...referred(other, of), of }];
-    return isRuled ? [{ id, why: "holds only while its rule does", of }] : [];
+    const referencedId = element.attributes["id-ref"];
+    if (referencedId !== undefined)
+      return [{ ...referencedSet(referencedId, owner), owner }];
+    return isRuled
+      ? [{ id, why: "holds only while its rule does", owner }]
+      : [];
   });
 }
 
-const referred = (id: string, by: string): Undeclared => ({
+/** Reports an attribute set that `referrer` includes through an id-ref. */
+const referencedSet = (id: string, referrer: string): Undeclared => ({
   id,
-  why: `counts for ${by} too, which refers to it: no resource declares that`,
+  why: `counts for ${referrer} too, which refers to it: no resource declares that`,
 });

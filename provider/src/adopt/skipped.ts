@@ -1,4 +1,4 @@
-/** Tags, alerts and roles of the access control, as the classes of this package declare them. */
+/** Converts the tags, alerts and ACL roles in a CIB to declarations. */
 import type { Cib } from "../model/cib";
 import { configurationOf } from "../model/settings";
 import { child, children, type XmlElement } from "../model/xml";
@@ -11,36 +11,47 @@ import { partsOfAlert } from "./parts";
 import { holdsSecret } from "../model/secrets";
 import { plainValues } from "./spelling";
 
-const elementsIn = (cib: Cib, section: string, name: string): XmlElement[] =>
-  children(child(configurationOf(cib), section), name);
+const sectionElements = (
+  cib: Cib,
+  section: string,
+  name: string,
+): XmlElement[] => children(child(configurationOf(cib), section), name);
 
 export function tagDeclarations(cib: Cib): Found[] {
-  return elementsIn(cib, "tags", "tag").map(({ attributes: { id = "" } }) =>
-    fitted(id, [{ kind: "tag", inputs: { resources: tagIn(cib, id) } }]),
+  return sectionElements(cib, "tags", "tag").map(
+    ({ attributes: { id = "" } }) =>
+      fitted(id, [{ kind: "tag", inputs: { resources: tagIn(cib, id) } }]),
   );
 }
 
 export function alertDeclarations(cib: Cib): Found[] {
-  return elementsIn(cib, "alerts", "alert").map((element) => {
+  return sectionElements(cib, "alerts", "alert").map((element) => {
     const { id = "" } = element.attributes;
-    const { path, recipients, ...own } = alertIn(cib, id)!;
-    const part = ({ description, options, meta }: Omit<typeof own, "id">) => ({
+    const { path, recipients, ...alert } = alertIn(cib, id)!;
+    const commonInputs = ({
+      description,
+      options,
+      meta,
+    }: Omit<typeof alert, "id">) => ({
       description,
       options: plainValues(options),
       meta: plainValues(meta),
     });
     const inputs = {
       path,
-      ...part(own),
-      recipients: recipients.map((one) => ({ value: one.value, ...part(one) })),
+      ...commonInputs(alert),
+      recipients: recipients.map((recipient) => ({
+        value: recipient.value,
+        ...commonInputs(recipient),
+      })),
     };
     const left = [
       ...(child(element, "select") ? ["the events that it is for"] : []),
       ...partsOfAlert(element),
-      ...children(element, "recipient").flatMap((one) => {
-        const { id, value } = one.attributes;
+      ...children(element, "recipient").flatMap((recipient) => {
+        const { id, value } = recipient.attributes;
         const name = holdsSecret(value) ? id : value;
-        return partsOfAlert(one, ` of the recipient ${name}`);
+        return partsOfAlert(recipient, ` of the recipient ${name}`);
       }),
     ];
     return fitted(id, [{ kind: "alert", inputs, left }]);
@@ -48,18 +59,23 @@ export function alertDeclarations(cib: Cib): Found[] {
 }
 
 export function roleDeclarations(cib: Cib): Found[] {
-  return elementsIn(cib, "acls", "acl_role").map((element) => {
+  return sectionElements(cib, "acls", "acl_role").map((element) => {
     const { id = "" } = element.attributes;
     const { description, permissions, users, groups } = roleIn(cib, id)!;
     const inputs = {
       description,
-      permissions: permissions.map(({ id: own, ...one }) => (void own, one)),
+      permissions: permissions.map(
+        ({ id: permissionId, ...permission }) => (
+          void permissionId,
+          permission
+        ),
+      ),
       users,
       groups,
     };
-    const isAll =
+    const hasAllPermissions =
       permissions.length === children(element, "acl_permission").length;
-    const left = isAll ? [] : ["permissions for a type of element"];
+    const left = hasAllPermissions ? [] : ["permissions for a type of element"];
     return fitted(id, [{ kind: "aclRole", inputs, left }]);
   });
 }

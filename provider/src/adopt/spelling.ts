@@ -1,9 +1,9 @@
-/** Values of the configuration as a person writes them in a program. */
+/** Converts CIB values, which are all strings, to the form in which a user would write them in a program. */
 import { isPlainDuration, parseDuration } from "../model/duration";
 
 type Value = string | number | boolean;
 
-/** Numbers and booleans as such, where Pacemaker gets the same text again. */
+/** Converts the text to a boolean or an integer if that converts back to exactly the same text. Otherwise keeps it. */
 export function plainValue(text: string): Value {
   if (text === "true" || text === "false") return text === "true";
   const number = Number(text);
@@ -20,7 +20,9 @@ export function plainValues(
   );
 }
 
-/** A duration with its unit. */
+/**
+ * Returns a duration in a form that pcs accepts, with a unit: "30" becomes "30s". Unparsable text is returned as is.
+ */
 export function spelledDuration(text: string): string {
   if (/^\d+$/.test(text)) return `${text}s`;
   const milliseconds = parseDuration(text);
@@ -30,7 +32,7 @@ export function spelledDuration(text: string): string {
     : `${milliseconds}ms`;
 }
 
-/** The same without some names. */
+/** Returns a copy of `values` without the given keys. */
 export function omit<Value>(
   values: Readonly<Record<string, Value>>,
   ...names: readonly string[]

@@ -1,4 +1,4 @@
-/** Postfix and its address, as an SmtpStack declares them. */
+/** Recognizes groups of a floating IP and Postfix that can be declared as an SmtpStack. */
 import { isDeepStrictEqual } from "node:util";
 import { indexBy, indexById } from "../model/lookup";
 import { hotMeta } from "../postfix/hotStandby";
@@ -11,112 +11,127 @@ import {
   type HealthCheck,
 } from "./healthCheck";
 
+/** An SmtpStack, and the separate declarations that it replaces. */
 export interface Stack {
-  /** What Pulumi calls it, and what its usual ids begin with. */
+  /** The Pulumi name of the component, which is also the prefix of its default CIB ids. */
   readonly name: string;
-  /** The component's own. */
+  /** The inputs of the SmtpStack. */
   readonly inputs: Inputs;
   readonly address: Declaration;
   readonly service: Declaration;
   readonly group: Declaration;
+  /** All replaced declarations: the address, the service, the group, and the objects of the health check. */
   readonly parts: readonly Declaration[];
 }
 
-/** What the component says of its parts, where the program does not. */
-const usualService = { unit: "postfix", followWrapper: true };
-const usualPorts = [25];
+/** The inputs that an SmtpStack gives its service and its group by default. */
+const defaultServiceInputs = { unit: "postfix", followWrapper: true };
+const defaultPorts = [25];
 
 const isPostfix = ({ inputs }: Declaration) =>
   /^postfix(@|$)/.test(String(inputs.unit));
 
-/** Returns a function that declares a group that an SmtpStack could have made just as that does; the others stay as they are. */
+/**
+ * Returns a function that gives a service or group the inputs that an SmtpStack would give it (`unit`, `followWrapper`,
+ * `listeningPorts`), if an SmtpStack can express its group. Other declarations are returned unchanged.
+ */
 export function asStacks(
   declarations: readonly Declaration[],
-): (one: Declaration) => Declaration {
-  const isOnly = declarations.filter(isPostfix).length === 1;
-  const changed = new Map(
-    partsIn(declarations).flatMap(({ address, service, group, check }) => {
-      // Of several instances, which one it is must be said.
-      const isUsual =
-        isOnly &&
-        ["postfix", "postfix@-"].includes(String(service.inputs.unit));
-      const parts = [
-        withInputs(service, isUsual ? usualService : { followWrapper: false }),
-        withInputs(group, { listeningPorts: usualPorts }),
-      ] as const;
-      return inputsOf(address, ...parts, check)
-        ? parts.map((one) => [one.id, one] as const)
-        : [];
-    }),
+): (declaration: Declaration) => Declaration {
+  const hasSinglePostfix = declarations.filter(isPostfix).length === 1;
+  const adjustedById = new Map(
+    findStackCandidates(declarations).flatMap(
+      ({ address, service, group, check }) => {
+        // If the cluster has several Postfix instances, each stack must name its unit.
+        const usesDefaultUnit =
+          hasSinglePostfix &&
+          ["postfix", "postfix@-"].includes(String(service.inputs.unit));
+        const parts = [
+          withInputs(
+            service,
+            usesDefaultUnit ? defaultServiceInputs : { followWrapper: false },
+          ),
+          withInputs(group, { listeningPorts: defaultPorts }),
+        ] as const;
+        return toSmtpStackInputs(address, ...parts, check)
+          ? parts.map((part) => [part.id, part] as const)
+          : [];
+      },
+    ),
   );
-  return (one) => {
-    const other = changed.get(one.id);
-    return other?.kind === one.kind ? other : one;
+  return (declaration) => {
+    const adjusted = adjustedById.get(declaration.id);
+    return adjusted?.kind === declaration.kind ? adjusted : declaration;
   };
 }
 
-const withInputs = (one: Declaration, inputs: Inputs): Declaration => ({
-  ...one,
-  inputs: { ...one.inputs, ...inputs },
+const withInputs = (declaration: Declaration, inputs: Inputs): Declaration => ({
+  ...declaration,
+  inputs: { ...declaration.inputs, ...inputs },
 });
 
-/** The groups that begin with an address and have Postfix after it, under whatever ids. */
-function partsIn(declarations: readonly Declaration[]): (Pick<
+/** Finds the groups whose first member is a floating IP and that contain a Postfix service, whatever their ids are. */
+function findStackCandidates(declarations: readonly Declaration[]): (Pick<
   Stack,
   "address" | "service" | "group"
 > & {
   readonly check: HealthCheck | undefined;
 })[] {
-  const withId = indexById(declarations);
-  const checksOf = indexBy(declarations.filter(isCheck), (one) => [
-    checkedBy(one),
+  const lookUpById = indexById(declarations);
+  const checksByService = indexBy(declarations.filter(isCheck), (check) => [
+    checkedBy(check),
   ]);
   return declarations.flatMap((group) => {
     if (group.kind !== "resourceGroup") return [];
     const members = (group.inputs.members as string[]).map((member) =>
-      withId([member]).find(({ kind }) =>
+      lookUpById([member]).find(({ kind }) =>
         ["floatingIp", "systemdResource"].includes(kind),
       ),
     );
     const [address] = members;
-    const service = members.find((one) => one && isPostfix(one));
+    const service = members.find((member) => member && isPostfix(member));
     if (address?.kind !== "floatingIp" || !service) return [];
-    const [found] = checksOf([service.id]);
-    const check = found && asHealthCheck(found, address, withId);
+    const [checkPrimitive] = checksByService([service.id]);
+    const check =
+      checkPrimitive && asHealthCheck(checkPrimitive, address, lookUpById);
     return [{ address, service, group, check }];
   });
 }
 
-/** The groups that are declared as an SmtpStack declares its own. */
+/** Returns an SmtpStack for each group whose declarations are exactly what that component would create. */
 export function stacksIn(declarations: readonly Declaration[]): Stack[] {
-  const groups = new Set(
+  const groupIds = new Set(
     declarations
       .filter(({ kind }) => kind === "resourceGroup")
       .map(({ id }) => id),
   );
-  return partsIn(declarations).flatMap(({ address, service, group, check }) => {
-    const inputs = inputsOf(address, service, group, check);
-    if (!inputs) return [];
-    const short = group.id.replace(/(?<=.)-stack$/, "");
-    const name = groups.has(short) ? group.id : short;
-    const ids = {
-      ...(address.id === `${name}_ip` ? {} : { ip: address.id }),
-      ...(service.id === `${name}_service` ? {} : { service: service.id }),
-      ...(group.id === `${name}-stack` ? {} : { group: group.id }),
-      ...(!check || check.id === `${name}_check` ? {} : { check: check.id }),
-    };
-    return [
-      {
-        ...{ name, address, service, group },
-        inputs: Object.keys(ids).length > 0 ? { ...inputs, ids } : inputs,
-        parts: [address, service, group, ...(check?.parts ?? [])],
-      },
-    ];
-  });
+  return findStackCandidates(declarations).flatMap(
+    ({ address, service, group, check }) => {
+      const inputs = toSmtpStackInputs(address, service, group, check);
+      if (!inputs) return [];
+      const baseName = group.id.replace(/(?<=.)-stack$/, "");
+      const name = groupIds.has(baseName) ? group.id : baseName;
+      const ids = {
+        ...(address.id === `${name}_ip` ? {} : { ip: address.id }),
+        ...(service.id === `${name}_service` ? {} : { service: service.id }),
+        ...(group.id === `${name}-stack` ? {} : { group: group.id }),
+        ...(!check || check.id === `${name}_check` ? {} : { check: check.id }),
+      };
+      return [
+        {
+          ...{ name, address, service, group },
+          inputs: Object.keys(ids).length > 0 ? { ...inputs, ids } : inputs,
+          parts: [address, service, group, ...(check?.parts ?? [])],
+        },
+      ];
+    },
+  );
 }
 
-/** The component's inputs; undefined where it cannot say all that is declared. */
-function inputsOf(
+/**
+ * Returns the SmtpStack inputs that reproduce these declarations, or undefined if the component cannot express them.
+ */
+function toSmtpStackInputs(
   address: Declaration,
   service: Declaration,
   group: Declaration,
@@ -126,22 +141,28 @@ function inputsOf(
     ip,
     cidrNetmask,
     nic,
-    monitorInterval: own,
-    ...ofAddress
+    monitorInterval: addressInterval,
+    ...otherAddressInputs
   } = address.inputs;
-  const { unit, followWrapper, monitorInterval, timeouts, ...ofService } =
-    service.inputs;
-  const { members, standby, listeningPorts, ...ofGroup } = group.inputs as {
-    members: readonly string[];
-    standby?: string;
-    listeningPorts?: readonly number[];
-  };
+  const {
+    unit,
+    followWrapper,
+    monitorInterval,
+    timeouts,
+    ...otherServiceInputs
+  } = service.inputs;
+  const { members, standby, listeningPorts, ...otherGroupInputs } =
+    group.inputs as {
+      members: readonly string[];
+      standby?: string;
+      listeningPorts?: readonly number[];
+    };
   const common = { group: group.id };
-  const at = members.indexOf(service.id);
-  const isWhole =
+  const serviceIndex = members.indexOf(service.id);
+  const isExpressible =
     cidrNetmask !== undefined &&
-    isDeepStrictEqual(ofAddress, common) &&
-    isDeepStrictEqual(ofService, {
+    isDeepStrictEqual(otherAddressInputs, common) &&
+    isDeepStrictEqual(otherServiceInputs, {
       ...common,
       ...(check ? { reportCrashes: true } : {}),
       ...(standby === undefined
@@ -149,11 +170,11 @@ function inputsOf(
         : { standby, meta: hotMeta, addresses: [ip] }),
     }) &&
     listeningPorts !== undefined &&
-    isDeepStrictEqual(ofGroup, {});
-  if (!isWhole) return undefined;
-  const further = [
-    ...members.slice(1, at).map((id) => ({ id, place: "before" })),
-    ...members.slice(at + 1),
+    isDeepStrictEqual(otherGroupInputs, {});
+  if (!isExpressible) return undefined;
+  const extraMembers = [
+    ...members.slice(1, serviceIndex).map((id) => ({ id, place: "before" })),
+    ...members.slice(serviceIndex + 1),
   ];
   return Object.fromEntries(
     Object.entries({
@@ -161,12 +182,14 @@ function inputsOf(
       unit: followWrapper === true ? undefined : unit,
       ...{ standby, monitorInterval },
       ipMonitorInterval:
-        own === monitorInterval ? undefined : (own ?? usualInterval),
+        addressInterval === monitorInterval
+          ? undefined
+          : (addressInterval ?? usualInterval),
       timeouts,
-      listeningPorts: isDeepStrictEqual(listeningPorts, usualPorts)
+      listeningPorts: isDeepStrictEqual(listeningPorts, defaultPorts)
         ? undefined
         : listeningPorts,
-      members: further.length > 0 ? further : undefined,
+      members: extraMembers.length > 0 ? extraMembers : undefined,
       healthCheck: check?.inputs,
     }).filter(([, value]) => value !== undefined),
   );

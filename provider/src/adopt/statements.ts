@@ -1,4 +1,7 @@
-/** What a person would write for the declarations: one component in the place of its parts, and constraints beside their resource. */
+/**
+ * Turns declarations into the statements that a user would write: an SmtpStack replaces its parts, and simple
+ * constraints become inputs of the resource that they place.
+ */
 import { propertyNames } from "../model/propertyNames";
 import { isDeepStrictEqual } from "node:util";
 import type { Declaration, Inputs } from "./declaration";
@@ -8,104 +11,145 @@ import { indexBy } from "../model/lookup";
 import { cloneOf } from "../model/hotStandby";
 import { stacksIn, type Stack } from "./stack";
 
-/** One `new` of the program. */
+/** One `new` statement of the program. */
 export interface Statement {
-  /** A class of the package. */
+  /** The name of a class that this package exports. */
   readonly className: string;
   readonly name: string;
   readonly inputs: Inputs;
-  /** What it declares. */
+  /** The declarations that the statement was built from. */
   readonly parts: readonly Declaration[];
-  /** By id of the cluster: how the object is reached from this one, such as ".group"; "" is this one. */
+  /**
+   * Maps the CIB id of each object that the statement creates to its property path on the statement's variable, such as
+   * ".group". An empty path means the variable itself.
+   */
   readonly objects: Readonly<Record<string, string>>;
-  /** What it is to be made after, though no input names that. */
+  /** The ids of objects that must be created first, although no input refers to them. */
   readonly dependsOn?: readonly string[];
-  /** Whether the class is not to know its agent by name: it takes any options then. */
+  /** Whether `agent` is cast to `string`, so that the class accepts any options instead of that agent's typed ones. */
   readonly isAnyAgent?: boolean;
+  /** Notes on the parts that the statement leaves out, printed as a comment above it. */
   readonly left: readonly string[];
 }
 
 export function statementsOf(
   declarations: readonly Declaration[],
 ): Statement[] {
-  return afterHotStacks(afterDevices(withPlacement(withStacks(declarations))));
+  return addHotStackDependencies(
+    addFenceDeviceDependencies(inlineConstraints(toStatements(declarations))),
+  );
 }
 
-/** What names the clone of a stack that stands by hot is made after that stack, which has no input to be given for it. */
-function afterHotStacks(statements: readonly Statement[]): Statement[] {
-  const groups = new Map(
+/**
+ * Makes a statement that refers to the clone of a hot-standby SmtpStack depend on that stack's group. The clone has no
+ * Pulumi resource that could be passed as an input, so there is no implicit dependency.
+ */
+function addHotStackDependencies(
+  statements: readonly Statement[],
+): Statement[] {
+  const groupsByClone = new Map(
     statements
       .filter(({ inputs }) => inputs.standby === "hot")
       .flatMap(({ objects }) => {
-        const idOf = (way: string) =>
-          Object.keys(objects).find((id) => objects[id] === way);
-        const [service, group] = [idOf(".service"), idOf(".group")];
+        const idAtPath = (accessPath: string) =>
+          Object.keys(objects).find((id) => objects[id] === accessPath);
+        const [service, group] = [idAtPath(".service"), idAtPath(".group")];
         return service === undefined || group === undefined
           ? []
           : [[cloneOf(service), group] as const];
       }),
   );
-  return statements.map((one) => {
-    const { resource, withResource, first, then } = one.inputs;
-    const stacks = [resource, withResource, first, then].flatMap(
-      (id) => groups.get(String(id)) ?? [],
+  return statements.map((statement) => {
+    const { resource, withResource, first, then } = statement.inputs;
+    const stackGroups = [resource, withResource, first, then].flatMap(
+      (id) => groupsByClone.get(String(id)) ?? [],
     );
-    return stacks.length === 0
-      ? one
-      : { ...one, dependsOn: [...(one.dependsOn ?? []), ...new Set(stacks)] };
+    return stackGroups.length === 0
+      ? statement
+      : {
+          ...statement,
+          dependsOn: [...(statement.dependsOn ?? []), ...new Set(stackGroups)],
+        };
   });
 }
 
-/** Pacemaker takes stonith-enabled only where there is a device. */
-function afterDevices(statements: readonly Statement[]): Statement[] {
+/** Makes the properties that enable fencing depend on all fence devices, because stonith-enabled requires a device. */
+function addFenceDeviceDependencies(
+  statements: readonly Statement[],
+): Statement[] {
   const devices = statements
     .filter(({ className }) => className === "StonithDevice")
     .map(({ name }) => name);
-  return statements.map((one) => {
-    const { properties } = one.inputs as { properties?: Inputs };
+  return statements.map((statement) => {
+    const { properties } = statement.inputs as { properties?: Inputs };
     return propertyNames("stonith-enabled").some(
       (name) => properties?.[name] === true,
     )
-      ? { ...one, dependsOn: devices }
-      : one;
+      ? { ...statement, dependsOn: devices }
+      : statement;
   });
 }
 
-const capital = (word: string): string =>
+const capitalize = (word: string): string =>
   word.charAt(0).toUpperCase() + word.slice(1);
 
-/** What has no object of its own that others could name. */
-const nameless = ["clusterProperties", "nodeAttributes", "stonithLevel"];
+/** Resource types that have no CIB object to which another resource could refer. */
+const unreferenceableTypes = [
+  "clusterProperties",
+  "nodeAttributes",
+  "stonithLevel",
+];
 
-function single(one: Declaration): Statement {
-  const { kind, id, left } = one;
-  const { agent, options } = one.inputs as { agent?: string; options?: Inputs };
+function resourceStatement(declaration: Declaration): Statement {
+  const { kind, id, left } = declaration;
+  const { agent, options } = declaration.inputs as {
+    agent?: string;
+    options?: Inputs;
+  };
   const typed =
     kind === "primitive" && options !== undefined
       ? typedOptions(String(agent), options)
       : undefined;
-  const inputs = typed ? { ...one.inputs, options: typed.options } : one.inputs;
+  const inputs = typed
+    ? { ...declaration.inputs, options: typed.options }
+    : declaration.inputs;
   return {
-    ...{ className: capital(kind), name: id, inputs, left, parts: [one] },
-    objects: nameless.includes(kind) ? {} : { [id]: "" },
+    ...{
+      className: capitalize(kind),
+      name: id,
+      inputs,
+      left,
+      parts: [declaration],
+    },
+    objects: unreferenceableTypes.includes(kind) ? {} : { [id]: "" },
     isAnyAgent: typed?.isAnyAgent ?? false,
   };
 }
 
-/** Where a group is what an SmtpStack makes, that stands in the place of its parts. */
-function withStacks(declarations: readonly Declaration[]): Statement[] {
-  const stacksWith = indexBy(stacksIn(declarations), ({ parts }) =>
+/**
+ * Converts declarations to statements. The parts of an SmtpStack become one statement, at the position of its group.
+ */
+function toStatements(declarations: readonly Declaration[]): Statement[] {
+  const stacksByPartId = indexBy(stacksIn(declarations), ({ parts }) =>
     parts.map(({ id }) => id),
   );
-  return declarations.flatMap((one) => {
-    const stack = stacksWith([one.id]).find(({ parts }) => parts.includes(one));
-    // programText finds a statement's section by the identity of its first part.
-    if (!stack) return [{ ...single(withAgentLeft(one)), parts: [one] }];
-    return one === stack.group ? [component(stack)] : [];
+  return declarations.flatMap((declaration) => {
+    const stack = stacksByPartId([declaration.id]).find(({ parts }) =>
+      parts.includes(declaration),
+    );
+    // printProgram finds a statement's section by the identity of its first part, so keep the original object.
+    if (!stack)
+      return [
+        {
+          ...resourceStatement(withAgentLeft(declaration)),
+          parts: [declaration],
+        },
+      ];
+    return declaration === stack.group ? [smtpStackStatement(stack)] : [];
   });
 }
 
-function component({
+function smtpStackStatement({
   name,
   inputs,
   parts,
@@ -120,29 +164,35 @@ function component({
       [service.id]: ".service",
       [group.id]: ".group",
     },
-    left: parts.flatMap(({ id, left }) => left.map((what) => `${id}: ${what}`)),
+    left: parts.flatMap(({ id, left }) => left.map((note) => `${id}: ${note}`)),
   };
 }
 
-/** The classes that take constraints with the resource itself. */
-const placeable = [
+/** The classes that have the inputs `prefers`, `avoids`, `with` and `after`. */
+const placeableClasses = [
   ...["FloatingIp", "SystemdResource", "Primitive", "ResourceGroup", "Clone"],
 ];
 
-/** One of the inputs `prefers`, `avoids`, `with` and `after`, and the constraint that it makes. */
+/** A value of the input `prefers`, `avoids`, `with` or `after`, and the constraint that it would create. */
 interface Placement {
   readonly input: string;
-  /** The node or the resource that it names. */
-  readonly whom: string;
+  /** The node or resource that the value refers to. */
+  readonly target: string;
   readonly value: unknown;
+  /** The id of the constraint that the value would create. */
   readonly id: string;
+  /** The inputs of that constraint. */
   readonly inputs: Inputs;
 }
 
-/** What stands under the id that a resource's own input gives it is said with the resource. */
-function withPlacement(statements: readonly Statement[]): Statement[] {
-  const said = new Set<Statement>();
-  const cloned = new Set(
+/**
+ * Replaces constraint statements with `prefers`, `avoids`, `with` and `after` inputs on the resource that they place.
+ * This is done only if the input would create the same constraint with the same id, and refers to no later statement.
+ * Members of a group or clone do not get these inputs.
+ */
+function inlineConstraints(statements: readonly Statement[]): Statement[] {
+  const inlined = new Set<Statement>();
+  const clonedIds = new Set(
     statements
       .filter(({ className }) => className === "Clone")
       .map(({ inputs }) => inputs.resource),
@@ -150,87 +200,113 @@ function withPlacement(statements: readonly Statement[]): Statement[] {
   const constraintsOn = indexBy(statements, ({ inputs }) =>
     [inputs.resource, inputs.then].filter((id) => typeof id === "string"),
   );
-  /** The ids of the objects that the statements before the current one declare. */
-  const declared = new Set<string>();
-  const withConstraints = (one: Statement): Statement => {
-    if (!placeable.includes(one.className) || "group" in one.inputs) return one;
-    if (cloned.has(one.name)) return one;
+  /** The ids of the objects that earlier statements declare. */
+  const declaredIds = new Set<string>();
+  const addPlacementInputs = (statement: Statement): Statement => {
+    if (
+      !placeableClasses.includes(statement.className) ||
+      "group" in statement.inputs
+    )
+      return statement;
+    if (clonedIds.has(statement.name)) return statement;
     const inputs: Record<string, unknown[]> = {};
-    /** Pulumi calls each constraint by its input and whom it names: a second one of these is a statement of its own. */
-    const names = new Set<string>();
-    for (const constraint of constraintsOn([one.name])) {
-      const found = placementOf(one.name, constraint);
-      const other = otherOf(found);
-      const isKnown = other === undefined || declared.has(other);
-      const name = `${found?.input} ${found?.whom}`;
-      if (!found || !isKnown || names.has(name)) continue;
-      names.add(name);
-      said.add(constraint);
-      (inputs[found.input] ??= []).push(found.value);
+    /**
+     * The Pulumi name of an inline constraint is built from its input and its target. A second constraint with the same
+     * pair would collide, so it stays a separate statement.
+     */
+    const usedNames = new Set<string>();
+    for (const constraint of constraintsOn([statement.name])) {
+      const placement = toPlacement(statement.name, constraint);
+      const otherId = otherResourceId(placement);
+      const isOtherDeclared = otherId === undefined || declaredIds.has(otherId);
+      const name = `${placement?.input} ${placement?.target}`;
+      if (!placement || !isOtherDeclared || usedNames.has(name)) continue;
+      usedNames.add(name);
+      inlined.add(constraint);
+      (inputs[placement.input] ??= []).push(placement.value);
     }
-    const given = Object.entries(inputs).map(
-      ([name, all]) => [name, all.length === 1 ? all[0] : all] as const,
+    const placementInputs = Object.entries(inputs).map(
+      ([name, values]) =>
+        [name, values.length === 1 ? values[0] : values] as const,
     );
-    return { ...one, inputs: { ...one.inputs, ...Object.fromEntries(given) } };
+    return {
+      ...statement,
+      inputs: { ...statement.inputs, ...Object.fromEntries(placementInputs) },
+    };
   };
-  const placed = statements.map((one) => {
-    const statement = withConstraints(one);
-    for (const id of Object.keys(one.objects)) declared.add(id);
+  const placed = statements.map((original) => {
+    const statement = addPlacementInputs(original);
+    for (const id of Object.keys(original.objects)) declaredIds.add(id);
     return statement;
   });
-  return placed.filter((_, index) => !said.has(statements[index]!));
+  return placed.filter((_, index) => !inlined.has(statements[index]!));
 }
 
-function otherOf(placement: Placement | undefined): string | undefined {
+/** Returns the id of the other resource of a colocation or an order, or undefined for a location. */
+function otherResourceId(placement: Placement | undefined): string | undefined {
   const { withResource, first } = placement?.inputs ?? {};
   return (withResource ?? first) as string | undefined;
 }
 
-function placementOf(
+/**
+ * Returns the input value on resource `id` that would create exactly this constraint, or undefined if there is none.
+ */
+function toPlacement(
   id: string,
   { className, name, inputs, left }: Statement,
 ): Placement | undefined {
-  const possible = [
-    ...(className === "LocationConstraint" ? onNode(id, inputs) : []),
-    ...(className === "ColocationConstraint" ? together(id, inputs) : []),
-    ...(className === "OrderConstraint" ? after(id, inputs) : []),
+  const candidates = [
+    ...(className === "LocationConstraint"
+      ? locationPlacements(id, inputs)
+      : []),
+    ...(className === "ColocationConstraint"
+      ? colocationPlacements(id, inputs)
+      : []),
+    ...(className === "OrderConstraint" ? orderPlacements(id, inputs) : []),
   ];
   return left.length > 0
     ? undefined
-    : possible.find(
-        (one) => one.id === name && isDeepStrictEqual(one.inputs, inputs),
+    : candidates.find(
+        (candidate) =>
+          candidate.id === name && isDeepStrictEqual(candidate.inputs, inputs),
       );
 }
 
-function onNode(id: string, { node, score = "INFINITY" }: Inputs): Placement[] {
-  const text = String(score);
-  const size = text.replace(/^-/, "");
-  const input = text === size ? "prefers" : "avoids";
+/** Returns the `prefers` or `avoids` value for a location constraint. A negative score means `avoids`. */
+function locationPlacements(
+  id: string,
+  { node, score = "INFINITY" }: Inputs,
+): Placement[] {
+  const scoreText = String(score);
+  const magnitude = scoreText.replace(/^-/, "");
+  const input = scoreText === magnitude ? "prefers" : "avoids";
   return [
     {
-      ...{ input, whom: String(node) },
-      value: size === "INFINITY" ? node : { node, score: Number(size) },
-      id: `location-${id}-${String(node)}-${text}`,
+      ...{ input, target: String(node) },
+      value:
+        magnitude === "INFINITY" ? node : { node, score: Number(magnitude) },
+      id: `location-${id}-${String(node)}-${scoreText}`,
       inputs: {
         ...{ resource: id, node },
-        ...(text === "INFINITY" ? {} : { score }),
+        ...(scoreText === "INFINITY" ? {} : { score }),
       },
     },
   ];
 }
 
-function together(
+/** Returns the `with` value for a colocation constraint. */
+function colocationPlacements(
   id: string,
   { withResource, score = "INFINITY", withResourceRole: role }: Inputs,
 ): Placement[] {
-  const more = {
+  const options = {
     ...(score === "INFINITY" ? {} : { score }),
     ...(role === undefined ? {} : { role }),
   };
   return [
     {
-      ...{ input: "with", whom: String(withResource) },
-      value: valueOf(withResource, more),
+      ...{ input: "with", target: String(withResource) },
+      value: placementValue(withResource, options),
       id: `colocation-${id}-${String(withResource)}-${String(score)}`,
       inputs: {
         ...{ resource: id, withResource },
@@ -241,18 +317,19 @@ function together(
   ];
 }
 
-function after(
+/** Returns the `after` value for an order constraint. */
+function orderPlacements(
   id: string,
   { first, firstAction: action, kind }: Inputs,
 ): Placement[] {
-  const more = {
+  const options = {
     ...(action === undefined ? {} : { action }),
     ...(kind === undefined ? {} : { kind }),
   };
   return [
     {
-      ...{ input: "after", whom: String(first) },
-      value: valueOf(first, more),
+      ...{ input: "after", target: String(first) },
+      value: placementValue(first, options),
       id: `order-${String(first)}-${id}-${String(kind ?? "mandatory")}`,
       inputs: {
         ...{ first, then: id },
@@ -265,6 +342,9 @@ function after(
   ];
 }
 
-function valueOf(resource: unknown, more: object): unknown {
-  return Object.keys(more).length === 0 ? resource : { resource, ...more };
+/** Returns the short form of a `with` or `after` value, just the resource, unless there are options. */
+function placementValue(resource: unknown, options: object): unknown {
+  return Object.keys(options).length === 0
+    ? resource
+    : { resource, ...options };
 }

@@ -1,44 +1,52 @@
-/** The options of agents that the class Primitive knows by name: a program that gives others does not compile. */
+/**
+ * Makes the options of an adopted Primitive compile. The SDK has option types for well-known agents, and TypeScript
+ * rejects an option that these types do not list.
+ */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { shipped } from "../common/nodeScripts";
 import type { Inputs } from "./declaration";
 
-const folder = join(__dirname, "../sdk");
+const sdkFolder = join(__dirname, "../sdk");
 
-/** As the package ships its types, or as they stand in the repository. */
-const file = existsSync(join(folder, "agentOptions.d.ts"))
+/** The file with the option types: a declaration file in the installed package, or the source in the repository. */
+const typesFile = existsSync(join(sdkFolder, "agentOptions.d.ts"))
   ? "agentOptions.d.ts"
   : "agentOptions.ts";
 
-/** Every agent takes these. */
-const common = ["trace_ra", "trace_file"];
+/** Options that every agent accepts. */
+const commonOptions = ["trace_ra", "trace_file"];
 
-interface Typed {
+interface CompilableOptions {
   readonly options: Inputs;
-  /** Whether they compile only where the agent is any text, and not this one. */
+  /** Whether the options compile only if `agent` is cast to `string`. */
   readonly isAnyAgent: boolean;
 }
 
 /**
- * The same options. Those that the types do not know stand in an object of their own, which any may; but TypeScript refuses that
- * where it knows none of them.
+ * Moves the options that the agent's type does not list into a spread object, which TypeScript does not check for
+ * excess properties. If the type lists none of the options, TypeScript rejects the spread too, so `isAnyAgent` is set
+ * instead.
  */
-export function typedOptions(agent: string, options: Inputs): Typed {
-  const text = shipped(folder, file);
-  const start = text.indexOf(`"${agent}": {`);
+export function typedOptions(
+  agent: string,
+  options: Inputs,
+): CompilableOptions {
+  const source = shipped(sdkFolder, typesFile);
+  const start = source.indexOf(`"${agent}": {`);
   if (start < 0) return { options, isAnyAgent: false };
-  const names = text.slice(start, text.indexOf("};", start));
+  const agentType = source.slice(start, source.indexOf("};", start));
   const isTyped = (name: string) =>
-    common.includes(name) || new RegExp(`\\n\\s*"?${name}"?\\?:`).test(names);
+    commonOptions.includes(name) ||
+    new RegExp(`\\n\\s*"?${name}"?\\?:`).test(agentType);
   const entries = Object.entries(options);
-  const others = entries.filter(([name]) => !isTyped(name));
-  if (others.length === 0 || others.length === entries.length)
-    return { options, isAnyAgent: others.length > 0 };
+  const untyped = entries.filter(([name]) => !isTyped(name));
+  if (untyped.length === 0 || untyped.length === entries.length)
+    return { options, isAnyAgent: untyped.length > 0 };
   return {
     options: {
       ...Object.fromEntries(entries.filter(([name]) => isTyped(name))),
-      "...": Object.fromEntries(others),
+      "...": Object.fromEntries(untyped),
     },
     isAnyAgent: false,
   };

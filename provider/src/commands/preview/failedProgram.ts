@@ -1,6 +1,6 @@
 /**
- * A shell empties index.ts before it runs `adopt > index.ts`, and `pulumi up` of an empty program deletes every
- * resource. So a failed `adopt` prints a program that throws.
+ * Makes a failed `adopt` print a program that throws. The shell empties index.ts before it runs `adopt > index.ts`, and
+ * `pulumi up` of an empty program would delete every resource.
  */
 import { writeSync } from "node:fs";
 
@@ -8,12 +8,13 @@ const signals = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"] as const;
 
 /**
  * Prints a program that throws if the process exits, or is ended by a signal, before the returned function is called.
- * The exit code and the signal stay what they would have been.
+ * The exit code and the terminating signal are not changed.
  */
 export function printFailedProgramOnExit(): () => void {
-  const onExit = (code: number): void => print(`exit code ${code}`);
+  const onExit = (code: number): void =>
+    printThrowingProgram(`exit code ${code}`);
   const onSignal = (signal: NodeJS.Signals): void => {
-    print(signal);
+    printThrowingProgram(signal);
     cancel();
     process.kill(process.pid, signal);
   };
@@ -26,8 +27,11 @@ export function printFailedProgramOnExit(): () => void {
   return cancel;
 }
 
-/** The error's text is left out: it can quote an argument or another tool's output, and the file may be committed. */
-function print(cause: string): void {
+/**
+ * Writes the throwing program to standard output. The error's text is left out, because it can quote an argument or
+ * another tool's output, and the file may be committed.
+ */
+function printThrowingProgram(cause: string): void {
   const message =
     `pulumi-pacemaker adopt failed (${cause}), so this file does not declare the cluster. ` +
     "Fix the error that adopt printed, and run it again.";
@@ -38,6 +42,6 @@ function print(cause: string): void {
         `throw new Error(${JSON.stringify(message)});\n`,
     );
   } catch {
-    // The reader has gone, or the disk is full. The exit code still reports the failure.
+    // The pipe is closed, or the disk is full. The exit code still reports the failure.
   }
 }

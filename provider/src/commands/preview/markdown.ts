@@ -1,4 +1,4 @@
-/** The report as a comment on a pull request. */
+/** Formats the preview report as Markdown, for a comment on a pull request. */
 import { indent } from "../../common/reporter";
 import {
   lossesTitled,
@@ -11,12 +11,14 @@ import {
 
 export function asMarkdown(report: Report): string {
   const { hosts, effects, pending, units, stopped } = report;
-  const rows = resultsToTell(report).map((one) => {
-    const { resourceId, kind, outcome, why } = one;
-    const words = [...wordsAbout(report, one), ...(why ? [why] : [])];
-    return `| \`${resourceId}\` | ${kind} | ${outcome} | ${cell(words.join("; "))} |`;
+  const rows = resultsToTell(report).map((result) => {
+    const { resourceId, kind, outcome, why } = result;
+    const details = [...wordsAbout(report, result), ...(why ? [why] : [])];
+    return `| \`${resourceId}\` | ${kind} | ${outcome} | ${escapeInline(details.join("; "))} |`;
   });
-  const others = effects.filter(({ declared, isUnit }) => !declared && !isUnit);
+  const undeclaredEffects = effects.filter(
+    ({ declared, isUnit }) => !declared && !isUnit,
+  );
   const survives = survivesAll(report);
   return [
     `### What the cluster will do: ${summaryOf(report)}`,
@@ -31,17 +33,22 @@ export function asMarkdown(report: Report): string {
           "",
         ]
       : ["No resource of this cluster changes.", ""]),
-    ...list(
+    ...formatList(
       "Also affected, but not in this program:",
-      others.map(({ resource, words }) => `\`${resource}\` ${words}`),
+      undeclaredEffects.map(
+        ({ resource, words }) => `\`${resource}\` ${words}`,
+      ),
     ),
-    ...list(
+    ...formatList(
       "On the nodes:",
       units.map((unit) => `\`${unit}\``),
     ),
-    ...list("Declared, and would not run afterwards:", reasons(stopped)),
-    ...lossesTitled(report).flatMap((one) =>
-      list(one.title, reasons(one.stopped)),
+    ...formatList(
+      "Declared, and would not run afterwards:",
+      formatStopReasons(stopped),
+    ),
+    ...lossesTitled(report).flatMap((loss) =>
+      formatList(loss.title, formatStopReasons(loss.stopped)),
     ),
     ...(survives === undefined ? [] : [survives, ""]),
     ...(pending === undefined
@@ -53,29 +60,30 @@ export function asMarkdown(report: Report): string {
   ].join("\n");
 }
 
-/** The comment where there is no preview, because of these errors. */
+/** Formats the pull request comment for a preview that failed with these errors. */
 export function failureAsMarkdown(errors: readonly string[]): string {
   return [
     "### The preview failed",
     "",
-    // Indented, no text can end the block.
+    // Unlike a fenced code block, an indented one cannot be closed by the error's text.
     ...errors.map((error) => `${indent(error)}\n`),
   ].join("\n");
 }
 
-function reasons(stopped: Report["stopped"]): string[] {
+function formatStopReasons(stopped: Report["stopped"]): string[] {
   return Object.entries(stopped).map(
-    ([id, why]) => `\`${id}\`: ${why.join("; ")}`,
+    ([id, reasons]) => `\`${id}\`: ${reasons.join("; ")}`,
   );
 }
 
-function list(title: string, items: readonly string[]): string[] {
+function formatList(title: string, items: readonly string[]): string[] {
   return items.length > 0
-    ? [title, "", ...items.map((item) => `- ${cell(item)}`), ""]
+    ? [title, "", ...items.map((item) => `- ${escapeInline(item)}`), ""]
     : [];
 }
 
-function cell(text: string): string {
+/** Escapes text for a table cell or a list item, so that it cannot start an HTML tag, a new cell or a new line. */
+function escapeInline(text: string): string {
   return text
     .replace(/</g, "&lt;")
     .replace(/\|/g, "\\|")

@@ -1,4 +1,4 @@
-/** What a rehearsal has shown, as data: what is printed in any form is made from it. */
+/** Turns the result of a dry run into the report of the `preview` command. Every output format is built from it. */
 import {
   counted,
   disruptionOf,
@@ -17,77 +17,97 @@ import {
 } from "../../preview/dryRun";
 import { describeForesight } from "../../preview/transitionDiff";
 
+/** The outcome of the dry run for one Pulumi resource. */
 export interface Result {
   readonly urn: string;
   readonly name: string;
   readonly resourceId: string;
+  /** The resource type. */
   readonly kind: string;
   readonly verb: string;
   readonly outcome: Outcome;
+  /** Why the change was refused, not reached or not checked, or an assumption that the outcome depends on. */
   readonly why?: string;
-  /** Another cluster's: what happens here to one of the same id is not its. */
+  /** Set if the resource belongs to another cluster. Effects on a resource with the same id here do not apply to it. */
   readonly isElsewhere?: true;
 }
 
+/** The report for one cluster. `preview --json` prints it, so its field names are public. */
 export interface Report {
   readonly hosts: readonly string[];
   readonly nodes: readonly string[];
   readonly results: readonly Result[];
   readonly effects: readonly (Effect & {
     readonly disruption: Disruption;
+    /** The effect as text for the user. */
     readonly words: string;
-    /** Whether the program declares it. */
+    /** Whether the program declares the affected resource. */
     readonly declared: boolean;
   })[];
-  /** What the cluster is about to do in any case, in words. */
+  /** The actions that the cluster has already scheduled, regardless of the program, as text. */
   readonly pending?: string;
-  /** What is stopped or disabled on the nodes themselves. */
+  /** The commands that would stop or disable systemd units directly on the nodes, as text. */
   readonly units: readonly string[];
-  /** How many transitions it takes. */
+  /** The number of Pacemaker transitions that the changes take. */
   readonly transitions: number;
-  /** By resource: the nodes on which it runs. */
+  /** For each resource, the nodes on which it runs before the changes. */
   readonly before: Readonly<Record<string, readonly string[]>>;
+  /** For each resource, the nodes on which it would run after the changes. */
   readonly after: Readonly<Record<string, readonly string[]>>;
-  /** What is declared and would not run: why, one sentence a line. */
+  /** For each declared resource that would not run afterwards, the reasons, one sentence each. */
   readonly stopped: Readonly<Record<string, readonly string[]>>;
-  /** Where it was asked for: what the loss of each node, or of several, would stop. */
+  /** The resources that the loss of each node, or set of nodes, would stop. Present only if node loss was simulated. */
   readonly losses?: readonly {
     readonly lost: readonly string[];
-    /** Why those that are left would have no quorum. */
+    /** Why the remaining nodes would have no quorum. */
     readonly noQuorum?: string;
     readonly stopped: Readonly<Record<string, readonly string[]>>;
   }[];
 }
 
-/** @param happening what the rehearsal makes the cluster do */
+/**
+ * Builds the report from a dry run.
+ *
+ * @param clusterEffects The starts, stops and moves that the dry run caused.
+ * @param survival The results of the simulated node losses, if any were requested.
+ */
 export function reportOf(
   hosts: readonly string[],
-  { paper, results, stopped }: Rehearsal,
-  happening: readonly Effect[],
+  { paper: shadow, results, stopped }: Rehearsal,
+  clusterEffects: readonly Effect[],
   survival?: readonly Survival[],
 ): Report {
-  const { first, pending, turns, asides } = paper;
-  const last = paper.now();
-  const isOther = ({ inputs }: Operation): boolean =>
-    isElsewhere(paper.connection, inputs);
-  const all = new Set(
+  const {
+    first: initialState,
+    pending,
+    turns: transitions,
+    asides: skippedCommands,
+  } = shadow;
+  const finalState = shadow.now();
+  const isInOtherCluster = ({ inputs }: Operation): boolean =>
+    isElsewhere(shadow.connection, inputs);
+  const declaredIds = new Set(
     results
-      .filter(({ operation }) => !isOther(operation))
+      .filter(({ operation }) => !isInOtherCluster(operation))
       .map(({ operation }) => String(operation.inputs.resourceId)),
   );
-  const effects = happening.map((effect) => ({
+  const effects = clusterEffects.map((effect) => ({
     ...effect,
     disruption: disruptionOf(effect),
     words: wordsOf(effect),
-    declared: all.has(effect.resource),
+    declared: declaredIds.has(effect.resource),
   }));
-  const anyhow = describeForesight({ before: [], after: pending });
-  const after = placesOf(last);
+  const pendingText = describeForesight({ before: [], after: pending });
+  const after = nodesByResource(finalState);
   return {
     hosts,
-    nodes: last.status.nodes.map(({ name }) => name),
+    nodes: finalState.status.nodes.map(({ name }) => name),
     results: results.map(
-      ({ operation, outcome, why = granted(operation, outcome) }) => ({
+      ({
+        operation,
+        outcome,
+        why = creationAssumption(operation, outcome),
+      }) => ({
         urn: operation.urn,
         name: operation.name,
         resourceId: String(operation.inputs.resourceId),
@@ -95,46 +115,51 @@ export function reportOf(
         verb: operation.verb,
         outcome,
         ...(why === undefined ? {} : { why }),
-        ...(isOther(operation) ? { isElsewhere: true as const } : {}),
+        ...(isInOtherCluster(operation) ? { isElsewhere: true as const } : {}),
       }),
     ),
     effects,
-    ...(anyhow === undefined ? {} : { pending: anyhow }),
-    units: asidesInWords(asides),
-    transitions: turns.filter((turn) => turn.length > 0).length,
-    before: placesOf(first),
+    ...(pendingText === undefined ? {} : { pending: pendingText }),
+    units: asidesInWords(skippedCommands),
+    transitions: transitions.filter((turn) => turn.length > 0).length,
+    before: nodesByResource(initialState),
     after,
     stopped: Object.fromEntries(stopped),
     ...(survival
       ? {
-          losses: survival.map((one) => ({
-            ...one,
-            stopped: Object.fromEntries(one.stopped),
+          losses: survival.map((loss) => ({
+            ...loss,
+            stopped: Object.fromEntries(loss.stopped),
           })),
         }
       : {}),
   };
 }
 
-/** What happens to a resource, in words. */
-export function wordsAbout({ effects }: Report, about: Result): string[] {
-  return about.isElsewhere
+/** Returns the descriptions of the effects on one resource. */
+export function wordsAbout({ effects }: Report, result: Result): string[] {
+  return result.isElsewhere
     ? []
     : effects
-        .filter(({ resource }) => resource === about.resourceId)
+        .filter(({ resource }) => resource === result.resourceId)
         .map(({ words }) => words);
 }
 
-/** Those of which there is something to say. */
+/** Returns the results worth listing: all except unchanged resources that nothing happens to. */
 export const resultsToTell = (report: Report): Result[] =>
   report.results.filter(
-    (one) => one.outcome !== "unchanged" || wordsAbout(report, one).length > 0,
+    (result) =>
+      result.outcome !== "unchanged" || wordsAbout(report, result).length > 0,
   );
 
-const granted = (operation: Operation, outcome: Outcome): string | undefined =>
+/** Returns the assumption under which a resource would be created as previewed, if there is one. */
+const creationAssumption = (
+  operation: Operation,
+  outcome: Outcome,
+): string | undefined =>
   outcome === "created" ? proviso(operation) : undefined;
 
-/** Each loss that would stop something, as it is said. */
+/** Returns a heading and the stopped resources for each simulated node loss that would stop something. */
 export function lossesTitled({
   losses = [],
 }: Report): { title: string; stopped: Report["stopped"] }[] {
@@ -146,43 +171,46 @@ export function lossesTitled({
     }));
 }
 
-/** That no loss stops anything; undefined where it was not asked for, or is not so. */
+/**
+ * Returns the sentence that says that no node loss stops anything, or undefined if that is false or was not simulated.
+ */
 export function survivesAll({ losses, stopped }: Report): string | undefined {
-  // What runs nowhere anyway survives nothing.
+  // Do not claim survival if a declared resource would be stopped even without a node loss.
   if (!losses || Object.keys(stopped).length > 0) return undefined;
   if (losses.some(({ stopped }) => Object.keys(stopped).length > 0))
     return undefined;
-  const most = Math.max(0, ...losses.map(({ lost }) => lost.length));
-  return most === 1
+  const maxNodesLost = Math.max(0, ...losses.map(({ lost }) => lost.length));
+  return maxNodesLost === 1
     ? "Whichever node is lost, what runs goes on running."
-    : `Whichever ${most} nodes are lost at once, what runs goes on running.`;
+    : `Whichever ${maxNodesLost} nodes are lost at once, what runs goes on running.`;
 }
 
-function placesOf({
+/** Returns the nodes on which each resource is active. Orphaned resources are skipped. */
+function nodesByResource({
   status,
 }: {
   status: Rehearsal["paper"]["first"]["status"];
 }): Record<string, readonly string[]> {
   return Object.fromEntries(
     [...status.resources]
-      .filter(([, found]) => !found.orphaned)
+      .filter(([, resource]) => !resource.orphaned)
       .map(([id, { active, nodes }]) => [id, active ? [...nodes].sort() : []]),
   );
 }
 
-/** "2 start, 1 restarts, 3 move", or that nothing does. */
+/** Returns a one-line summary, such as "2 start, 1 restarts, 3 move" or "nothing stops, moves or starts". */
 export function summaryOf({ effects, results }: Report): string {
   const counts = counted(effects.filter(({ isUnit }) => !isUnit));
-  // Those that stop on the same nodes are one thing to tell.
-  const units = new Map<string, string[]>();
+  // Units that stop on the same nodes are reported together.
+  const unitsByNodes = new Map<string, string[]>();
   for (const { resource, from } of effects.filter(({ isUnit }) => isUnit)) {
     const nodes = from.join(", ");
-    units.set(nodes, [...(units.get(nodes) ?? []), resource]);
+    unitsByNodes.set(nodes, [...(unitsByNodes.get(nodes) ?? []), resource]);
   }
   const refused = results.filter(({ outcome }) => outcome === "refused").length;
   return [
     counts.length > 0 ? counts.join(", ") : "nothing stops, moves or starts",
-    ...[...units].map(
+    ...[...unitsByNodes].map(
       ([nodes, names]) => `systemd stops ${names.join(" and ")} on ${nodes}`,
     ),
     ...(refused > 0 ? [`${refused} refused`] : []),

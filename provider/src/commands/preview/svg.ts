@@ -1,11 +1,11 @@
-/** The report as a picture: nodes as columns, resources as rows, before and after. */
+/** Draws the preview report as an SVG grid of resources (rows) and nodes (columns), before and after the changes. */
 import { box, label, picture, text, widthOf } from "../format/svg";
 import { summaryOf, type Report } from "./report";
 
 const rowHeight = 22;
-const top = 64;
-const gap = 40;
-/** Beside a name. */
+const headerHeight = 64;
+const panelGap = 40;
+/** The horizontal space around a name in its column, in pixels. */
 const padding = 20;
 
 const colours = {
@@ -15,39 +15,41 @@ const colours = {
   come: "#9cc48a",
 } as const;
 
-/** Of a column with these names: longer ones than the widest are shortened. */
-function widthFor(names: readonly string[], least: number): number {
+/** Returns the width of a column that fits these names, up to 340 pixels. Longer names are shortened when drawn. */
+function columnWidth(names: readonly string[], minWidth: number): number {
   const widest = Math.max(0, ...names.map((name) => widthOf(name)));
-  return Math.ceil(Math.min(340, Math.max(least, widest + padding)));
+  return Math.ceil(Math.min(340, Math.max(minWidth, widest + padding)));
 }
 
 export function asPicture(report: Report): string {
   const { nodes, before, after, effects } = report;
   const ids = [...new Set([...Object.keys(before), ...Object.keys(after)])];
-  const labelWidth = widthFor(ids, 190);
-  const nodeWidth = widthFor(nodes, 110);
-  const half = nodes.length * nodeWidth;
-  const width = labelWidth + 2 * half + gap + 20;
-  const height = top + ids.length * rowHeight + 20;
-  const halves = [
+  const labelWidth = columnWidth(ids, 190);
+  const nodeWidth = columnWidth(nodes, 110);
+  const panelWidth = nodes.length * nodeWidth;
+  const width = labelWidth + 2 * panelWidth + panelGap + 20;
+  const height = headerHeight + ids.length * rowHeight + 20;
+  const panels = [
     { left: labelWidth, title: "before", places: before },
-    { left: labelWidth + half + gap, title: "after", places: after },
+    { left: labelWidth + panelWidth + panelGap, title: "after", places: after },
   ];
   const rows = ids.flatMap((id, row) => {
-    const y = top + row * rowHeight;
-    const mine = effects.filter(({ resource }) => resource === id);
-    const title = mine.map(({ words }) => words).join("; ") || "stays as it is";
-    const restarts = mine.some(({ what }) => what === "restarts");
+    const y = headerHeight + row * rowHeight;
+    const resourceEffects = effects.filter(({ resource }) => resource === id);
+    const title =
+      resourceEffects.map(({ words }) => words).join("; ") || "stays as it is";
+    const restarts = resourceEffects.some(({ what }) => what === "restarts");
     return [
       label(labelWidth - 10, y + 15, id, labelWidth - padding, "end"),
-      ...halves.flatMap(({ left, places }, at) =>
+      ...panels.flatMap(({ left, places }, panelIndex) =>
         (places[id] ?? []).map((node) => {
-          const other = (at === 0 ? after : before)[id] ?? [];
-          const colour = other.includes(node)
+          const nodesInOtherPanel =
+            (panelIndex === 0 ? after : before)[id] ?? [];
+          const colour = nodesInOtherPanel.includes(node)
             ? restarts
               ? colours.restarts
               : colours.stays
-            : at === 0
+            : panelIndex === 0
               ? colours.gone
               : colours.come;
           const x = left + nodes.indexOf(node) * nodeWidth + 4;
@@ -63,11 +65,11 @@ export function asPicture(report: Report): string {
   });
   return picture(width, height, [
     text(10, 20, summaryOf(report), "start"),
-    ...halves.flatMap(({ left, title }) => [
-      text(left + half / 2, 40, title),
-      ...nodes.map((node, at) =>
+    ...panels.flatMap(({ left, title }) => [
+      text(left + panelWidth / 2, 40, title),
+      ...nodes.map((node, nodeIndex) =>
         label(
-          left + at * nodeWidth + nodeWidth / 2,
+          left + nodeIndex * nodeWidth + nodeWidth / 2,
           56,
           node,
           nodeWidth - padding,

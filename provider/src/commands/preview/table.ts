@@ -1,4 +1,4 @@
-/** The report for a terminal. */
+/** Formats the preview report as plain text for a terminal. */
 import {
   lossesTitled,
   resultsToTell,
@@ -8,7 +8,7 @@ import {
   type Report,
 } from "./report";
 
-const signs: Readonly<Record<string, string>> = {
+const outcomeSymbols: Readonly<Record<string, string>> = {
   created: "+",
   "taken over": "=",
   changed: "~",
@@ -22,32 +22,38 @@ const signs: Readonly<Record<string, string>> = {
 export function asTable(report: Report): string {
   const { hosts, results, effects, pending, units, stopped } = report;
   const shown = resultsToTell(report);
-  const width = Math.max(
+  const idWidth = Math.max(
     0,
     ...shown.map(({ resourceId }) => resourceId.length),
   );
-  const lines = shown.map((one) => {
-    const { resourceId, outcome, why } = one;
-    const end = [outcome, ...wordsAbout(report, one)].join("; ");
-    return `  ${signs[outcome] ?? " "} ${resourceId.padEnd(width)}  ${end}${why === undefined ? "" : `\n${indent(why)}`}`;
+  const lines = shown.map((result) => {
+    const { resourceId, outcome, why } = result;
+    const description = [outcome, ...wordsAbout(report, result)].join("; ");
+    return `  ${outcomeSymbols[outcome] ?? " "} ${resourceId.padEnd(idWidth)}  ${description}${why === undefined ? "" : `\n${indent(why)}`}`;
   });
-  const others = effects
+  const undeclaredEffects = effects
     .filter(({ declared, isUnit }) => !declared && !isUnit)
     .map(({ resource, words }) => `    ${resource} ${words}`);
-  const same = results.length - shown.length;
+  const unchangedCount = results.length - shown.length;
   const survives = survivesAll(report);
   return [
     `Cluster of ${hosts.join(", ")}:`,
     ...lines,
-    ...(same > 0 ? [`    ${same} unchanged`] : []),
-    ...section("Also affected, but not in this program:", others),
-    ...section(
+    ...(unchangedCount > 0 ? [`    ${unchangedCount} unchanged`] : []),
+    ...formatSection(
+      "Also affected, but not in this program:",
+      undeclaredEffects,
+    ),
+    ...formatSection(
       "On the nodes:",
       units.map((unit) => `    ${unit}`),
     ),
-    ...section("Declared, and would not run afterwards:", reasons(stopped)),
-    ...lossesTitled(report).flatMap((one) =>
-      section(one.title, reasons(one.stopped)),
+    ...formatSection(
+      "Declared, and would not run afterwards:",
+      formatStopReasons(stopped),
+    ),
+    ...lossesTitled(report).flatMap((loss) =>
+      formatSection(loss.title, formatStopReasons(loss.stopped)),
     ),
     ...(survives === undefined ? [] : [survives]),
     ...(pending === undefined
@@ -58,14 +64,14 @@ export function asTable(report: Report): string {
   ].join("\n");
 }
 
-function reasons(stopped: Report["stopped"]): string[] {
+function formatStopReasons(stopped: Report["stopped"]): string[] {
   return Object.entries(stopped).map(
-    ([id, why]) =>
-      `    ${id}\n${why.map((line) => `      ${line}`).join("\n")}`,
+    ([id, reasons]) =>
+      `    ${id}\n${reasons.map((line) => `      ${line}`).join("\n")}`,
   );
 }
 
-function section(title: string, lines: readonly string[]): string[] {
+function formatSection(title: string, lines: readonly string[]): string[] {
   return lines.length > 0 ? [title, ...lines] : [];
 }
 

@@ -1,8 +1,9 @@
 import type * as pulumi from "@pulumi/pulumi";
 
 /**
- * For an error that is thrown in an `apply`. Pulumi inspects it with colours, and Node.js 20.20 then loops over the frame
- * "node_modules/@pulumi/output.ts" until the string overflows. Pulumi never shows the frames of a RunError.
+ * Removes the stack trace from an error that is thrown inside `apply`. Pulumi inspects such an error with colours, and
+ * Node.js 20.20 then loops on the stack frame "node_modules/@pulumi/output.ts" until the string overflows. Nothing is
+ * lost, because Pulumi never shows the stack trace of a RunError.
  */
 export function withoutFrames(error: pulumi.RunError): pulumi.RunError {
   error.stack = error.message;

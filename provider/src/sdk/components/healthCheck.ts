@@ -1,4 +1,4 @@
-/** The resources that an SmtpStack declares for its `healthCheck`. */
+/** Validates the `healthCheck` input of an SmtpStack, and declares the resources that implement it. */
 import * as pulumi from "@pulumi/pulumi";
 import { isPlainDuration, parseDuration } from "../../model/duration";
 import {
@@ -33,7 +33,7 @@ export interface HealthCheckArgs {
   port?: pulumi.Input<number | undefined>;
 }
 
-/** What the check needs to know of its stack. */
+/** The inputs and children of an SmtpStack that its health check needs. */
 export interface CheckedStack {
   readonly connection: pulumi.Input<ConnectionArgs>;
   readonly adopt: pulumi.Input<"update" | undefined>;
@@ -48,48 +48,51 @@ export interface CheckedStack {
 
 const smtpPort = 25;
 
-const isSeconds = (value: unknown): boolean =>
+const isValidDuration = (value: unknown): boolean =>
   typeof value === "string" &&
   isPlainDuration(value) &&
   isInRange(parseDuration(value)! / 1000, 3600);
 
-const isInRange = (value: unknown, most: number): boolean =>
-  Number.isInteger(value) && Number(value) >= 1 && Number(value) <= most;
+const isInRange = (value: unknown, max: number): boolean =>
+  Number.isInteger(value) && Number(value) >= 1 && Number(value) <= max;
 
-const duration = `a time in whole seconds from "1s" to "1h"`;
+const expectedDuration = `a time in whole seconds from "1s" to "1h"`;
 
-const fields: Readonly<
+/** For each field of `healthCheck`: the expected value in words, for the error message, and its validator. */
+const fieldRules: Readonly<
   Record<string, readonly [string, (value: unknown) => boolean]>
 > = {
-  interval: [duration, isSeconds],
-  timeout: [duration, isSeconds],
+  interval: [expectedDuration, isValidDuration],
+  timeout: [expectedDuration, isValidDuration],
   failures: ["a whole number from 1 to 100", (value) => isInRange(value, 100)],
   port: ["a TCP port from 1 to 65535", (value) => isInRange(value, 65535)],
 };
 
 /**
- * Checks the fields whose values are known. The others are checked again when they are.
+ * Validates the `healthCheck` input. Fields that are Outputs or Promises are skipped; they are validated once they
+ * resolve.
  *
- * @throws RunError that names the wrong field.
+ * @throws RunError that names the invalid field.
  */
-export function validateHealthCheck(name: string, given: unknown): void {
+export function validateHealthCheck(name: string, healthCheck: unknown): void {
   const isPending = (value: unknown): boolean =>
     pulumi.Output.isInstance(value) || value instanceof Promise;
-  const isObject = typeof given === "object" && !Array.isArray(given);
-  if (!isObject || given === null || isPending(given))
+  const isObject =
+    typeof healthCheck === "object" && !Array.isArray(healthCheck);
+  if (!isObject || healthCheck === null || isPending(healthCheck))
     throw withoutFrames(
       new pulumi.RunError(
         `${name}: healthCheck must be a plain object, such as {}, or be left out. Its fields may be Outputs.`,
       ),
     );
-  for (const [field, value] of Object.entries(given)) {
-    if (!Object.hasOwn(fields, field))
+  for (const [field, value] of Object.entries(healthCheck)) {
+    if (!Object.hasOwn(fieldRules, field))
       throw withoutFrames(
         new pulumi.RunError(
-          `${name}: healthCheck has no field ${field}. Its fields are ${Object.keys(fields).join(", ")}.`,
+          `${name}: healthCheck has no field ${field}. Its fields are ${Object.keys(fieldRules).join(", ")}.`,
         ),
       );
-    const [expected, isValid] = fields[field]!;
+    const [expected, isValid] = fieldRules[field]!;
     if (value !== undefined && !isPending(value) && !isValid(value))
       throw withoutFrames(
         new pulumi.RunError(
@@ -99,18 +102,27 @@ export function validateHealthCheck(name: string, given: unknown): void {
   }
 }
 
-/** Keeps a plain id plain, because the other resources of the program can wait only for ids that they know at once. */
-function fromId<Value>(
+/**
+ * Derives a value from an id, synchronously if the id is a plain string. The other resources of the program can wait
+ * only for ids that are known when they are constructed, so a plain id must not become an Output.
+ */
+function deriveFromId<Value>(
   id: pulumi.Input<string>,
   derive: (id: string) => Value,
 ): Value | pulumi.Output<Value> {
   return typeof id === "string" ? derive(id) : pulumi.output(id).apply(derive);
 }
 
-/** "postfix stop" waits 5 s for a hung master before it kills it. If the stop times out, Pacemaker fences the node. */
-function refuseShortStop(name: string, stop: string | undefined): void {
-  const leastMs = 10_000;
-  if ((parseDuration(String(stop)) ?? leastMs) < leastMs)
+/**
+ * Throws if the stop timeout is below 10 s. `postfix stop` waits 5 s for a hung master process before it kills it, and
+ * Pacemaker fences the node if the stop times out.
+ */
+function assertStopTimeoutIsLongEnough(
+  name: string,
+  stop: string | undefined,
+): void {
+  const minStopTimeoutMs = 10_000;
+  if ((parseDuration(String(stop)) ?? minStopTimeoutMs) < minStopTimeoutMs)
     throw withoutFrames(
       new pulumi.RunError(
         `${name}: timeouts.stop is ${JSON.stringify(stop)}, but must be at least "10s" with healthCheck. ` +
@@ -119,7 +131,10 @@ function refuseShortStop(name: string, stop: string | undefined): void {
     );
 }
 
-function settingsOf(
+/**
+ * Resolves and validates the settings of the check, and fills in the defaults. The returned `timeout` is in seconds.
+ */
+function resolveSettings(
   name: string,
   args: HealthCheckArgs,
   { listeningPorts, timeouts }: CheckedStack,
@@ -134,24 +149,27 @@ function settingsOf(
     listeningPorts,
     pulumi.output(timeouts),
   ]);
-  return inputs.apply(([given, ports, limits]) => {
-    validateHealthCheck(name, given);
-    refuseShortStop(name, limits?.stop);
-    const usualPort = ports.includes(smtpPort) ? smtpPort : ports[0];
+  return inputs.apply(([healthCheck, ports, serviceTimeouts]) => {
+    validateHealthCheck(name, healthCheck);
+    assertStopTimeoutIsLongEnough(name, serviceTimeouts?.stop);
+    const defaultPort = ports.includes(smtpPort) ? smtpPort : ports[0];
     return {
-      interval: given.interval ?? healthCheckDefaults.interval,
+      interval: healthCheck.interval ?? healthCheckDefaults.interval,
       timeout:
-        parseDuration(given.timeout ?? healthCheckDefaults.timeout)! / 1000,
-      failures: given.failures ?? healthCheckDefaults.failures,
-      port: given.port ?? usualPort ?? smtpPort,
+        parseDuration(healthCheck.timeout ?? healthCheckDefaults.timeout)! /
+        1000,
+      failures: healthCheck.failures ?? healthCheckDefaults.failures,
+      port: healthCheck.port ?? defaultPort ?? smtpPort,
     };
   });
 }
 
 /**
- * Declares the agent's files, the check with its clone, and the rule that keeps the address off a banned node.
+ * Declares the agent's files, the check's primitive and clone, and the location rule that keeps the address off a node
+ * that the check has banned.
  *
- * @returns the resources that Postfix depends on. Pulumi then deletes them after the stack's group, which may refuse a destroy.
+ * @returns The resources that the Postfix service must depend on. Pulumi then deletes them after the stack's group, so
+ *   they stay in place if the group refuses the destroy.
  */
 export function declareHealthCheck(
   name: string,
@@ -160,17 +178,18 @@ export function declareHealthCheck(
   parent: pulumi.Resource,
 ): pulumi.Resource[] {
   const { connection, adopt, ids, ip, floatingIp } = stack;
-  const settings = settingsOf(name, args, stack);
-  // A primitive cannot be replaced inside its clone. With the id in the names, another id is a new check beside the old one.
+  const settings = resolveSettings(name, args, stack);
+  // A primitive cannot be replaced inside its clone. The Pulumi names therefore contain the id, so that a new id
+  // creates a new check beside the old one.
   const prefix = `${name}-${typeof ids.check === "string" ? ids.check : "check"}`;
-  const agent = new SynchronizedFiles(
+  const agentInstallation = new SynchronizedFiles(
     `${prefix}_agent`,
     {
       connection,
-      resourceId: fromId(ids.check, (id) => `${id}_agent`),
-      files: fromId(ids.check, (id) => agentFiles(id).files),
-      folders: fromId(ids.check, (id) => agentFiles(id).folders),
-      activate: fromId(ids.check, probeAgain),
+      resourceId: deriveFromId(ids.check, (id) => `${id}_agent`),
+      files: deriveFromId(ids.check, (id) => agentFiles(id).files),
+      folders: deriveFromId(ids.check, (id) => agentFiles(id).folders),
+      activate: deriveFromId(ids.check, probeAgain),
       removeOnDelete: true,
     },
     { parent },
@@ -181,7 +200,7 @@ export function declareHealthCheck(
       connection,
       adopt,
       resourceId: ids.check,
-      agent: fromId(ids.check, checkAgent),
+      agent: deriveFromId(ids.check, checkAgent),
       options: {
         service: ids.service,
         address: ids.ip,
@@ -192,14 +211,14 @@ export function declareHealthCheck(
       },
       operations: settings.apply(checkOperations),
     },
-    { parent, dependsOn: [agent] },
+    { parent, dependsOn: [agentInstallation] },
   );
   const clone = new Clone(
     `${prefix}-clone`,
     {
       connection,
       adopt,
-      resourceId: fromId(ids.check, cloneOf),
+      resourceId: deriveFromId(ids.check, cloneOf),
       resource: check,
     },
     { parent },
@@ -209,10 +228,10 @@ export function declareHealthCheck(
     {
       connection,
       adopt,
-      resourceId: fromId(ids.check, (id) => banConstraint(id).id),
+      resourceId: deriveFromId(ids.check, (id) => banConstraint(id).id),
       resource: floatingIp,
-      rule: fromId(ids.check, (id) => banConstraint(id).rule),
-      score: fromId(ids.check, (id) => banConstraint(id).score),
+      rule: deriveFromId(ids.check, (id) => banConstraint(id).rule),
+      score: deriveFromId(ids.check, (id) => banConstraint(id).score),
     },
     { parent },
   );

@@ -1,3 +1,4 @@
+/** The SmtpStack component: Postfix behind a floating IP address. */
 import { isIPv6 } from "node:net";
 import * as pulumi from "@pulumi/pulumi";
 import { hotMeta, whyDeclaredNotHot } from "../../postfix/hotStandby";
@@ -195,27 +196,27 @@ export class SmtpStack extends pulumi.ComponentResource {
     args: SmtpStackArgs,
     options?: pulumi.ComponentResourceOptions,
   ) {
-    // JavaScript does not check it, and an address without a prefix would be one with the prefix "undefined".
+    // JavaScript callers have no type check, and a missing value would give the address the prefix "undefined".
     if (args.cidrNetmask === undefined)
       throw new pulumi.RunError(
         `${name}: cidrNetmask is missing: it must be the length of the address's network prefix in bits, such as 24.`,
       );
     if (args.healthCheck !== undefined)
       validateHealthCheck(name, args.healthCheck);
-    // Without the arguments: they would stand in the state a second time.
+    // The arguments are not passed on, because the state would then store them a second time.
     super("pacemaker:index:SmtpStack", name, {}, options);
     const parent = { parent: this };
     const connection = connectionInput(args.connection, name);
-    const prefix = givenOr(args.idPrefix, name);
-    const idOf = (part: string): pulumi.Input<string> =>
+    const prefix = withFallback(args.idPrefix, name);
+    const prefixedId = (suffix: string): pulumi.Input<string> =>
       typeof prefix === "string"
-        ? `${prefix}${part}`
-        : pulumi.interpolate`${prefix}${part}`;
+        ? `${prefix}${suffix}`
+        : pulumi.interpolate`${prefix}${suffix}`;
     const ids = {
-      ip: givenOr(args.ids?.ip, idOf("_ip")),
-      service: givenOr(args.ids?.service, idOf("_service")),
-      group: givenOr(args.ids?.group, idOf("-stack")),
-      check: givenOr(args.ids?.check, idOf("_check")),
+      ip: withFallback(args.ids?.ip, prefixedId("_ip")),
+      service: withFallback(args.ids?.service, prefixedId("_service")),
+      group: withFallback(args.ids?.group, prefixedId("-stack")),
+      check: withFallback(args.ids?.check, prefixedId("_check")),
     };
     const common = {
       connection,
@@ -227,13 +228,16 @@ export class SmtpStack extends pulumi.ComponentResource {
       maxDisruption: args.maxDisruption,
     };
     const { strandedMail } = args;
-    const listeningPorts = portsOf(args.listeningPorts);
+    const listeningPorts = portsOrDefault(args.listeningPorts);
 
     this.floatingIp = new FloatingIp(
       `${name}_ip`,
       {
         ...common,
-        monitorInterval: givenOr(args.ipMonitorInterval, args.monitorInterval),
+        monitorInterval: withFallback(
+          args.ipMonitorInterval,
+          args.monitorInterval,
+        ),
         resourceId: ids.ip,
         ip: args.ip,
         cidrNetmask: args.cidrNetmask,
@@ -247,10 +251,10 @@ export class SmtpStack extends pulumi.ComponentResource {
         `${name}_postfix`,
         {
           ...args.postfix,
-          main: mainFor(name, args),
-          hotAddresses: hotService(args).addresses,
+          main: validatedMainParameters(name, args),
+          hotAddresses: hotStandbyInputs(args).addresses,
           connection,
-          resourceId: idOf("_postfix"),
+          resourceId: prefixedId("_postfix"),
           service: ids.service,
           address: ids.ip,
           unit: args.unit,
@@ -258,14 +262,14 @@ export class SmtpStack extends pulumi.ComponentResource {
         },
         parent,
       );
-    const checked = {
+    const checkedStack = {
       ...{ connection, ids, listeningPorts, timeouts: args.timeouts },
       ...{ adopt: args.adopt, ip: args.ip, floatingIp: this.floatingIp },
     };
     const dependsOn = [
       ...(this.configuration ? [this.configuration] : []),
       ...(args.healthCheck
-        ? declareHealthCheck(name, args.healthCheck, checked, this)
+        ? declareHealthCheck(name, args.healthCheck, checkedStack, this)
         : []),
     ];
     this.service = new SystemdResource(
@@ -277,7 +281,7 @@ export class SmtpStack extends pulumi.ComponentResource {
         followWrapper: args.unit === undefined,
         timeouts: args.timeouts,
         standby: args.standby,
-        ...hotService(args),
+        ...hotStandbyInputs(args),
         strandedMail,
         verifySync: args.verifySync,
         ...(args.healthCheck ? { reportCrashes: true } : {}),
@@ -289,7 +293,7 @@ export class SmtpStack extends pulumi.ComponentResource {
       {
         connection,
         resourceId: ids.group,
-        members: inOrder(
+        members: orderMembers(
           name,
           this.floatingIp.resourceId,
           this.service.resourceId,
@@ -328,19 +332,25 @@ export class SmtpStack extends pulumi.ComponentResource {
   }
 }
 
-/** What is given as a text stays one: the program's other resources know it at once then. */
-function givenOr<Usual extends string | undefined>(
-  given: pulumi.Input<string | undefined>,
-  usual: pulumi.Input<Usual>,
-): pulumi.Input<string | Usual> {
-  if (given === undefined) return usual;
-  if (typeof given === "string") return given;
+/**
+ * Returns `value`, or `fallback` if it is or resolves to undefined. A plain string stays a plain string, so that the
+ * program's other resources can see it without waiting for an Output.
+ */
+function withFallback<Fallback extends string | undefined>(
+  value: pulumi.Input<string | undefined>,
+  fallback: pulumi.Input<Fallback>,
+): pulumi.Input<string | Fallback> {
+  if (value === undefined) return fallback;
+  if (typeof value === "string") return value;
   return pulumi
-    .all([given, usual])
-    .apply(([one, other]) => one ?? other) as pulumi.Output<string | Usual>;
+    .all([value, fallback])
+    .apply(
+      ([resolved, resolvedFallback]) => resolved ?? resolvedFallback,
+    ) as pulumi.Output<string | Fallback>;
 }
 
-function hotService({ standby, ip }: SmtpStackArgs): {
+/** Returns the extra inputs of the Postfix service for hot standby. They are absent or undefined for cold standby. */
+function hotStandbyInputs({ standby, ip }: SmtpStackArgs): {
   meta?: SystemdResourceArgs["meta"];
   addresses?: SystemdResourceArgs["addresses"];
 } {
@@ -348,17 +358,22 @@ function hotService({ standby, ip }: SmtpStackArgs): {
   const whenHot = <Value>(value: pulumi.Input<Value>) =>
     pulumi
       .all([standby, value])
-      .apply(([kind, given]) => (kind === "hot" ? given : undefined));
+      .apply(([standbyKind, resolved]) =>
+        standbyKind === "hot" ? resolved : undefined,
+      );
   return {
     meta: whenHot(hotMeta) as SystemdResourceArgs["meta"],
     addresses: whenHot(
-      pulumi.output(ip).apply((one) => [one]),
+      pulumi.output(ip).apply((address) => [address]),
     ) as SystemdResourceArgs["addresses"],
   };
 }
 
-/** The parameters that are declared. What of them, or of master.cf, forbids standing by hot is known before any node is asked. */
-function mainFor(
+/**
+ * Returns the declared main.cf parameters. With hot standby, the Output fails if they or the declared master.cf
+ * services rule out hot standby, so the error appears before any node is contacted.
+ */
+function validatedMainParameters(
   name: string,
   { postfix, standby, ip }: SmtpStackArgs,
 ): NonNullable<SmtpStackArgs["postfix"]>["main"] {
@@ -366,9 +381,9 @@ function mainFor(
   const { main, master } = postfix ?? {};
   return pulumi
     .all([standby, ip, pulumi.output(main), pulumi.output(master)])
-    .apply(([kind, address, parameters, services]) => {
+    .apply(([standbyKind, address, parameters, services]) => {
       const reasons =
-        kind === "hot"
+        standbyKind === "hot"
           ? whyDeclaredNotHot(parameters ?? {}, services ?? {}, address)
           : [];
       if (reasons.length > 0)
@@ -381,48 +396,56 @@ function mainFor(
     });
 }
 
-function portsOf(
-  given: SmtpStackArgs["listeningPorts"],
+/** Returns `listeningPorts`, or port 25 if it is not set. */
+function portsOrDefault(
+  listeningPorts: SmtpStackArgs["listeningPorts"],
 ): pulumi.Input<number[]> {
-  if (given === undefined) return [smtpPort];
-  return pulumi.output(given).apply((ports) => ports ?? [smtpPort]);
+  if (listeningPorts === undefined) return [smtpPort];
+  return pulumi.output(listeningPorts).apply((ports) => ports ?? [smtpPort]);
 }
 
-/** The members' ids in the order in which they start. */
-function inOrder(
+/**
+ * Returns the ids of the group's members in start order: the address, the members with `place: "before"`, Postfix, and
+ * the remaining members. The Output fails if a `place` is invalid, or if a member follows a hot-standby Postfix.
+ */
+function orderMembers(
   name: string,
   address: pulumi.Output<string>,
   service: pulumi.Output<string>,
-  further: SmtpStackArgs["members"],
+  extraMembers: SmtpStackArgs["members"],
   standby: SmtpStackArgs["standby"],
 ): pulumi.Input<pulumi.Input<string>[]> {
-  if (further === undefined) return [address, service];
-  const all = pulumi.all([address, service, further, standby]);
-  return all.apply(([ip, unit, given, kind]) => {
-    const members = (given ?? []).map((member) =>
-      typeof member === "string" ? { id: member, place: undefined } : member,
-    );
-    const wrong = members.find(
-      ({ place }) => ![undefined, "before", "after"].includes(place),
-    );
-    if (wrong)
-      throw withoutFrames(
-        new pulumi.RunError(
-          `${name}: members: the place of ${wrong.id} is ${JSON.stringify(wrong.place)}, but must be "before" or "after", or left out.`,
-        ),
+  if (extraMembers === undefined) return [address, service];
+  const inputs = pulumi.all([address, service, extraMembers, standby]);
+  return inputs.apply(
+    ([addressId, serviceId, declaredMembers, standbyKind]) => {
+      const members = (declaredMembers ?? []).map((member) =>
+        typeof member === "string" ? { id: member, place: undefined } : member,
       );
-    const after = members.find(({ place }) => place !== "before");
-    if (kind === "hot" && after)
-      throw withoutFrames(
-        new pulumi.RunError(
-          `${name}: members: ${after.id} would start after Postfix, and with standby "hot" Postfix runs on every node, which ` +
-            `${after.id} does not. Further addresses can be there, with place "before"; for anything else set standby to "cold".`,
-        ),
+      const misplaced = members.find(
+        ({ place }) => ![undefined, "before", "after"].includes(place),
       );
-    const placed = (before: boolean): string[] =>
-      members
-        .filter(({ place }) => (place === "before") === before)
-        .map(({ id }) => id);
-    return [ip, ...placed(true), unit, ...placed(false)];
-  });
+      if (misplaced)
+        throw withoutFrames(
+          new pulumi.RunError(
+            `${name}: members: the place of ${misplaced.id} is ${JSON.stringify(misplaced.place)}, but must be "before" or "after", or left out.`,
+          ),
+        );
+      const memberAfterPostfix = members.find(
+        ({ place }) => place !== "before",
+      );
+      if (standbyKind === "hot" && memberAfterPostfix)
+        throw withoutFrames(
+          new pulumi.RunError(
+            `${name}: members: ${memberAfterPostfix.id} would start after Postfix, and with standby "hot" Postfix runs on every node, which ` +
+              `${memberAfterPostfix.id} does not. Further addresses can be there, with place "before"; for anything else set standby to "cold".`,
+          ),
+        );
+      const idsPlaced = (isBefore: boolean): string[] =>
+        members
+          .filter(({ place }) => (place === "before") === isBefore)
+          .map(({ id }) => id);
+      return [addressId, ...idsPlaced(true), serviceId, ...idsPlaced(false)];
+    },
+  );
 }
