@@ -74,18 +74,17 @@ const fieldRules: Readonly<
  *
  * @throws RunError that names the invalid field.
  */
-export function validateHealthCheck(name: string, healthCheck: unknown): void {
+export function validateHealthCheck(name: string, given: unknown): void {
   const isPending = (value: unknown): boolean =>
     pulumi.Output.isInstance(value) || value instanceof Promise;
-  const isObject =
-    typeof healthCheck === "object" && !Array.isArray(healthCheck);
-  if (!isObject || healthCheck === null || isPending(healthCheck))
+  const isObject = typeof given === "object" && !Array.isArray(given);
+  if (!isObject || given === null || isPending(given))
     throw withoutFrames(
       new pulumi.RunError(
         `${name}: healthCheck must be a plain object, such as {}, or be left out. Its fields may be Outputs.`,
       ),
     );
-  for (const [field, value] of Object.entries(healthCheck)) {
+  for (const [field, value] of Object.entries(given)) {
     if (!Object.hasOwn(fieldRules, field))
       throw withoutFrames(
         new pulumi.RunError(
