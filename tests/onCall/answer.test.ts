@@ -1,46 +1,13 @@
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
-import { adviceIn } from "../../provider/src/diagnosis/remedies";
 import {
   answersTo,
   askable,
   type Answer,
 } from "../../provider/src/commands/explain/answer";
 import { answersAsText } from "../../provider/src/commands/explain/text";
-import { nightOn, suites } from "./situations";
-
-describe("a sentence is taken apart", () => {
-  for (const [line, why, ...commands] of [
-    [
-      `web is disabled by an operator (target-role=Stopped); left so. "pcs resource enable web" ends it`,
-      "web is disabled by an operator (target-role=Stopped)",
-      "pcs resource enable web",
-    ],
-    [
-      `stop-all-resources is set: "pcs property unset stop-all-resources"`,
-      "stop-all-resources is set",
-      "pcs property unset stop-all-resources",
-    ],
-    [
-      `in standby: node-02 ("pcs node unstandby node-02")`,
-      "in standby: node-02",
-      "pcs node unstandby node-02",
-    ],
-    [
-      `web is off by a rule; left so. "cibadmin --delete --xpath "//*[@id='a']/nvpair"" ends it`,
-      "web is off by a rule",
-      `cibadmin --delete --xpath "//*[@id='a']/nvpair"`,
-    ],
-    [
-      `node-01 has to be fenced: see "pcs stonith history"; where it is off, "stonith_admin --confirm node-01" says so`,
-      `node-01 has to be fenced: see "pcs stonith history"; where it is off, "stonith_admin --confirm node-01" says so`,
-      "pcs stonith history",
-      "stonith_admin --confirm node-01",
-    ],
-    ["node-03 is offline", "node-03 is offline"],
-  ] as const)
-    test(why!, () => assert.deepEqual(adviceIn(line!), { why, commands }));
-});
+import { explainAsJson, nightOn, suites } from "./situations";
+import type { DiagnosticJson } from "../../provider/src/diagnosis/diagnostic";
 
 for (const suite of suites)
   describe(`why is it not running? (${suite})`, () => {
@@ -49,7 +16,7 @@ for (const suite of suites)
     const notRunning = suite === "bookworm" ? "not running" : "Not running";
 
     test("every cause, with the command that ends it, and what else is to be known", () => {
-      const { answers, remarks } = answersTo(night);
+      const { answers, remarks } = explainAsJson(night);
       assert.deepEqual(
         answers.map(({ id, state, nodes }) => [id, state, ...nodes]),
         [
@@ -96,7 +63,7 @@ for (const suite of suites)
             '$1 role="Stopped" active="false"$2/>',
           ),
       );
-      assert.deepEqual(answersTo(idle, ["mail"]).answers[0]!.causes, [
+      assert.deepEqual(explainAsJson(idle, ["mail"]).answers[0]!.causes, [
         {
           why: "in standby: node-01, node-02, node-03",
           commands: ["pcs node unstandby node-01 node-02 node-03"],
@@ -117,7 +84,7 @@ for (const suite of suites)
           ),
       );
       assert.deepEqual(
-        answersTo(drilled).remarks.find(
+        explainAsJson(drilled).remarks.find(
           ({ why }) => why === "node-03 is in standby",
         )?.commands,
         [
@@ -134,7 +101,7 @@ for (const suite of suites)
         ),
       );
       assert.ok(
-        answersTo(banned).remarks.some(({ commands }) =>
+        explainAsJson(banned).remarks.some(({ commands }) =>
           commands.includes("pcs constraint delete cli-ban-web_ip-on-node-02"),
         ),
       );
@@ -161,7 +128,9 @@ for (const suite of suites)
       );
       assert.ok(askable(tagged).includes("ours"));
       assert.deepEqual(
-        answersTo(tagged, ["ours", "off", "db"]).answers.map(({ id }) => id),
+        explainAsJson(tagged, ["ours", "off", "db"]).answers.map(
+          ({ id }) => id,
+        ),
         ["off", "mail", "db"],
       );
     });
@@ -173,7 +142,7 @@ for (const suite of suites)
           `<rsc_order id="off-first" first="off" then="banned"/></constraints>`,
         ),
       );
-      const [{ causes }] = answersTo(bound, ["banned"]).answers as [
+      const [{ causes }] = explainAsJson(bound, ["banned"]).answers as [
         ReturnType<typeof answersTo>["answers"][0],
       ];
       const bond = causes.find(({ why }) => why.includes("off-first"));
@@ -197,7 +166,7 @@ for (const suite of suites)
             `<clone id="few"><meta_attributes id="few-meta"><nvpair id="few-max" name="clone-max" value="${most}"/></meta_attributes>$&</clone>`,
           ),
         );
-        const { causes } = answersTo(limited, ["few"]).answers[0]!;
+        const { causes } = explainAsJson(limited, ["few"]).answers[0]!;
         return causes.flatMap(({ commands }) => commands);
       };
       const bans = [1, 2, 3].map((n) => `pcs constraint delete ban-${n}`);
@@ -216,7 +185,7 @@ for (const suite of suites)
         ),
       );
       assert.match(
-        answersTo(cloned).remarks.at(-1)!.why,
+        explainAsJson(cloned).remarks.at(-1)!.why,
         /mail_service failed to monitor on node-01: .*; it does not run there now$/,
       );
     });
@@ -228,7 +197,9 @@ for (const suite of suites)
           `standby="true" standby_onfail="true"`,
         ),
       );
-      const [{ elsewhere }] = answersTo(failed, ["web_ip"]).answers as [Answer];
+      const [{ elsewhere }] = explainAsJson(failed, ["web_ip"]).answers as [
+        Answer<DiagnosticJson>,
+      ];
       assert.deepEqual(elsewhere.at(-1), {
         node: "node-03",
         why: [
@@ -238,7 +209,9 @@ for (const suite of suites)
           },
         ],
       });
-      const [{ evidence }] = answersTo(failed, ["broken"]).answers as [Answer];
+      const [{ evidence }] = explainAsJson(failed, ["broken"]).answers as [
+        Answer<DiagnosticJson>,
+      ];
       assert.ok(
         evidence.includes(
           `node-03 is in standby after a failure (on-fail=standby): "pcs resource cleanup" ends it`,
@@ -256,7 +229,9 @@ for (const suite of suites)
         cib
           .replaceAll(/<rsc_location id="ban-[^>]*>/g, "")
           .replace("</constraints>", `${constraints}</constraints>`);
-      const { answers } = answersTo(nightOn(suite, change, look), ["banned"]);
+      const { answers } = explainAsJson(nightOn(suite, change, look), [
+        "banned",
+      ]);
       return answers[0]!.causes;
     };
 
@@ -346,7 +321,7 @@ for (const suite of suites)
             )
             .replaceAll(`role="Unpromoted"`, `role="Promoted"`),
       );
-      const [db] = answersTo(onOne, ["db-clone"]).answers;
+      const [db] = explainAsJson(onOne, ["db-clone"]).answers;
       assert.deepEqual(db!.elsewhere[0], {
         node: "node-01",
         why: [
@@ -423,7 +398,10 @@ test("what two resources have in common is told once, and the command for each s
   const stopped = (id: string): Answer => ({
     ...{ id, kind: "primitive", state: "stopped", isUnderWay: false },
     ...{ nodes: [], wrong: [id], evidence: [], elsewhere: [] },
-    causes: ["no quorum", "no fencing"].map((why) => ({ why, commands: [] })),
+    causes: [
+      { code: "no-quorum", subject: "", text: "no quorum" },
+      { code: "no-fencing-device", subject: "", text: "no fencing" },
+    ],
   });
   assert.equal(
     answersAsText(
@@ -441,7 +419,7 @@ test("an operator's maintenance of another node is not why something has failed"
       `$1 standby="false"$2 maintenance="true"`,
     ),
   );
-  const { answers, remarks } = answersTo(kept);
+  const { answers, remarks } = explainAsJson(kept);
   const broken = answers.find(({ id }) => id === "broken")!;
   assert.match(broken.causes[0]!.why, /^broken failed to start on/);
   assert.ok(
@@ -472,7 +450,7 @@ test("an address on two nodes is not all right", () => {
       `$1<node name="node-02" id="2"/>`,
     ),
   );
-  const [ip] = answersTo(doubled, ["web_ip"]).answers;
+  const [ip] = explainAsJson(doubled, ["web_ip"]).answers;
   assert.equal(ip!.state, "failed");
   assert.equal(
     ip!.causes[0]!.why,
@@ -488,7 +466,7 @@ test("what still runs of something that was taken out of the configuration is to
     ),
   );
   assert.deepEqual(
-    answersTo(left).remarks.filter(({ why }) => why.startsWith("old_ip")),
+    explainAsJson(left).remarks.filter(({ why }) => why.startsWith("old_ip")),
     [
       {
         why: "old_ip is no longer in the configuration, and still active on node-01: stop it there by hand, and then Pacemaker has to forget it",
@@ -516,7 +494,7 @@ test("what is not installed on any node is said, though Pacemaker lists no failu
     );
   const one = (role: string, nodes = "") =>
     `<resource id="absent" resource_agent="ocf:pacemaker:Dummy" role="${role}" active="${role !== "Stopped"}" managed="true" failed="false">${nodes}</resource>`;
-  const [absent] = answersTo(
+  const [absent] = explainAsJson(
     night((seen) => seen.replace("<resources>", `$&${one("Stopped")}`)),
     ["absent"],
   ).answers;
@@ -545,7 +523,7 @@ test("what only votes may lack what others run, and that is no cause", () => {
       look,
     );
   const causes = (...given: Parameters<typeof lacking>) =>
-    answersTo(lacking(...given), ["off"]).answers[0]!.causes;
+    explainAsJson(lacking(...given), ["off"]).answers[0]!.causes;
   assert.deepEqual(causes(), [
     {
       why: "off is disabled by an operator (target-role=Stopped)",
@@ -580,7 +558,7 @@ test("where a node that is away has room, what is missing is that node, and no m
           `${start}><utilization id="ub"><nvpair id="ubm" name="memory" value="4096"/></utilization>${end === "/>" ? "</primitive>" : ""}`,
       ),
   );
-  const [first, second] = answersTo(short, ["banned"]).answers[0]!.causes;
+  const [first, second] = explainAsJson(short, ["banned"]).answers[0]!.causes;
   assert.deepEqual(first, {
     why: "in standby: node-03",
     commands: ["pcs node unstandby node-03"],
@@ -596,7 +574,7 @@ test("a first look that found something stopped is no failure", () => {
       `$&<lrm_resource id="off" class="ocf" provider="pacemaker" type="Dummy"><lrm_rsc_op id="off_last_failure_0" operation="monitor" interval="0" rc-code="7" last-rc-change="1797564090"/></lrm_resource>`,
     ),
   );
-  const [off] = answersTo(looked, ["off"]).answers;
+  const [off] = explainAsJson(looked, ["off"]).answers;
   assert.ok(off!.evidence.every((line) => !line.includes("failed")));
 });
 
@@ -626,13 +604,13 @@ const dead = nightOn(
 );
 
 test("what was promoted on a dead node is promoted nowhere", () => {
-  const [db] = answersTo(dead, ["db-clone"]).answers;
+  const [db] = explainAsJson(dead, ["db-clone"]).answers;
   assert.equal(db!.state, "not promoted");
   assert.match(db!.causes[0]!.why, /^node-01 has to be fenced first/);
 });
 
 test("a node that has to be fenced does not hide what has failed on another one", () => {
-  const { answers } = answersTo(dead);
+  const { answers } = explainAsJson(dead);
   const { causes } = answers.find(({ id }) => id === "broken")!;
   const failed = causes.some(({ why }) =>
     /^broken failed to start on node-02/.test(why),
@@ -657,7 +635,7 @@ test("a promotion that failed is why nothing is promoted", () => {
           `status="complete" task="promote"/>`,
       ),
   );
-  const [db] = answersTo(failed, ["db-clone"]).answers;
+  const [db] = explainAsJson(failed, ["db-clone"]).answers;
   assert.match(db!.causes[0]!.why, /^db failed to promote on node-01/);
   assert.deepEqual(db!.causes.at(-1)!.commands, ["pcs resource cleanup db"]);
 });
@@ -674,7 +652,7 @@ test("maintenance of a node does not hide what is unmanaged on another one", () 
         '$1 managed="false"',
       ),
   );
-  const told = answersTo(kept).remarks.map(({ why }) => why);
+  const told = explainAsJson(kept).remarks.map(({ why }) => why);
   assert.ok(
     told.some((why) => /mail_service.* is unmanaged/.test(why)),
     told.join("\n"),
@@ -695,7 +673,7 @@ test("a clone that lacks an instance by a ban that was left is remarked on", () 
         "",
       ),
   );
-  const { answers, remarks } = answersTo(banned);
+  const { answers, remarks } = explainAsJson(banned);
   const clone = answers.find(({ id }) => id === "web-clone")!;
   assert.deepEqual([clone.state, clone.nodes], ["runs", ["node-01"]]);
   const ways = remarks.flatMap(({ commands }) => commands);

@@ -1,12 +1,11 @@
 /** What is told as the cause: the thing itself, not what only follows from it. */
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
-import { answersTo } from "../../provider/src/commands/explain/answer";
 import type { Situation } from "../../provider/src/diagnosis/inspectCluster";
-import { nightOn, suites, type Suite } from "./situations";
+import { explainAsJson, nightOn, suites, type Suite } from "./situations";
 
 const causesOf = (situation: Situation, id: string) =>
-  answersTo(situation, [id]).answers[0]!.causes;
+  explainAsJson(situation, [id]).answers[0]!.causes;
 
 const off = {
   why: "off is disabled by an operator (target-role=Stopped)",

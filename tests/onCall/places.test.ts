@@ -10,10 +10,11 @@ import type { Situation } from "../../provider/src/diagnosis/inspectCluster";
 import { parseCib } from "../../provider/src/model/cib";
 import { metaOf, metaWayOut } from "../../provider/src/model/inherited";
 import { parsePlacement } from "../../provider/src/model/placement";
-import { nightOn, suites, type Suite } from "./situations";
+import { explainAsJson, nightOn, suites, type Suite } from "./situations";
+import type { DiagnosticJson } from "../../provider/src/diagnosis/diagnostic";
 
-const answer = (situation: Situation, id: string): Answer =>
-  answersTo(situation, [id]).answers[0]!;
+const answer = (situation: Situation, id: string): Answer<DiagnosticJson> =>
+  explainAsJson(situation, [id]).answers[0]!;
 
 /** The night on which node-02 has died, and could not be fenced: Pacemaker counts as active what it ran. */
 const deadNode = (suite: Suite): Situation =>
@@ -136,7 +137,7 @@ for (const suite of suites)
           'managed="true"',
           'managed="false"',
         );
-      const { remarks } = answersTo(
+      const { remarks } = explainAsJson(
         withBundle(suite, "", [
           [unmanaged("httpd-bundle-podman-0", "node-01")],
           [unmanaged("httpd-bundle-podman-1", "node-02")],

@@ -4,6 +4,10 @@ import {
   situationFrom,
   type Situation,
 } from "../../provider/src/diagnosis/inspectCluster";
+import {
+  answersTo,
+  type Answers,
+} from "../../provider/src/commands/explain/answer";
 import { parseStatus } from "../../provider/src/model/status";
 
 export const suites = ["bookworm", "trixie"] as const;
@@ -39,4 +43,9 @@ export function nightOn(
     look(file("sim")),
     night,
   );
+}
+
+/** Returns the parsed output of `explain --json`. */
+export function explainAsJson(...args: Parameters<typeof answersTo>): Answers {
+  return JSON.parse(JSON.stringify(answersTo(...args))) as Answers;
 }

@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { smtpTargetsIn } from "../../provider/src/postfix/remote/greetings";
-import { answersTo } from "../../provider/src/commands/explain/answer";
 import { statusOf } from "../../provider/src/commands/status/status";
 import type { Greeting } from "../../provider/src/postfix/greeting";
-import { nightOn } from "./situations";
+import { explainAsJson, nightOn } from "./situations";
 
 const stack = {
   service: "mail_service",
@@ -49,7 +48,7 @@ test("only the addresses of Postfix are probed, at the port of the health check"
 
 test("a stack that does not answer has failed, in explain and in status", () => {
   const smtp = probed({ outcome: "silent", port: 25, seconds: 5 });
-  const [answer] = answersTo(nightOn("bookworm"), ["mail"], smtp).answers;
+  const [answer] = explainAsJson(nightOn("bookworm"), ["mail"], smtp).answers;
   assert.equal(answer!.state, "failed");
   assert.deepEqual(answer!.causes, [
     {
@@ -73,7 +72,7 @@ test("a probe that proves no fault is a remark", () => {
     [{ outcome: "not configured" }, /takes no mail at 192\.0\.2\.25/],
     [{ outcome: "unknown", error: "why" }, /could not be checked .*: why$/],
   ] as const) {
-    const { answers, remarks } = answersTo(
+    const { answers, remarks } = explainAsJson(
       nightOn("bookworm"),
       ["mail"],
       probed(greeting),
@@ -85,7 +84,7 @@ test("a probe that proves no fault is a remark", () => {
 
 test("each verdict of a health check but passed is told", () => {
   const told = (...results: string[]) =>
-    answersTo(withVerdicts(...results), ["mail"])
+    explainAsJson(withVerdicts(...results), ["mail"])
       .remarks.map(({ why }) => why)
       .filter((why) => why.includes("health check"));
   assert.deepEqual(told("passed", "passed"), []);
@@ -102,7 +101,7 @@ test("a ban is lifted by its attribute, and not by deleting the constraint", () 
     why: "the health check check has banned mail_ip from node-01 for ten minutes at most, because Postfix did not answer there",
     commands: ["attrd_updater --name check --delete --node node-01"],
   };
-  const found = answersTo(withVerdicts("banned"), ["mail"]);
+  const found = explainAsJson(withVerdicts("banned"), ["mail"]);
   assert.deepEqual(found.remarks[0], ban);
   assert.deepEqual(found.answers[0]!.elsewhere[0]!.why[0], ban);
   assert.doesNotMatch(JSON.stringify(found), /location-check-banned/);

@@ -245,12 +245,16 @@ test("a node that is not healthy is not ready, though it is online", () => {
           (end === "/>" ? "</node>" : ""),
       ),
   );
-  assert.match(statusOf(red).nodes[0]!.idle.join(), /unhealthy: #health_disk/);
+  assert.match(
+    statusOf(red).nodes[0]!.idle[0]!.text,
+    /unhealthy: #health_disk/,
+  );
 });
 
 test("where no node is ready, nothing runs on all of these", () => {
   const report = statusOf(nightOn("trixie"));
-  const nodes = report.nodes.map((node) => ({ ...node, idle: ["away"] }));
+  const idle = [{ code: "node-offline", subject: "", text: "away" }] as const;
+  const nodes = report.nodes.map((node) => ({ ...node, idle }));
   assert.match(
     statusAsText({ ...report, nodes }),
     /\n {3}web-clone +node-01, node-02\n/,

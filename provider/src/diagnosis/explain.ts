@@ -17,21 +17,37 @@ import {
   type Evidence,
 } from "./causes/evidence";
 import { reasonsNotStarted } from "./causes/notStarted";
-import { unmanagedBy } from "./causes/settings";
+import {
+  disabledDiagnostic,
+  nodeMaintenanceDiagnostic,
+  unmanagedBy,
+  unmanagedDiagnostic,
+} from "./causes/settings";
+import { deleteLocationsRemedy } from "./causes/location";
+import {
+  commandRemedy,
+  formatDiagnostics,
+  inlineRemedy,
+  parenthesizedRemedy,
+  subjectIs,
+  uniqueDiagnostics,
+  type Diagnostic,
+} from "./diagnostic";
 
-/** Why resources are not started, as far as configuration and status tell: sentences, each with the next step. */
+/** The diagnostics for resources that are not started, by category. */
 export interface Findings {
-  /** How each of them is. */
-  readonly states: readonly string[];
-  /** Who has the cluster leave them alone. */
-  readonly held: readonly string[];
-  /** What keeps the cluster from running anything. */
-  readonly cluster: readonly string[];
-  /** Nodes that run nothing: offline or in standby. */
-  readonly absent: readonly string[];
-  /** What of the configuration, or of what was before, forbids it. */
-  readonly reasons: readonly string[];
-  readonly failures: readonly string[];
+  /** The current state of each resource, in the order of the resources. */
+  readonly states: readonly Diagnostic[];
+  /** Maintenance modes and unmanaged resources. */
+  readonly holds: readonly Diagnostic[];
+  /** Conditions that keep the whole cluster from running resources. */
+  readonly cluster: readonly Diagnostic[];
+  /** Nodes that are offline or in standby. */
+  readonly absent: readonly Diagnostic[];
+  /** Settings, constraints, fail counts and node states that forbid a start. */
+  readonly reasons: readonly Diagnostic[];
+  /** The failed operations of the resources. */
+  readonly failures: readonly Diagnostic[];
 }
 
 /** @param evidence what Pacemaker computed; where it could not be read, only what the status itself tells is said */
@@ -42,32 +58,35 @@ export function findingsOf(
   evidence?: Evidence,
 ): Findings {
   return {
-    states: resources.map((id) => describe(status, id)),
-    held: held(status, cib, resources, evidence),
-    cluster: clusterWide(status, cib),
-    absent: absentNodes(status, evidence),
+    states: resources.map((id) => diagnoseState(status, id)),
+    holds: diagnoseAllHolds(status, cib, resources, evidence),
+    cluster: diagnoseCluster(status, cib),
+    absent: diagnoseAbsentNodes(status, evidence),
     reasons: evidence
       ? reasonsNotStarted(evidence, resources)
       : [
-          ...bans(cib, resources),
-          ...resources.flatMap((id) => disabled(cib, id)),
+          ...diagnosePlainBans(cib, resources),
+          ...resources.flatMap((id) => diagnoseDisabled(cib, id)),
         ],
     failures: resources.flatMap((id) => failuresOf(status, cib, id)),
   };
 }
 
-/** The same, one sentence a line. */
+/** Returns the findings of `collectFindings` as one list. It begins with the state of each resource. */
+export function diagnoseNotStarted(
+  ...args: Parameters<typeof findingsOf>
+): Diagnostic[] {
+  const { states, holds, cluster, absent, reasons, failures } = findingsOf(
+    ...args,
+  );
+  return [states, holds, cluster, absent, reasons, failures].flat();
+}
+
+/** Returns the result of `diagnoseNotStarted` as a bulleted list for an error or a warning. */
 export function explainNotStarted(
-  ...asked: Parameters<typeof findingsOf>
+  ...args: Parameters<typeof findingsOf>
 ): string {
-  const found = findingsOf(...asked);
-  return [
-    ...[found.states, found.held, found.cluster],
-    ...[found.absent, found.reasons, found.failures],
-  ]
-    .flat()
-    .map((line) => `- ${line}`)
-    .join("\n");
+  return formatDiagnostics(diagnoseNotStarted(...args));
 }
 
 /** How an operator keeps Pacemaker from starting and stopping resources, where one does. */
@@ -77,24 +96,40 @@ export interface Held {
   readonly wayOut: string;
 }
 
-/** The maintenance of the cluster, or of nodes on which these resources run. */
+/** Converts the diagnostic of a hold, which always has exactly one command. */
+function toHold({ text, remedy }: Diagnostic): Held {
+  return { why: text, wayOut: remedy!.commands[0]! };
+}
+
+/** Returns the hold if the cluster, or a node that runs one of the resources, is in maintenance mode. */
 export function inMaintenance(
   status: ClusterStatus,
   resources: readonly string[],
 ): Held | undefined {
+  const diagnostic = diagnoseMaintenance(status, resources);
+  return diagnostic && toHold(diagnostic);
+}
+
+function diagnoseMaintenance(
+  status: ClusterStatus,
+  resources: readonly string[],
+): Diagnostic | undefined {
   if (status.maintenance)
     return {
-      why: "the cluster is in maintenance mode",
-      wayOut: "pcs property set maintenance-mode=false",
+      code: "cluster-maintenance",
+      subject: "",
+      text: "the cluster is in maintenance mode",
+      remedy: commandRemedy("pcs property set maintenance-mode=false"),
     };
   const unmanaged = unmanagedAmong(status, resources);
   const nodes = status.nodes
     .filter(
       ({ name, maintenance }) =>
-        maintenance && unmanaged.some((found) => found.nodes.includes(name)),
+        maintenance &&
+        unmanaged.some((resource) => resource.nodes.includes(name)),
     )
     .map(({ name }) => name);
-  return nodes.length > 0 ? nodesInMaintenance(nodes) : undefined;
+  return nodes.length > 0 ? nodeMaintenanceDiagnostic(nodes) : undefined;
 }
 
 /** A resource that is blocked after a failure is unmanaged too, but not by an operator's decision. */
@@ -108,43 +143,51 @@ export function unmanagedAmong(
   });
 }
 
-/** Of maintenance of the cluster, of a node, and of single resources, each implies the next. */
+/**
+ * Returns the operator's setting that keeps Pacemaker from managing the resources, if any. Only the broadest is
+ * returned, because it implies the others: cluster maintenance, then node maintenance, then unmanaged resources.
+ *
+ * @param configuration The parsed configuration, if the caller has it. Otherwise the CIB is parsed.
+ */
 export function heldByOperator(
   status: ClusterStatus,
   cib: Cib,
   resources: readonly string[],
-  known?: Configured,
+  configuration?: Configured,
 ): Held | undefined {
-  const maintenance = inMaintenance(status, resources);
+  const diagnostic = diagnoseHold(status, cib, resources, configuration);
+  return diagnostic && toHold(diagnostic);
+}
+
+/** Diagnoses the broadest hold on the resources: cluster maintenance, node maintenance, or unmanaged resources. */
+function diagnoseHold(
+  status: ClusterStatus,
+  cib: Cib,
+  resources: readonly string[],
+  configuration?: Configured,
+): Diagnostic | undefined {
+  const maintenance = diagnoseMaintenance(status, resources);
   if (maintenance) return maintenance;
   const unmanaged = unmanagedAmong(status, resources);
   if (unmanaged.length === 0) return undefined;
-  const evidence = known ?? {
+  const evidence = configuration ?? {
     placement: parsePlacement(cib.text),
     now: Date.now(),
   };
-  // Of a bundle's containers, pcs knows the bundle alone.
+  // pcs accepts the ID of a bundle, but not the IDs of its containers.
   const ids = [
     ...new Set(unmanaged.map(({ id }) => declaredAs(evidence.placement, id))),
   ];
-  // What is said elsewhere than in the resource or what holds it, "pcs resource manage" does not end.
-  const [elsewhere] = ids.flatMap((id) => unmanagedBy(evidence, id) ?? []);
-  return elsewhere
-    ? {
-        why: `${ids.join(", ")} is unmanaged by ${elsewhere.holder}`,
-        wayOut: elsewhere.wayOut,
-      }
-    : {
-        why: `${ids.join(", ")} is unmanaged`,
-        wayOut: managing(evidence, ids),
-      };
+  // "pcs resource manage" only removes a plain is-managed=false from the resource or its parents.
+  const [source] = ids.flatMap((id) => unmanagedBy(evidence, id) ?? []);
+  return source
+    ? unmanagedDiagnostic(ids, source.wayOut, source.holder)
+    : unmanagedDiagnostic(ids, managing(evidence, ids));
 }
 
+/** Returns the hold for nodes that are known to be in maintenance mode. */
 export function nodesInMaintenance(nodes: readonly string[]): Held {
-  return {
-    why: `${nodes.join(", ")} is in maintenance`,
-    wayOut: `pcs node unmaintenance ${nodes.join(" ")}`,
-  };
+  return toHold(nodeMaintenanceDiagnostic(nodes));
 }
 
 /** Where one of them is a fencing device, "pcs resource manage" does nothing for all of them. */
@@ -164,54 +207,80 @@ export function enabling(cib: Cib, id: string): string {
   return `pcs ${isDevice ? "stonith" : "resource"} enable ${id}`;
 }
 
-function held(
+/** Diagnoses the broadest hold on the resources, and also a hold on resources outside the nodes in maintenance. */
+function diagnoseAllHolds(
   status: ClusterStatus,
   cib: Cib,
   resources: readonly string[],
-  known?: Configured,
-): string[] {
-  const found = heldByOperator(status, cib, resources, known);
-  if (!found) return [];
-  const line = `${found.why}: "${found.wayOut}" ends it`;
-  if (status.maintenance) return [line];
-  // The maintenance of a node says nothing of what is unmanaged on another one.
-  const kept = status.nodes.flatMap(({ name, maintenance }) =>
+  configuration?: Configured,
+): Diagnostic[] {
+  const hold = diagnoseHold(status, cib, resources, configuration);
+  if (!hold) return [];
+  if (status.maintenance) return [hold];
+  // Maintenance of one node does not explain a resource that is unmanaged on another node.
+  const maintenanceNodes = status.nodes.flatMap(({ name, maintenance }) =>
     maintenance ? [name] : [],
   );
   const others = resources.filter(
     (id) =>
-      !status.resources.get(id)?.nodes.some((node) => kept.includes(node)),
+      !status.resources
+        .get(id)
+        ?.nodes.some((node) => maintenanceNodes.includes(node)),
   );
   return others.length === resources.length
-    ? [line]
-    : [...new Set([line, ...held(status, cib, others, known)])];
+    ? [hold]
+    : uniqueDiagnostics([
+        hold,
+        ...diagnoseAllHolds(status, cib, others, configuration),
+      ]);
 }
 
-/** Why resources are not stopped. */
-export function explainNotStopped(
+/** Diagnoses why resources have not stopped: the state and the failures of each, followed by any holds. */
+export function diagnoseNotStopped(
   status: ClusterStatus,
   cib: Cib,
   resources: readonly string[],
-): string {
+): Diagnostic[] {
   return resources
-    .flatMap((id) => [describe(status, id), ...failuresOf(status, cib, id)])
-    .concat(held(status, cib, resources))
-    .map((line) => `- ${line}`)
-    .join("\n");
+    .flatMap((id) => [
+      diagnoseState(status, id),
+      ...failuresOf(status, cib, id),
+    ])
+    .concat(diagnoseAllHolds(status, cib, resources));
 }
 
-function describe(status: ClusterStatus, id: string): string {
-  const found = status.resources.get(id);
-  if (!found) return `${id} is unknown to the cluster's status`;
-  const where =
-    found.nodes.length > 0 ? ` on ${found.nodes.join(" and ")}` : "";
-  const marks = [
-    ...(found.failed ? ["failed"] : []),
-    ...(found.blocked ? ["blocked"] : []),
-    ...(found.managed ? [] : ["unmanaged"]),
-    ...(found.orphaned ? ["no longer in the configuration"] : []),
+/** Returns the result of `diagnoseNotStopped` as a bulleted list for an error or a warning. */
+export function explainNotStopped(
+  ...args: Parameters<typeof diagnoseNotStopped>
+): string {
+  return formatDiagnostics(diagnoseNotStopped(...args));
+}
+
+/** Reports the role, the nodes and the flags of a resource, as crm_mon shows them. */
+function diagnoseState(status: ClusterStatus, id: string): Diagnostic {
+  const resource = status.resources.get(id);
+  if (!resource)
+    return {
+      code: "resource-state",
+      ...subjectIs(id, "unknown to the cluster's status"),
+    };
+  const { role, nodes } = resource;
+  const flags = [
+    ...(resource.failed ? ["failed"] : []),
+    ...(resource.blocked ? ["blocked"] : []),
+    ...(resource.managed ? [] : ["unmanaged"]),
+    ...(resource.orphaned ? ["no longer in the configuration"] : []),
   ];
-  return `${id} is ${found.role}${where}${marks.length > 0 ? ` (${marks.join(", ")})` : ""}`;
+  const isOnlyStopped = role === "Stopped" && nodes.length + flags.length === 0;
+  const location = nodes.length > 0 ? ` on ${nodes.join(" and ")}` : "";
+  return {
+    code: isOnlyStopped ? "stopped" : "resource-state",
+    nodes,
+    ...subjectIs(
+      id,
+      `${role}${location}${flags.length > 0 ? ` (${flags.join(", ")})` : ""}`,
+    ),
+  };
 }
 
 /** What a partition without quorum does, by its policy, where that is not to stop all. */
@@ -229,137 +298,201 @@ function awaitedNode({ quorate, nodes }: ClusterStatus): string | undefined {
     : undefined;
 }
 
-function fencingSetup(cib: Cib): {
+function readFencingSetup(cib: Cib): {
   properties: Readonly<Record<string, string>>;
-  fences: boolean;
+  hasDevice: boolean;
 } {
   return {
     properties: parsePlacement(cib.text).properties,
-    fences: [...cib.primitives.values()].some(isFencing),
+    hasDevice: [...cib.primitives.values()].some(isFencing),
   };
 }
 
-function clusterWide(status: ClusterStatus, cib: Cib): string[] {
-  const { properties, fences } = cib.memo(fencingSetup, cib);
-  const { "have-watchdog": watchdog } = properties;
-  const awaited = awaitedNode(status);
-  return [
-    ...(status.quorate || status.quorumPolicy === "ignore"
-      ? []
-      : [
-          `the nodes that are left have no quorum, and without it the cluster ` +
-            `${withoutQuorum[status.quorumPolicy ?? ""] ?? "runs nothing"} (no-quorum-policy is ` +
-            `${status.quorumPolicy ?? "stop"})` +
-            (awaited === undefined
-              ? ""
-              : `. Two nodes that start wait for each other: start ${awaited}; or, where it is surely off, ` +
-                `"pcs quorum unblock" on the other one goes on without it`),
-        ]),
-    ...(status.fencing && !fences && !isTrue(watchdog)
-      ? [
-          `${findProperty(properties, "stonith-enabled").name} is true and there is no fencing device, so Pacemaker starts nothing: define a fencing device ` +
-            `("pcs stonith create")`,
-        ]
-      : []),
-    ...(status.stopAll
-      ? [`stop-all-resources is set: "pcs property unset stop-all-resources"`]
-      : []),
-  ];
+/** Diagnoses the conditions that keep the whole cluster from running resources. */
+function diagnoseCluster(status: ClusterStatus, cib: Cib): Diagnostic[] {
+  const { properties, hasDevice } = cib.memo(readFencingSetup, cib);
+  const diagnostics: Diagnostic[] = [];
+  if (!status.quorate && status.quorumPolicy !== "ignore")
+    diagnostics.push(noQuorumDiagnostic(status));
+  if (status.fencing && !hasDevice && !isTrue(properties["have-watchdog"]))
+    diagnostics.push({
+      code: "no-fencing-device",
+      subject: "",
+      text: `${findProperty(properties, "stonith-enabled").name} is true and there is no fencing device, so Pacemaker starts nothing: define a fencing device`,
+      remedy: parenthesizedRemedy("pcs stonith create"),
+    });
+  if (status.stopAll)
+    diagnostics.push({
+      code: "stop-all-resources",
+      subject: "",
+      text: "stop-all-resources is set",
+      remedy: commandRemedy("pcs property unset stop-all-resources", ""),
+    });
+  return diagnostics;
 }
 
-function absentNodes(
+function noQuorumDiagnostic(status: ClusterStatus): Diagnostic {
+  const policy = status.quorumPolicy ?? "stop";
+  const diagnostic: Diagnostic = {
+    code: "no-quorum",
+    subject: "",
+    text:
+      `the nodes that are left have no quorum, and without it the cluster ` +
+      `${withoutQuorum[policy] ?? "runs nothing"} (no-quorum-policy is ${policy})`,
+  };
+  const peer = awaitedNode(status);
+  if (peer === undefined) return diagnostic;
+  const remedy = inlineRemedy(
+    ["pcs quorum unblock"],
+    (unblock) =>
+      `. Two nodes that start wait for each other: start ${peer}; or, where it is surely off, ` +
+      `${unblock} on the other one goes on without it`,
+  );
+  return { ...diagnostic, remedy };
+}
+
+/** Lists the nodes that are offline or in standby, grouped by the command that brings them back. */
+function diagnoseAbsentNodes(
   status: ClusterStatus,
   evidence: Evidence | undefined,
-): string[] {
-  const offline = status.nodes.filter((node) => !node.online);
-  const idle = status.nodes.filter(
-    // One that has not joined is in standby to Pacemaker alone.
+): Diagnostic[] {
+  const offline = status.nodes
+    .filter((node) => !node.online)
+    .map(({ name }) => name);
+  const allStandby = status.nodes.filter(
+    // Pacemaker also reports a node that has not joined yet as in standby.
     (node) => node.online && node.standby && !node.pending,
   );
-  const standby = idle
+  const byOperator = allStandby
     .filter((node) => !node.isStandbyOnFail)
     .map(({ name }) => name);
-  const passing = standby.filter(
+  const transient = byOperator.filter(
     (name) => evidence !== undefined && isInPassingStandby(evidence, name),
   );
-  const lasting = standby.filter((name) => !passing.includes(name));
-  const failed = idle
+  const permanent = byOperator.filter((name) => !transient.includes(name));
+  const byFailure = allStandby
     .filter((node) => node.isStandbyOnFail)
     .map(({ name }) => name);
+  const listNodes = (
+    code: Diagnostic["code"],
+    label: string,
+    nodes: readonly string[],
+    command?: string,
+  ): Diagnostic[] => {
+    if (nodes.length === 0) return [];
+    const subject = nodes.join(", ");
+    const remedy =
+      command === undefined ? {} : { remedy: parenthesizedRemedy(command) };
+    return [{ code, subject, text: `${label}: ${subject}`, ...remedy }];
+  };
   return [
-    ...(offline.length > 0
-      ? [`offline: ${offline.map((node) => node.name).join(", ")}`]
-      : []),
-    ...(lasting.length > 0
-      ? [
-          `in standby: ${lasting.join(", ")} ("pcs node unstandby ${lasting.join(" ")}")`,
-        ]
-      : []),
-    ...passing.map(
-      (name) =>
-        `in standby until its next start: ${name} ("${unstandby(evidence!, name)}")`,
+    ...listNodes("nodes-offline", "offline", offline),
+    ...listNodes(
+      "nodes-standby",
+      "in standby",
+      permanent,
+      `pcs node unstandby ${permanent.join(" ")}`,
     ),
-    // Where there is evidence, the reasons name these nodes.
-    ...(failed.length > 0 && evidence === undefined
-      ? [
-          `in standby after a failure (on-fail=standby): ${failed.join(", ")} ("pcs resource cleanup")`,
-        ]
-      : []),
+    ...transient.flatMap((name) =>
+      listNodes(
+        "nodes-standby",
+        "in standby until its next start",
+        [name],
+        unstandby(evidence!, name),
+      ),
+    ),
+    // With evidence, `diagnoseUnusableNodes` reports these nodes.
+    ...(evidence
+      ? []
+      : listNodes(
+          "nodes-standby-on-fail",
+          "in standby after a failure (on-fail=standby)",
+          byFailure,
+          "pcs resource cleanup",
+        )),
   ];
 }
 
-/** The location constraints that keep a resource, or its group, away from a node for good. */
-function bans(cib: Cib, resources: readonly string[]): string[] {
-  const concerned = new Set(
+/** Diagnoses the plain -INFINITY location constraints on the resources and their groups. Used if there is no evidence. */
+function diagnosePlainBans(
+  cib: Cib,
+  resources: readonly string[],
+): Diagnostic[] {
+  const subjects = new Set(
     resources.flatMap((id) => [id, cib.primitives.get(id)?.group ?? id]),
   );
-  return cib.references.flatMap(({ id, resources: named, bannedFrom }) =>
+  return cib.references.flatMap(({ id, resources: referenced, bannedFrom }) =>
     bannedFrom === undefined
       ? []
-      : named
-          .filter((one) => concerned.has(one))
-          .map(
-            (one) =>
-              `${one} is banned from ${bannedFrom} by the constraint ${id}; left so. "pcs constraint delete ${id}" ends it`,
-          ),
+      : referenced
+          .filter((subject) => subjects.has(subject))
+          .map((subject) => ({
+            code: "location-ban",
+            nodes: [bannedFrom],
+            constraint: id,
+            ...subjectIs(
+              subject,
+              `banned from ${bannedFrom} by the constraint ${id}`,
+            ),
+            remedy: deleteLocationsRemedy([id]),
+          })),
   );
 }
 
-function disabled(cib: Cib, id: string): string[] {
+/** Diagnoses a primitive, or its group, that an operator has disabled. Used if there is no evidence. */
+function diagnoseDisabled(cib: Cib, id: string): Diagnostic[] {
   const primitive = cib.primitives.get(id);
   const group = primitive?.group ? cib.groups.get(primitive.group) : undefined;
-  return [primitive, group].flatMap((found) =>
-    found && isDisabled(found)
-      ? [
-          `${found.id} is disabled by an operator (target-role=${found.meta["target-role"]}); left so. ` +
-            `"${enabling(cib, found.id)}" ends it`,
-        ]
+  return [primitive, group].flatMap((resource) =>
+    resource && isDisabled(resource)
+      ? disabledDiagnostic(
+          resource.id,
+          resource.meta["target-role"] ?? "",
+          enabling(cib, resource.id),
+        )
       : [],
   );
 }
 
+/** Returns a diagnostic for each failed operation of the resource that crm_mon lists. */
 export function failuresOf(
   status: ClusterStatus,
   cib: Cib,
   id: string,
-): string[] {
+): Diagnostic[] {
   const failures = cib.memo(indexByResource<FailureStatus>, status.failures);
-  return failures([id]).map((failure) => describeFailure(failure, cib));
+  return failures([id]).map((failure) => failureDiagnostic(failure, cib));
 }
 
-/** `smtp_service failed to start on node-02: not running (its own words), exit code 7; see ...`. */
-export function describeFailure(failure: FailureStatus, cib: Cib): string {
-  const { resource, task, node } = failure;
-  const reason = failure.exitReason === "" ? "" : ` ("${failure.exitReason}")`;
-  const status =
-    // What went well but for its result: "complete" in Pacemaker 2.1, "Done" in 3.0.
-    /^(|complete|done)$/i.test(failure.status) ? "" : `, ${failure.status}`;
+/** Builds the diagnostic for a failed operation, with a pointer to the relevant log. */
+export function failureDiagnostic(
+  failure: FailureStatus,
+  cib: Cib,
+): Diagnostic {
+  const { resource, task, node, exitStatus, exitReason, exitCode } = failure;
+  const reason = exitReason === "" ? "" : ` ("${exitReason}")`;
+  // Omit the execution status if the agent ran to its end: "complete" in Pacemaker 2.1, "Done" in 3.0.
+  const isComplete = /^(|complete|done)$/i.test(failure.status);
+  const status = isComplete ? "" : `, ${failure.status}`;
+  const text = `${resource} failed to ${task} on ${node}: ${exitStatus}${reason}, exit code ${exitCode}${status}`;
+  const finding = {
+    code: "failure",
+    subject: resource,
+    nodes: [node],
+    details: [
+      task,
+      exitStatus,
+      exitReason,
+      exitCode,
+      isComplete ? "" : failure.status,
+    ],
+  } as const;
   const agent = cib.primitives.get(resource)?.agent ?? "";
-  const log = agent.startsWith("systemd:")
-    ? `"journalctl -u ${agent.slice("systemd:".length)}" on ${node}`
-    : `the cluster's log on ${node}`;
-  return (
-    `${resource} failed to ${task} on ${node}: ${failure.exitStatus}${reason}, exit code ${failure.exitCode}${status}; ` +
-    `see ${log}`
+  if (!agent.startsWith("systemd:"))
+    return { ...finding, text: `${text}; see the cluster's log on ${node}` };
+  const remedy = inlineRemedy(
+    [`journalctl -u ${agent.slice("systemd:".length)}`],
+    (journal) => `; see ${journal} on ${node}`,
   );
+  return { ...finding, text, remedy };
 }

@@ -4,6 +4,7 @@ import type { Situation } from "./inspectCluster";
 import { isClone } from "../model/inherited";
 import { chainOf } from "../model/placement";
 import { isUnderWay, type ResourceStatus } from "../model/status";
+import type { Diagnostic } from "./diagnostic";
 
 /** The nodes on which a primitive is active, without those that are offline. */
 export function placesOf(
@@ -17,12 +18,20 @@ export function placesOf(
   return [...new Set(hosts)].filter(isOnline).sort();
 }
 
-/** What a dead node ran counts as active until that node is fenced. Undefined: it is not so. */
-export function lostWith(situation: Situation, id: string): string | undefined {
+/** Diagnoses a primitive that is active only on offline nodes. Pacemaker counts it as active until they are fenced. */
+export function lostWith(
+  situation: Situation,
+  id: string,
+): Diagnostic | undefined {
   const nodes = situation.status.resources.get(id)?.nodes ?? [];
-  return nodes.length > 0 && placesOf(situation, id).length === 0
-    ? `${id} counts as active on ${listed(nodes)}, which ${nodes.length > 1 ? "are" : "is"} offline`
-    : undefined;
+  if (nodes.length === 0 || placesOf(situation, id).length > 0)
+    return undefined;
+  return {
+    code: "on-offline-node",
+    subject: id,
+    nodes,
+    text: `${id} counts as active on ${listed(nodes)}, which ${nodes.length > 1 ? "are" : "is"} offline`,
+  };
 }
 
 /** Whether a primitive runs as it should. */

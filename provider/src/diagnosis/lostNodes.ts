@@ -2,7 +2,7 @@
 import { whyIdle } from "./causes/otherNodes";
 import type { Situation } from "./inspectCluster";
 import type { PastOperation } from "../model/history";
-import { adviceIn } from "./remedies";
+import { formatSummary } from "./diagnostic";
 import { firstOperationOn } from "./operationHistory";
 
 export interface Lost {
@@ -41,9 +41,9 @@ export function lostBefore(
     const isOffline = evidence.simulated.nodes.some(
       ({ name, online }) => name === node && !online,
     );
-    const [line] = whyIdle(evidence, node);
-    return isOffline && line !== undefined && ended <= began
-      ? { node, began, cause: adviceIn(line).why }
+    const [diagnostic] = whyIdle(evidence, node);
+    return isOffline && diagnostic && ended <= began
+      ? { node, began, cause: formatSummary(diagnostic) }
       : undefined;
   }
   // With a fencing, all that the node remembers is forgotten: only the times tell.

@@ -2,33 +2,46 @@
 import { listed, pcsFor } from "./causes/evidence";
 import type { Situation } from "./inspectCluster";
 import { pastOperationsOf } from "./operationHistory";
+import { commandRemedy, type Diagnostic } from "./diagnostic";
 
 /** The exit code of an agent that lacks what it is to run. */
 const notInstalled = 5;
 
-/** @param nodes where it counts (everywhere) */
+/**
+ * Diagnoses the nodes on which the last operation of the resource was a probe that returned "not installed".
+ *
+ * @param nodes The nodes to consider. Defaults to all.
+ */
 export function missingOn(
   situation: Situation,
   id: string,
   nodes?: readonly string[],
-): string | undefined {
-  const { evidence } = situation;
-  const own = pastOperationsOf(situation, [id]);
-  const found = own.filter(
-    ({ node, task, interval, exitCode }, at) =>
-      task === "monitor" &&
-      interval === 0 &&
-      exitCode === notInstalled &&
-      (nodes?.includes(node) ?? true) &&
-      // What was looked at again may be there now.
-      own.findLastIndex((one) => one.node === node) === at,
-  );
-  return found.length > 0
-    ? `${id} lacks something on ${listed(found.map(({ node }) => node).sort())} that it needs (not installed, exit code 5); once that is ` +
-        `there, Pacemaker has to look again: "${pcsFor(evidence.placement, id)} refresh ${id}"`
-    : undefined;
+): Diagnostic | undefined {
+  const operations = pastOperationsOf(situation, [id]);
+  const affected = operations
+    .filter(
+      ({ node, task, interval, exitCode }, index) =>
+        task === "monitor" &&
+        interval === 0 &&
+        exitCode === notInstalled &&
+        (nodes?.includes(node) ?? true) &&
+        // A later operation on the node means that the software may have been installed since.
+        operations.findLastIndex((operation) => operation.node === node) ===
+          index,
+    )
+    .map(({ node }) => node)
+    .sort();
+  if (affected.length === 0) return undefined;
+  return {
+    code: "not-installed",
+    subject: id,
+    nodes: affected,
+    text:
+      `${id} lacks something on ${listed(affected)} that it needs (not installed, exit code 5); once that is ` +
+      `there, Pacemaker has to look again`,
+    remedy: commandRemedy(
+      `${pcsFor(situation.evidence.placement, id)} refresh ${id}`,
+      "",
+    ),
+  };
 }
-
-/** How a sentence begins that knows no reason. */
-export const isUnknown = (line: string): boolean =>
-  line.includes("for a reason that is not known here");

@@ -6,7 +6,9 @@ import { parseSimulation } from "../model/simulatedActions";
 import { supposeService, type SupposedService } from "../model/hypothetical";
 import { read } from "../cluster/nodes/nodeSet";
 import type { Observation } from "../cluster/cibReader";
-import { explainNotStarted } from "./explain";
+import { optInRemedy } from "./causes/location";
+import { formatDiagnostic, type Diagnostic } from "./diagnostic";
+import { diagnoseNotStarted } from "./explain";
 import type { Evidence } from "./causes/evidence";
 
 /**
@@ -42,19 +44,19 @@ export async function whyNowhere(
     ? actions.some(({ action }) => action !== "stop")
     : instances.some(({ nodes }) => nodes.length > 0);
   if (runs) return [];
-  const [, ...lines] = explainNotStarted(status, parseCib(text), [id], evidence)
-    .split("\n")
-    .map((line) => line.replace(/^- /, ""))
-    .map((line) => asPattern(line, cib));
-  const why = [...unmanaged(evidence, id), ...lines];
+  const causes = diagnoseNotStarted(status, parseCib(text), [id], evidence)
+    .filter(({ code }) => code !== "stopped" && code !== "resource-state")
+    .map((cause) => formatDiagnostic(withPatternRemedy(cause, cib)));
+  const why = [...unmanaged(evidence, id), ...causes];
   return why.length > 0 ? why : [`crm_simulate says no more than that`];
 }
 
-/** For what is not in the cluster yet, a constraint can only be made by a pattern. */
-function asPattern(line: string, { ids }: Cib): string {
-  return line.replace(/(?<="pcs constraint location )(\S+)/, (name: string) =>
-    ids.has(name) ? name : `'regexp%^${name}$'`,
-  );
+/** Rewrites the opt-in remedy for a resource that does not exist yet: a constraint can only refer to it by a pattern. */
+function withPatternRemedy(diagnostic: Diagnostic, { ids }: Cib): Diagnostic {
+  const { code, subject, remedy } = diagnostic;
+  return code === "opt-in-cluster" && remedy && !ids.has(subject)
+    ? { ...diagnostic, remedy: optInRemedy(`'regexp%^${subject}$'`) }
+    : diagnostic;
 }
 
 /** What is not in the cluster yet has no status of its own that says so. */

@@ -1,11 +1,10 @@
-/** What is told as the cause of something that does not run, and what only as seen beside it. */
+/** Ranks the findings about a resource that is not running, and separates causes from mere observations. */
 import {
-  describeFailure,
+  failureDiagnostic,
   failuresOf,
   findingsOf,
   type Findings,
 } from "./explain";
-import { isByFailures } from "./causes/capacity";
 import {
   listed,
   madeFor,
@@ -15,67 +14,104 @@ import {
 } from "./causes/evidence";
 import { reasonsNotPromoted, unusable } from "./causes/notStarted";
 import { blockedBy } from "./causes/settings";
+import {
+  commandRemedy,
+  diagnosticKey,
+  subjectIs,
+  uniqueDiagnostics,
+  withoutRemedy,
+  type Diagnostic,
+} from "./diagnostic";
 import type { Situation } from "./inspectCluster";
 import { chainOf } from "../model/placement";
-import { adviceIn, type Advice } from "./remedies";
 import { listedFailuresOf } from "./operationHistory";
-import { isUnknown, missingOn } from "./missingAgent";
+import { missingOn } from "./missingAgent";
 import { isDoubled, lostWith, placesOf } from "./locations";
 
-/**
- * What is the cause, the likeliest leading, and what only stands beside it.
- *
- * @param wrong the primitives that do not run as they should
- * @param isAsked whether it was asked about by name: then all that bears on it is told
- */
-export function causesOf(
-  situation: Situation,
-  wrong: readonly string[],
-  isAsked: boolean,
-): {
-  readonly causes: readonly string[];
-  readonly seen: readonly string[];
-} {
-  const found = findingsFor(situation, wrong);
-  const { held, cluster, absent, own, failures, unclean, idle } = found;
-  // That it is stopped has been said.
-  const states = found.states.filter((line) => !line.endsWith(" is Stopped"));
-  // On a node that is well, no other node's fencing mends it.
-  const hasFailedHere =
-    own.length === 0 && wrong.some((id) => isFailedHere(situation, id));
-  // Where nothing could run at all, what had failed before is no cause.
-  const hasNoNode =
-    usableNodes(situation.evidence).length === 0 &&
-    wrong.every((id) => placesOf(situation, id).length === 0);
-  // Where it may not run since it has failed, what had failed tells more.
-  const haveFailed =
-    hasFailedHere ||
-    (!hasNoNode &&
-      (own.length + unclean.length === 0 || own.some(isByFailures)));
-  // Where nothing in the configuration is to be ended, a node that is away is what is missing.
-  const canBeEnded = own.some((line) => adviceIn(line).commands.length > 0);
-  const isMissed = hasNoNode || (own.length > 0 && !canBeEnded);
-  const isForIdle = isMissed || own.length + failures.length === 0;
-  const nodes = [...unclean, ...(isForIdle ? idle : [])];
-  const causes = [
-    ...[...found.doubled, ...held, ...cluster, ...(isMissed ? absent : [])],
-    ...(haveFailed ? failures : []),
-    ...(canBeEnded ? [...own, ...nodes] : [...nodes, ...own]),
-    ...(hasFailedHere || (!hasNoNode && own.length + nodes.length === 0)
-      ? tryAgain(situation, wrong)
-      : []),
-  ];
-  const others = haveFailed ? [] : failures;
-  const away = isForIdle ? absent : [...absent, ...idle];
-  return causes.length > 0
-    ? {
-        causes,
-        seen: [...states, ...(isAsked && !isMissed ? away : []), ...others],
-      }
-    : { causes: absent, seen: [...states, ...others] };
+export interface RankedCauses {
+  /** The causes, the most likely first. */
+  readonly causes: readonly Diagnostic[];
+  /** Findings that are worth showing but are not causes. */
+  readonly observations: readonly Diagnostic[];
 }
 
-function isFailedHere(situation: Situation, id: string): boolean {
+/**
+ * Ranks the findings about primitives that are not running correctly.
+ *
+ * @param findings The result of `collectFindings` for these primitives.
+ * @param isRequested Whether the user named the resource. If so, unavailable nodes are listed even if they are no cause.
+ */
+export function rankCauses(
+  situation: Situation,
+  primitives: readonly string[],
+  findings: Findings,
+  isRequested: boolean,
+): RankedCauses {
+  const {
+    states,
+    multipleActive,
+    holds,
+    cluster,
+    absent,
+    specific,
+    failures,
+    unclean,
+    idle,
+  } = classifyFindings(situation, primitives, findings);
+  // The headline already says that the resource is stopped.
+  const notableStates = states.filter(({ code }) => code !== "stopped");
+  // Fencing another node does not fix a failure on a usable node.
+  const hasFailedOnUsableNode =
+    specific.length === 0 &&
+    primitives.some((id) => isFailedOnUsableNode(situation, id));
+  // If no node can run anything, earlier failures are not the cause.
+  const hasNoNode =
+    usableNodes(situation.evidence).length === 0 &&
+    primitives.every((id) => placesOf(situation, id).length === 0);
+  // If failures keep the resource from starting, the failed operations say more than the fail count.
+  const areFailuresCause =
+    hasFailedOnUsableNode ||
+    (!hasNoNode &&
+      (specific.length + unclean.length === 0 ||
+        specific.some(
+          ({ code }) => code === "fail-count" || code === "misconfigured",
+        )));
+  // If no command can fix the resource's own causes, the unavailable nodes are the cause.
+  const hasRemedy = specific.some(({ remedy }) => remedy !== undefined);
+  const areAbsentNodesCause = hasNoNode || (specific.length > 0 && !hasRemedy);
+  const areIdleNodesCause =
+    areAbsentNodesCause || specific.length + failures.length === 0;
+  const nodes = [...unclean, ...(areIdleNodesCause ? idle : [])];
+  const causes = [
+    ...multipleActive,
+    ...holds,
+    ...cluster,
+    ...(areAbsentNodesCause ? absent : []),
+    ...(areFailuresCause ? failures : []),
+    ...(hasRemedy ? [...specific, ...nodes] : [...nodes, ...specific]),
+    ...(hasFailedOnUsableNode ||
+    (!hasNoNode && specific.length + nodes.length === 0)
+      ? suggestCleanup(situation, primitives)
+      : []),
+  ];
+  const otherFailures = areFailuresCause ? [] : failures;
+  if (causes.length === 0)
+    return {
+      causes: absent,
+      observations: [...notableStates, ...otherFailures],
+    };
+  const otherNodes = areIdleNodesCause ? absent : [...absent, ...idle];
+  return {
+    causes: causes.map(withoutLastResort),
+    observations: [
+      ...notableStates,
+      ...(isRequested && !areAbsentNodesCause ? otherNodes : []),
+      ...otherFailures,
+    ],
+  };
+}
+
+function isFailedOnUsableNode(situation: Situation, id: string): boolean {
   const usable = usableNodes(situation.evidence);
   return (
     situation.status.resources.get(id)?.failed === true &&
@@ -84,49 +120,65 @@ function isFailedHere(situation: Situation, id: string): boolean {
 }
 
 /**
- * The same where all instances of a clone run, and none is promoted.
+ * Ranks the causes for a clone whose instances run but are not promoted.
  *
- * @param id the clone
- * @param primitives what it is made of
+ * @param primitives The primitives in the clone.
+ * @param findings The result of `collectFindings` for these primitives.
  */
-export function causesNotPromoted(
+export function rankPromotionCauses(
   situation: Situation,
-  id: string,
+  clone: string,
   primitives: readonly string[],
-): string[] {
+  findings: Findings,
+): RankedCauses {
   const { cib, evidence } = situation;
-  const { held, cluster, unclean } = findingsFor(situation, primitives);
-  const failed = listedFailuresOf(situation, primitives).filter(
+  const { holds, cluster, unclean } = classifyFindings(
+    situation,
+    primitives,
+    findings,
+  );
+  const failures = listedFailuresOf(situation, primitives).filter(
     ({ task }) => task === "promote",
   );
-  return [
-    ...[...held, ...cluster, ...unclean],
-    ...failed.map((one) => describeFailure(one, cib)),
-    ...reasonsNotPromoted(evidence, id),
-    ...(failed.length > 0 ? tryAgain(situation, primitives) : []),
+  const causes = [
+    ...holds,
+    ...cluster,
+    ...unclean,
+    ...failures.map((failure) => failureDiagnostic(failure, cib)),
+    ...reasonsNotPromoted(evidence, clone),
+    ...(failures.length > 0 ? suggestCleanup(situation, primitives) : []),
   ];
+  return { causes: causes.map(withoutLastResort), observations: [] };
 }
 
-/** To part two resources is the last resort: where something else ends it, that is what is proposed. */
-export function causesIn(lines: readonly string[]): Advice[] {
-  const isParting = (line: string): boolean => line.endsWith(" parts them");
-  return lines.map((line) => {
-    const advice = adviceIn(line);
-    return isParting(line) ? { ...advice, commands: [] } : advice;
-  });
+/** Drops a remedy that would delete a dependency, so that the user is pointed to the fix for the required resource. */
+function withoutLastResort(cause: Diagnostic): Diagnostic {
+  return cause.remedy?.isLastResort ? withoutRemedy(cause) : cause;
 }
 
-function tryAgain(situation: Situation, wrong: readonly string[]): string[] {
+/** Suggests a cleanup for each primitive with failures, and for each bundle whose implicit resources have failures. */
+function suggestCleanup(
+  situation: Situation,
+  primitives: readonly string[],
+): Diagnostic[] {
   const { evidence } = situation;
   const hasFailed = (id: string): boolean =>
     listedFailuresOf(situation, [id]).length > 0;
-  const bundles = wrong.flatMap((id) =>
-    impliedBy(evidence, id).some(hasFailed) ? bundleOf(evidence, id)! : [],
+  const bundles = primitives.flatMap((id) =>
+    implicitSiblingsOf(evidence, id).some(hasFailed)
+      ? bundleOf(evidence, id)!
+      : [],
   );
-  return [...new Set([...bundles, ...wrong.filter(hasFailed)])].map(
-    (id) =>
-      `once that is fixed, Pacemaker tries again where its failures are forgotten: ` +
-      `"${pcsFor(evidence.placement, id)} cleanup ${id}" forgets them`,
+  return [...new Set([...bundles, ...primitives.filter(hasFailed)])].map(
+    (id) => ({
+      code: "cleanup-needed",
+      subject: id,
+      text: "once that is fixed, Pacemaker tries again where its failures are forgotten",
+      remedy: commandRemedy(
+        `${pcsFor(evidence.placement, id)} cleanup ${id}`,
+        "forgets them",
+      ),
+    }),
   );
 }
 
@@ -134,78 +186,105 @@ function bundleOf({ placement }: Evidence, id: string): string | undefined {
   return chainOf(placement, id).find(({ kind }) => kind === "bundle")?.id;
 }
 
-/** What Pacemaker adds to the bundle around a resource. */
-function impliedBy(evidence: Evidence, id: string): string[] {
+/** Returns the resources that Pacemaker creates implicitly for the bundle that contains the given resource. */
+function implicitSiblingsOf(evidence: Evidence, id: string): string[] {
   const bundle = bundleOf(evidence, id);
   if (bundle === undefined) return [];
   return madeFor(evidence, bundle).filter(
-    (one) => !evidence.placement.objects.has(one),
+    (resource) => !evidence.placement.objects.has(resource),
   );
 }
 
-interface Found extends Omit<Findings, "reasons"> {
-  /** What is active on several nodes, and is to be on one. */
-  readonly doubled: readonly string[];
-  /** What concerns these resources, and not a node as a whole. */
-  readonly own: readonly string[];
-  /** Nodes that have to be fenced: they hold up what may run there. */
-  readonly unclean: readonly string[];
-  /** Nodes that are up, and run nothing. */
-  readonly idle: readonly string[];
+interface ClassifiedFindings extends Omit<Findings, "reasons"> {
+  /** Resources that are active on several nodes although they must run on only one. */
+  readonly multipleActive: readonly Diagnostic[];
+  /** Reasons that concern these resources specifically, not a node as a whole. */
+  readonly specific: readonly Diagnostic[];
+  /** Nodes that must be fenced. They block every resource that may be running on them. */
+  readonly unclean: readonly Diagnostic[];
+  /** Nodes that are online but cannot run resources. */
+  readonly idle: readonly Diagnostic[];
 }
 
-function findingsFor(situation: Situation, wrong: readonly string[]): Found {
+/** Splits `reasons` into node and resource findings, and adds findings about bundles, offline nodes and missing software. */
+function classifyFindings(
+  situation: Situation,
+  primitives: readonly string[],
+  { reasons, ...findings }: Findings,
+): ClassifiedFindings {
   const { status, cib, evidence } = situation;
-  const { reasons, ...found } = findingsOf(status, cib, wrong, evidence);
-  const nodes = unusable(evidence);
-  const missing = wrong
+  const nodeKeys = new Set(unusable(evidence).map(diagnosticKey));
+  const isAboutNode = (reason: Diagnostic): boolean =>
+    nodeKeys.has(diagnosticKey(reason));
+  const nodes = reasons.filter(isAboutNode);
+  const notInstalled = primitives
     .filter((id) => !status.resources.get(id)?.active)
-    .flatMap((id) => {
-      const line = missingOn(situation, id);
-      if (line === undefined) return [];
-      // Where a node that is away lacks nothing, that node is what is missing: the command would not help.
-      const isForAnother = evidence.simulated.nodes.some(
-        ({ name }) =>
-          !usableNodes(evidence).includes(name) &&
-          missingOn(situation, id, [name]) === undefined,
-      );
-      return isForAnother ? line.replace(/: "[^"]*"$/, "") : line;
-    });
-  const isUnclean = (line: string): boolean => line.includes("(UNCLEAN)");
-  // What is in a container has scores for containers alone.
-  const isExplained =
-    missing.length > 0 ||
-    wrong.some((id) => bundleOf(evidence, id) !== undefined);
-  // What a node lacks is the reason where no other one is known.
-  const own = reasons
-    .filter((line) => !nodes.includes(line))
-    .flatMap((line) => (isExplained && isUnknown(line) ? missing : [line]));
+    .flatMap((id) => diagnoseMissingSoftware(situation, id));
+  // Missing software replaces an unknown reason. In a bundle it is dropped too: the primitive has scores only for containers.
+  const replacesUnknown =
+    notInstalled.length > 0 ||
+    primitives.some((id) => bundleOf(evidence, id) !== undefined);
+  const specific = reasons
+    .filter((reason) => !isAboutNode(reason))
+    .flatMap((reason) =>
+      replacesUnknown && reason.code === "unknown-reason"
+        ? notInstalled
+        : [reason],
+    );
+  const bundleFailures = primitives
+    .flatMap((id) => implicitSiblingsOf(evidence, id))
+    .flatMap((id) => failuresOf(status, cib, id));
   return {
-    ...found,
-    states: found.states.map(
-      (line, at) => lostWith(situation, wrong[at]!) ?? line,
+    ...findings,
+    states: findings.states.map(
+      (state) => lostWith(situation, state.subject) ?? state,
     ),
-    // Of one resource, each monitor may have failed in the same way.
-    failures: [
-      ...new Set([
-        ...wrong.flatMap((id) =>
-          impliedBy(evidence, id).flatMap((one) =>
-            failuresOf(status, cib, one),
-          ),
-        ),
-        ...found.failures,
-      ]),
-    ],
-    doubled: wrong.flatMap((id) => {
-      const one = status.resources.get(id);
-      return one &&
-        isDoubled(situation, one) &&
-        blockedBy(evidence, id).length === 0
-        ? `${id} is active on ${listed(placesOf(situation, id))} at the same time, and is to run on one node alone`
-        : [];
-    }),
-    own: own.length + found.failures.length === 0 ? missing : [...new Set(own)],
-    unclean: nodes.filter(isUnclean),
-    idle: nodes.filter((line) => !isUnclean(line)),
+    // Several monitors of one resource may have failed in the same way.
+    failures: uniqueDiagnostics([...bundleFailures, ...findings.failures]),
+    multipleActive: primitives.flatMap((id) =>
+      diagnoseMultipleActive(situation, id),
+    ),
+    specific:
+      specific.length + findings.failures.length === 0
+        ? notInstalled
+        : uniqueDiagnostics(specific),
+    unclean: nodes.filter(({ code }) => code === "node-unclean"),
+    idle: nodes.filter(({ code }) => code !== "node-unclean"),
   };
+}
+
+/** Diagnoses missing software. The remedy is omitted if an unavailable node has the software: that node is the fix. */
+function diagnoseMissingSoftware(
+  situation: Situation,
+  id: string,
+): Diagnostic[] {
+  const { evidence } = situation;
+  const diagnostic = missingOn(situation, id);
+  if (!diagnostic) return [];
+  const usable = usableNodes(evidence);
+  const hasUnavailableCandidate = evidence.simulated.nodes.some(
+    ({ name }) => !usable.includes(name) && !missingOn(situation, id, [name]),
+  );
+  return [hasUnavailableCandidate ? withoutRemedy(diagnostic) : diagnostic];
+}
+
+/** Diagnoses a primitive that is active on several nodes, unless `multiple-active=block` already explains it. */
+function diagnoseMultipleActive(
+  situation: Situation,
+  id: string,
+): Diagnostic[] {
+  const resource = situation.status.resources.get(id);
+  if (!resource || !isDoubled(situation, resource)) return [];
+  if (blockedBy(situation.evidence, id).length > 0) return [];
+  const nodes = placesOf(situation, id);
+  return [
+    {
+      code: "multiple-active",
+      nodes,
+      ...subjectIs(
+        id,
+        `active on ${listed(nodes)} at the same time, and is to run on one node alone`,
+      ),
+    },
+  ];
 }

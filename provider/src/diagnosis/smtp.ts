@@ -1,12 +1,12 @@
 /** What to say about a Postfix stack beyond Pacemaker's view: its greeting, and the verdicts of its health check. */
 import type { SmtpProbe } from "../postfix/remote/greetings";
 import { listed } from "./causes/evidence";
-import { healthBanText } from "./causes/location";
+import { healthBanDiagnostic } from "./causes/location";
 import type { Situation } from "./inspectCluster";
 import { healthCheckOf, isHealthCheck } from "../model/healthCheck";
 import { isClone } from "../model/inherited";
 import { chainOf } from "../model/placement";
-import { adviceIn, type Advice } from "./remedies";
+import { commandRemedy, type Diagnostic } from "./diagnostic";
 
 /** What a health check has last published on a node. */
 export interface HealthVerdict {
@@ -43,12 +43,12 @@ export function healthVerdictsIn({
 export function healthRemarks(
   situation: Situation,
   verdicts: readonly HealthVerdict[],
-): Advice[] {
-  return verdicts.flatMap(({ check, service, node, result }): Advice[] => {
+): Diagnostic[] {
+  return verdicts.flatMap(({ check, service, node, result }): Diagnostic[] => {
     if (result === "banned") {
       const { address = service } =
         situation.cib.primitives.get(check)!.options;
-      return [adviceIn(healthBanText(address, check, node))];
+      return [healthBanDiagnostic(address, check, node)];
     }
     const nodes = verdicts
       .filter((one) => one.check === check && one.result === result)
@@ -62,7 +62,14 @@ export function healthRemarks(
           : undefined;
     return consequence === undefined
       ? []
-      : [{ why: `the health check ${check} ${consequence}`, commands: [] }];
+      : [
+          {
+            code: "health-check-result",
+            subject: check,
+            nodes,
+            text: `the health check ${check} ${consequence}`,
+          },
+        ];
   });
 }
 
@@ -70,7 +77,7 @@ export function healthRemarks(
 export function smtpFault(
   situation: Situation,
   probe: SmtpProbe,
-): Advice | undefined {
+): Diagnostic | undefined {
   const symptom = symptomOf(probe);
   if (symptom === undefined) return undefined;
   const { service, node, from } = probe;
@@ -81,12 +88,26 @@ export function smtpFault(
     ? ""
     : `. Pacemaker notices this only with the input healthCheck`;
   return {
-    why:
+    code: "smtp-fault",
+    ...identifyProbe(probe),
+    text:
       `Postfix does not answer at ${endpointOf(probe)}${viewpoint}: ${symptom}. ` +
       `Read its log on ${node} (journalctl -e SYSLOG_FACILITY=2), and restart it${unnoticed}`,
-    commands: [
+    remedy: commandRemedy(
       `pcs resource restart ${clone ? `${clone.id} ${node}` : service}`,
-    ],
+      "",
+    ),
+  };
+}
+
+/** Returns the fields that distinguish the diagnostic of this probe from those of other probes. */
+function identifyProbe(
+  probe: SmtpProbe,
+): Pick<Diagnostic, "subject" | "nodes" | "details"> {
+  return {
+    subject: probe.service,
+    nodes: [probe.node],
+    details: [endpointOf(probe), probe.outcome],
   };
 }
 
@@ -105,10 +126,12 @@ function symptomOf(probe: SmtpProbe): string | undefined {
   }
 }
 
-/** What is worth knowing of a probe that shows no fault. */
-export function smtpRemarks(probe: SmtpProbe): Advice[] {
-  const why = remarkOn(probe);
-  return why === undefined ? [] : [{ why, commands: [] }];
+/** Returns a remark if the probe's outcome is notable but not a fault, for example if Postfix is busy. */
+export function smtpRemarks(probe: SmtpProbe): Diagnostic[] {
+  const text = remarkOn(probe);
+  return text === undefined
+    ? []
+    : [{ code: "smtp-remark", ...identifyProbe(probe), text }];
 }
 
 function remarkOn(probe: SmtpProbe): string | undefined {

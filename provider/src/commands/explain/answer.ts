@@ -1,5 +1,5 @@
 /** Why is it not running? What a look at the cluster tells of each resource, as data. */
-import { findingsOf, describeFailure } from "../../diagnosis/explain";
+import { failureDiagnostic, findingsOf } from "../../diagnosis/explain";
 import type { SmtpProbe } from "../../postfix/remote/greetings";
 import { failureCauses } from "../../diagnosis/causes/capacity";
 import {
@@ -16,17 +16,22 @@ import type { Situation } from "../../diagnosis/inspectCluster";
 import { isClone } from "../../model/inherited";
 import { chainOf, resolve } from "../../model/placement";
 import { isUnderWay } from "../../model/status";
-import { adviceIn, type Advice } from "../../diagnosis/remedies";
 import {
-  causesIn,
-  causesNotPromoted,
-  causesOf,
-} from "../../diagnosis/rootCauses";
+  commandRemedy,
+  diagnosticToJson,
+  findingKey,
+  formatDiagnostic,
+  subjectIs,
+  uniqueDiagnostics,
+  type Diagnostic,
+  type DiagnosticJson,
+} from "../../diagnosis/diagnostic";
+import { rankCauses, rankPromotionCauses } from "../../diagnosis/rootCauses";
 import {
   listedFailuresOf,
   pastOperationsOf,
 } from "../../diagnosis/operationHistory";
-import { isUnknown, missingOn } from "../../diagnosis/missingAgent";
+import { missingOn } from "../../diagnosis/missingAgent";
 import { isUp, lostWith, placesOf } from "../../diagnosis/locations";
 import {
   healthRemarks,
@@ -38,7 +43,7 @@ import {
 import { atTime } from "../format/time";
 
 /** Why a resource runs, or does not. */
-export interface Answer {
+export interface Answer<Cause = Diagnostic> {
   readonly id: string;
   /** "primitive", "group", "clone", ... */
   readonly kind: string;
@@ -52,23 +57,44 @@ export interface Answer {
   /** The primitives in it, or itself, that do not run as they should. */
   readonly wrong: readonly string[];
   /** The likeliest cause leading. */
-  readonly causes: readonly Advice[];
+  readonly causes: readonly Cause[];
   /** What else there is to see, which is no cause by itself. */
   readonly evidence: readonly string[];
   /** Where it was asked about by name: the nodes where it does not run, though it runs on others. */
   readonly elsewhere: readonly {
     readonly node: string;
-    readonly why: readonly Advice[];
+    readonly why: readonly Cause[];
   }[];
 }
 
-export interface Answers {
-  readonly answers: readonly Answer[];
-  /** What concerns the cluster as a whole, though all may run. */
-  readonly remarks: readonly Advice[];
-  /** What a connection to the address of each running Postfix stack has shown. */
+/** The result of `explain`. By default the type describes the output of `explain --json`. */
+export interface Answers<Cause = DiagnosticJson> {
+  readonly answers: readonly Answer<Cause>[];
+  /** Findings that are worth knowing even if every resource runs. */
+  readonly remarks: readonly Cause[];
+  /** The results of connecting to the address of each running Postfix stack. */
   readonly smtp: readonly SmtpProbe[];
   readonly healthChecks: readonly HealthVerdict[];
+}
+
+/** The result of `explain` with full diagnostics. `JSON.stringify` turns it into the output of `explain --json`. */
+export interface Explanation extends Answers<Diagnostic> {
+  toJSON(): Answers;
+}
+
+function answersToJson(result: Answers<Diagnostic>): Answers {
+  return {
+    ...result,
+    answers: result.answers.map((answer) => ({
+      ...answer,
+      causes: answer.causes.map(diagnosticToJson),
+      elsewhere: answer.elsewhere.map(({ node, why }) => ({
+        node,
+        why: why.map(diagnosticToJson),
+      })),
+    })),
+    remarks: result.remarks.map(diagnosticToJson),
+  };
 }
 
 /** The ids that can be asked about: whatever runs, or holds what runs, and the tags of these. */
@@ -108,7 +134,7 @@ export function answersTo(
   situation: Situation,
   asked: readonly string[] = [],
   smtp: readonly SmtpProbe[] = [],
-): Answers {
+): Explanation {
   const answers = idsAnswered(situation, asked).map((id) =>
     answerTo(situation, id, asked.length > 0),
   );
@@ -121,8 +147,8 @@ export function answersTo(
         situation.cib.primitives.get(check)?.options.address ?? "",
       ].some((id) => primitives.has(id)),
   );
-  const told = new Set(
-    answers.flatMap(({ causes }) => causes.map(({ why }) => why)),
+  const causeKeys = new Set(
+    answers.flatMap(({ causes }) => causes.map(findingKey)),
   );
   const running = answers
     .filter(({ state }) => state === "runs")
@@ -140,16 +166,15 @@ export function answersTo(
         ]),
     ...pastFailures(situation, running),
   ];
-  return {
+  const result = {
     answers: answers.map((answer) => withSmtpFaults(situation, answer, smtp)),
-    remarks: remarks.filter(({ why }) => {
-      const isNew = !told.has(why);
-      told.add(why);
-      return isNew;
-    }),
+    remarks: uniqueDiagnostics(remarks, findingKey).filter(
+      (remark) => !causeKeys.has(findingKey(remark)),
+    ),
     smtp,
     healthChecks,
   };
+  return { ...result, toJSON: () => answersToJson(result) };
 }
 
 /** A Postfix that does not answer has failed, and so has its address, whatever Pacemaker says of them. */
@@ -180,14 +205,14 @@ export function withSmtpFaults(
 function aboutCluster(
   { status, cib, evidence }: Situation,
   running: readonly string[],
-): Advice[] {
-  const { held, cluster } = findingsOf(status, cib, running, evidence);
-  return [...held, ...cluster].map(adviceIn);
+): Diagnostic[] {
+  const { holds, cluster } = findingsOf(status, cib, running, evidence);
+  return [...holds, ...cluster];
 }
 
-function idleNodes({ evidence }: Situation): Advice[] {
+function idleNodes({ evidence }: Situation): Diagnostic[] {
   return evidence.simulated.nodes.flatMap(({ name }) =>
-    whyIdle(evidence, name).map(adviceIn),
+    whyIdle(evidence, name),
   );
 }
 
@@ -195,7 +220,7 @@ function idleNodes({ evidence }: Situation): Advice[] {
 function bansLeft(
   { evidence }: Situation,
   answers: readonly Answer[],
-): Advice[] {
+): Diagnostic[] {
   const isKnownClone = (id: string): boolean =>
     isClone(evidence.placement.objects.get(id)!);
   return answers
@@ -210,22 +235,23 @@ function bansLeft(
           ? []
           : preferencesFor(evidence, subjects, node);
         return why
-          .filter((line) => line.includes(" cli-ban-"))
-          .map(adviceIn)
-          .map((advice) =>
-            liked
-              ? {
-                  ...advice,
-                  why: `${advice.why}; it may move there at once when that is deleted (${liked.id} prefers it)`,
-                }
-              : advice,
-          );
+          .filter(({ constraint }) => constraint?.startsWith("cli-ban-"))
+          .map((ban) => {
+            if (!liked) return ban;
+            const warning = `; it may move there at once when that is deleted (${liked.id} prefers it)`;
+            return {
+              ...ban,
+              details: [...(ban.details ?? []), liked.id],
+              text: ban.text + warning,
+              shortText: (ban.shortText ?? ban.text) + warning,
+            };
+          });
       }),
     );
 }
 
 /** What was taken out of the configuration while it could not be stopped, and what an operator has Pacemaker leave running. */
-function leftOvers({ status, evidence }: Situation): Advice[] {
+function leftOvers({ status, evidence }: Situation): Diagnostic[] {
   return [...status.resources.values()]
     .filter(
       (found) =>
@@ -235,10 +261,14 @@ function leftOvers({ status, evidence }: Situation): Advice[] {
         !evidence.placement.objects.has(found.id),
     )
     .map(({ id, nodes }) => ({
-      why:
-        `${id} is no longer in the configuration, and still active on ${listed(nodes)}: stop it there by hand, and then ` +
-        `Pacemaker has to forget it`,
-      commands: [`pcs resource refresh ${id}`],
+      code: "orphaned",
+      nodes,
+      ...subjectIs(
+        id,
+        `no longer in the configuration, and still active on ${listed(nodes)}: stop it there by hand, and then ` +
+          `Pacemaker has to forget it`,
+      ),
+      remedy: commandRemedy(`pcs resource refresh ${id}`, ""),
     }));
 }
 
@@ -246,7 +276,7 @@ function leftOvers({ status, evidence }: Situation): Advice[] {
 function pastFailures(
   situation: Situation,
   running: readonly string[],
-): Advice[] {
+): Diagnostic[] {
   const { status, cib, evidence } = situation;
   return listedFailuresOf(situation, running).map((failure) => {
     const { resource, node } = failure;
@@ -271,9 +301,15 @@ function pastFailures(
       ? `, and may move back to ${node} at once when that is forgotten (${liked.id} prefers it)`
       : "";
     const time = when ? `at ${atTime(when.began, evidence.now)} ` : "";
+    const diagnostic = failureDiagnostic(failure, cib);
     return {
-      why: `${time}${describeFailure(failure, cib)}; ${runsInstead(node) ? `it runs again${back}` : "it does not run there now"}`,
-      commands: [`${pcsFor(evidence.placement, resource)} cleanup ${resource}`],
+      ...diagnostic,
+      code: "past-failure",
+      text: `${time}${formatDiagnostic(diagnostic)}; ${runsInstead(node) ? `it runs again${back}` : "it does not run there now"}`,
+      remedy: commandRemedy(
+        `${pcsFor(evidence.placement, resource)} cleanup ${resource}`,
+        "",
+      ),
     };
   });
 }
@@ -304,25 +340,28 @@ export function answerTo(
         ? []
         : whyNotOn(evidence, id).map(({ node, why }) => ({
             node,
-            why: why
-              .map((line) =>
-                isUnknown(line)
-                  ? (primitives
-                      .map((one) => missingOn(situation, one, [node]))
-                      .find((one) => one !== undefined) ?? line)
-                  : line,
-              )
-              .map(adviceIn),
+            why: why.map((cause) =>
+              cause.code === "unknown-reason"
+                ? (primitives
+                    .map((one) => missingOn(situation, one, [node]))
+                    .find((one) => one !== undefined) ?? cause)
+                : cause,
+            ),
           })),
     };
-  const found =
+  const affected = state === "not promoted" ? primitives : wrong;
+  const findings = findingsOf(status, situation.cib, affected, evidence);
+  const { causes, observations } =
     state === "not promoted"
-      ? { causes: causesNotPromoted(situation, id, primitives), seen: [] }
-      : causesOf(situation, wrong, isAsked);
+      ? rankPromotionCauses(situation, id, affected, findings)
+      : rankCauses(situation, affected, findings, isAsked);
   return {
     ...common,
-    causes: causesIn(found.causes),
-    evidence: [...found.seen, ...lastEvents(situation, wrong)],
+    causes,
+    evidence: [
+      ...observations.map(formatDiagnostic),
+      ...lastEvents(situation, wrong),
+    ],
     elsewhere: [],
   };
 }

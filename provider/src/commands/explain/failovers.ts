@@ -6,7 +6,7 @@ import type { Situation } from "../../diagnosis/inspectCluster";
 import type { PastOperation } from "../../model/history";
 import { isClone } from "../../model/inherited";
 import { chainOf, primitivesIn } from "../../model/placement";
-import { adviceIn } from "../../diagnosis/remedies";
+import { formatSummary } from "../../diagnosis/diagnostic";
 import {
   listedFailuresOf,
   pastOperationsOf,
@@ -159,7 +159,9 @@ function causeNow(
   const state = evidence.simulated.nodes.find(({ name }) => name === from);
   const isIdle = state && (!state.online || state.standby || state.maintenance);
   if (isIdle)
-    return whyIdle(evidence, from).map((line) => adviceIn(line).why)[0];
+    return whyIdle(evidence, from).map((diagnostic) =>
+      formatSummary(diagnostic),
+    )[0];
   const members = primitivesIn(evidence.placement, id);
   const ban = situation.cib
     .memo(healthVerdictsIn, situation)

@@ -1,7 +1,11 @@
 import { listed } from "../../diagnosis/causes/evidence";
-import type { Answer, Answers } from "./answer";
-import type { Advice } from "../../diagnosis/remedies";
-import { adviceLines, wrap } from "../format/wrap";
+import type { Answer, Explanation } from "./answer";
+import {
+  diagnosticKey,
+  uniqueDiagnostics,
+  type Diagnostic,
+} from "../../diagnosis/diagnostic";
+import { wrapDiagnostic, wrap } from "../format/wrap";
 
 /**
  * The answers as a person reads them: first what does not run, each with its causes and the commands that end these.
@@ -9,7 +13,7 @@ import { adviceLines, wrap } from "../format/wrap";
  * @param isAsked whether single resources were asked about: then those that run say why they are where they are
  */
 export function answersAsText(
-  { answers, remarks }: Pick<Answers, "answers" | "remarks">,
+  { answers, remarks }: Pick<Explanation, "answers" | "remarks">,
   isAsked: boolean,
 ): string {
   const wrong = answers.filter(({ state }) => state !== "runs");
@@ -22,8 +26,11 @@ export function answersAsText(
         ? "All of it runs"
         : "All is well";
   const common = commonCauses(wrong);
-  const isCommon = (cause: Advice): boolean =>
-    common.some(({ causes }) => causes.some((one) => isSame(one, cause)));
+  const commonKeys = new Set(
+    common.flatMap(({ causes }) => causes.map(diagnosticKey)),
+  );
+  const isCommon = (cause: Diagnostic): boolean =>
+    commonKeys.has(diagnosticKey(cause));
   return [
     ...common.flatMap(({ ids, causes, areStopped }) => [
       ...wrap(
@@ -31,7 +38,7 @@ export function answersAsText(
         "",
         "  ",
       ),
-      ...causes.flatMap((cause) => adviceLines(cause, "  - ")),
+      ...causes.flatMap((cause) => wrapDiagnostic(cause, "  - ")),
       "",
     ]),
     ...wrong
@@ -55,7 +62,7 @@ export function answersAsText(
     ...(remarks.length > 0
       ? [
           "Worth knowing:",
-          ...remarks.flatMap((one) => adviceLines(one, "  - ")),
+          ...remarks.flatMap((one) => wrapDiagnostic(one, "  - ")),
           "",
         ]
       : []),
@@ -85,7 +92,7 @@ function withoutCause(wrong: readonly Answer[]): string[] {
 
 interface Common {
   readonly ids: readonly string[];
-  readonly causes: readonly Advice[];
+  readonly causes: readonly Diagnostic[];
   /** Whether none of them runs at all. */
   readonly areStopped: boolean;
 }
@@ -93,13 +100,17 @@ interface Common {
 /** What stops several of them is told once: no quorum, a node, another resource. */
 function commonCauses(wrong: readonly Answer[]): Common[] {
   const found = new Map<string, Common>();
-  const all = wrong.flatMap(({ causes }) => causes);
-  for (const cause of all.filter(
-    (one, at) => all.findIndex((other) => isSame(one, other)) === at,
+  const keyed = wrong.map((answer) => ({
+    answer,
+    keys: new Set(answer.causes.map(diagnosticKey)),
+  }));
+  for (const cause of uniqueDiagnostics(
+    wrong.flatMap(({ causes }) => causes),
   )) {
-    const answers = wrong.filter(({ causes }) =>
-      causes.some((one) => isSame(one, cause)),
-    );
+    const key = diagnosticKey(cause);
+    const answers = keyed
+      .filter(({ keys }) => keys.has(key))
+      .map(({ answer }) => answer);
     if (answers.length < 2) continue;
     const ids = answers.map(({ id }) => id);
     const known = found.get(ids.join(" "));
@@ -112,19 +123,11 @@ function commonCauses(wrong: readonly Answer[]): Common[] {
   return [...found.values()];
 }
 
-/** The same sentence may stand above the commands for different resources. */
-function isSame(one: Advice, other: Advice): boolean {
-  return (
-    one.why === other.why &&
-    one.commands.join("\n") === other.commands.join("\n")
-  );
-}
-
 function problem(answer: Answer): string[] {
   const { causes, evidence } = answer;
   return [
     ...wrap(`${headline(answer)}${causes.length > 0 ? ":" : "."}`, "", "  "),
-    ...causes.flatMap((cause) => adviceLines(cause, "  - ")),
+    ...causes.flatMap((cause) => wrapDiagnostic(cause, "  - ")),
     ...(evidence.length > 0
       ? wrap(`${evidence.join("; ")}.`, "  Seen: ", "        ")
       : []),
@@ -151,7 +154,7 @@ function placed({ id, nodes, elsewhere }: Answer, isWell: boolean): string[] {
   return [
     `${id} runs on ${listed(nodes)}${well}.`,
     ...elsewhere.flatMap(({ node, why }) =>
-      why.flatMap((one) => adviceLines(one, `  Not on ${node}: `, "    ")),
+      why.flatMap((one) => wrapDiagnostic(one, `  Not on ${node}: `, "    ")),
     ),
   ];
 }

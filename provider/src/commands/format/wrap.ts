@@ -1,5 +1,5 @@
 /** Text for a terminal of 80 columns. */
-import { namesCommands, type Advice } from "../../diagnosis/remedies";
+import { formatSummary, type Diagnostic } from "../../diagnosis/diagnostic";
 
 export const columns = 80;
 
@@ -24,16 +24,16 @@ export function wrap(
   return [...lines, line];
 }
 
-/** A sentence, and below it the commands, each on a line of its own: they are copied. */
-export function adviceLines(
-  advice: Advice,
-  first: string,
-  margin = " ".repeat(first.length),
+/** Wraps a diagnostic, and lists its commands below it. Each command is one unwrapped line, so that it can be copied. */
+export function wrapDiagnostic(
+  diagnostic: Diagnostic,
+  prefix: string,
+  indent = " ".repeat(prefix.length),
 ): string[] {
+  const { remedy } = diagnostic;
+  const commands = remedy && !remedy.isInline ? remedy.commands : [];
   return [
-    ...wrap(advice.why, first, margin),
-    ...(namesCommands(advice)
-      ? []
-      : advice.commands.map((command) => `${margin}    ${command}`)),
+    ...wrap(formatSummary(diagnostic), prefix, indent),
+    ...commands.map((command) => `${indent}    ${command}`),
   ];
 }

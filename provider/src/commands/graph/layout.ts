@@ -5,6 +5,7 @@ import type { Situation } from "../../diagnosis/inspectCluster";
 import { isClone } from "../../model/inherited";
 import { answersTo, type Answer } from "../explain/answer";
 import { placesOf } from "../../diagnosis/locations";
+import { formatSummary } from "../../diagnosis/diagnostic";
 
 export interface Column extends Pick<Box, "x" | "width"> {
   /** The node's; undefined: what runs nowhere stands there. */
@@ -139,7 +140,7 @@ function piecesOf(
   const piece = (node: string | undefined): Piece => ({
     ...{ id, node, state },
     ...(kind === "primitive" ? {} : { title: id }),
-    ...(causes[0] ? { why: causes[0].why.replace(`${id} is `, "") } : {}),
+    ...(causes[0] ? { why: formatSummary(causes[0], id) } : {}),
     lines: parts
       .filter((one) => isDrawn(one, node))
       .map((one) => {

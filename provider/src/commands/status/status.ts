@@ -4,7 +4,12 @@ import { whyIdle } from "../../diagnosis/causes/otherNodes";
 import type { Situation } from "../../diagnosis/inspectCluster";
 import type { Queue } from "../../postfix/queues";
 import type { Drift } from "./drift";
-import { adviceIn, type Advice } from "../../diagnosis/remedies";
+import {
+  diagnosticToJson,
+  findingKey,
+  formatSummary,
+  type Diagnostic,
+} from "../../diagnosis/diagnostic";
 import {
   answersTo,
   answerTo,
@@ -24,12 +29,12 @@ export interface StatusReport {
   readonly nodes: readonly {
     readonly name: string;
     /** Why it runs nothing; empty where it may run something. */
-    readonly idle: readonly string[];
+    readonly idle: readonly Diagnostic[];
   }[];
   readonly resources: readonly Row[];
   readonly failovers: readonly Failover[];
   /** What is not as it should be, though all may run. */
-  readonly remarks: readonly Advice[];
+  readonly remarks: readonly Diagnostic[];
   /** What a connection to the address of each running Postfix stack has shown. */
   readonly smtp: readonly SmtpProbe[];
   readonly healthChecks: readonly HealthVerdict[];
@@ -50,7 +55,7 @@ export interface Row {
   readonly address?: string;
   readonly agent?: string;
   /** Why it does not run. */
-  readonly why?: string;
+  readonly why?: Diagnostic;
 }
 
 export function statusOf(
@@ -59,24 +64,40 @@ export function statusOf(
     smtp = [],
     ...more
   }: Partial<Pick<StatusReport, "queues" | "drift" | "smtp">> = {},
-): StatusReport {
+): StatusReport & { toJSON(): object } {
   const { evidence, status, from } = situation;
   const { simulated, now } = evidence;
   const { answers, remarks, healthChecks } = answersTo(situation, [], smtp);
   const idle = simulated.nodes.map(({ name }) => ({
     name,
-    idle: whyIdle(evidence, name).map((line) => adviceIn(line).why),
+    idle: whyIdle(evidence, name),
   }));
-  const told = new Set(idle.flatMap((node) => node.idle));
-  return {
+  const nodeKeys = new Set(idle.flatMap((node) => node.idle.map(findingKey)));
+  const report: StatusReport = {
     ...{ at: now, from, controller: status.dc, quorate: status.quorate },
     nodes: idle,
     resources: answers.flatMap(({ id }) => rowsOf(situation, smtp, id, 0)),
     failovers: failoversIn(situation),
-    remarks: remarks.filter(({ why }) => !told.has(why)),
+    remarks: remarks.filter((remark) => !nodeKeys.has(findingKey(remark))),
     smtp,
     healthChecks,
     ...more,
+  };
+  return { ...report, toJSON: () => reportToJson(report) };
+}
+
+/** Returns the output of `status --json`, in which the diagnostics of nodes and resources are plain sentences. */
+function reportToJson(report: StatusReport): object {
+  return {
+    ...report,
+    nodes: report.nodes.map(({ name, idle }) => ({
+      name,
+      idle: idle.map((cause) => formatSummary(cause)),
+    })),
+    resources: report.resources.map((row) =>
+      row.why ? { ...row, why: formatSummary(row.why) } : row,
+    ),
+    remarks: report.remarks.map(diagnosticToJson),
   };
 }
 
@@ -99,7 +120,7 @@ function rowsOf(
       ...{ id, depth, kind, state, nodes },
       ...(address === undefined ? {} : { address }),
       ...(primitive ? { agent: primitive.agent } : {}),
-      ...(causes[0] ? { why: causes[0].why } : {}),
+      ...(causes[0] ? { why: causes[0] } : {}),
     },
     ...found.children.flatMap((one) => rowsOf(situation, smtp, one, depth + 1)),
   ];

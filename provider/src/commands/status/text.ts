@@ -4,6 +4,7 @@ import type { Drift } from "./drift";
 import { columns, wrap } from "../format/wrap";
 import type { Row, StatusReport } from "./status";
 import { atTime } from "../format/time";
+import { formatSummary } from "../../diagnosis/diagnostic";
 
 /** How many of the last moves are shown. */
 const shownFailovers = 5;
@@ -16,23 +17,23 @@ export function statusAsText(report: StatusReport): string {
   return [
     ...heading(report),
     "",
-    ...cells(
+    ...formatRows(
       nodes.map(({ name, idle }) => [
         idle.length > 0 ? "!" : " ",
         name,
         idle.length > 0
-          ? idle.map((line) => line.replace(`${name} is `, "")).join("; ")
+          ? idle.map((cause) => formatSummary(cause, name)).join("; ")
           : "online",
       ]),
     ),
     "",
     ...(resources.length > 0
-      ? cells(resources.map((row) => cellsOf(row, ready)))
+      ? formatRows(resources.map((row) => cellsOf(row, ready)))
       : ["  The cluster has no resources."]),
     ...section("Last failovers", failoverLines(report)),
     ...section(
       "Worth knowing",
-      remarks.map(({ why }) => fit(`  - ${why}`)),
+      remarks.map((remark) => fit(`  - ${formatSummary(remark)}`)),
     ),
     ...section("Differs from the stack", driftLines(drift)),
     ...(drift?.length === 0
@@ -68,13 +69,13 @@ function failoverLines({ failovers, at: now }: StatusReport): string[] {
     way: `${from} > ${to}`,
     outcome: [took === undefined ? "" : `${Math.round(took / 1000)} s`, cause],
   }));
-  const lines = cells(
+  const lines = alignRows(
     rows.map(({ what, way, outcome }) => [...what, way, ...outcome]),
   );
-  if (!lines.some((line) => line.endsWith("…"))) return lines;
-  return cells(rows.map(({ what, outcome }) => [...what, ...outcome])).flatMap(
-    (line, at) => [line, ...wrap(rows[at]!.way, "     ")],
-  );
+  if (lines.every((line) => line.length <= columns)) return lines;
+  return formatRows(
+    rows.map(({ what, outcome }) => [...what, ...outcome]),
+  ).flatMap((line, at) => [line, ...wrap(rows[at]!.way, "     ")]);
 }
 
 function cellsOf(
@@ -92,7 +93,7 @@ function cellsOf(
     isEverywhere ? "all ready nodes" : placesIn(nodes),
     state === "runs"
       ? about
-      : `${state}${why === undefined ? "" : `: ${why.replace(`${id} is `, "")}`}`,
+      : `${state}${why === undefined ? "" : `: ${formatSummary(why, id)}`}`,
   ];
 }
 
@@ -113,16 +114,20 @@ function middleCut(name: string, most: number): string {
     : name;
 }
 
-/** Rows in columns, without a header. */
-function cells(rows: readonly (readonly string[])[]): string[] {
+/** Aligns rows in columns, and truncates each line to the width of the terminal. */
+function formatRows(rows: readonly (readonly string[])[]): string[] {
+  return alignRows(rows).map(fit);
+}
+
+/** Aligns rows in columns, without a header. */
+function alignRows(rows: readonly (readonly string[])[]): string[] {
   const [first = []] = rows;
   return table(
     first.map(() => ""),
     rows,
   )
     .split("\n")
-    .slice(1, -1)
-    .map(fit);
+    .slice(1, -1);
 }
 
 function section(title: string, lines: readonly string[]): string[] {

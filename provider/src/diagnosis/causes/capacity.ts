@@ -3,7 +3,19 @@ import { metaOf } from "../../model/inherited";
 import { isTrue, primitivesIn } from "../../model/placement";
 import { infinity, formatScore, parseScore } from "../../model/score";
 import { children } from "../../model/xml";
-import { pcsFor, unitOf, type Evidence, type NodeCause } from "./evidence";
+import {
+  listed,
+  pcsFor,
+  unitOf,
+  type Evidence,
+  type NodeCause,
+} from "./evidence";
+import {
+  commandRemedy,
+  inlineRemedy,
+  subjectIs,
+  type Diagnostic,
+} from "../diagnostic";
 
 /** The nodes whose health attributes are too bad, by the cluster's strategy. */
 export function healthCauses(evidence: Evidence, id: string): NodeCause[] {
@@ -34,30 +46,42 @@ export function healthCauses(evidence: Evidence, id: string): NodeCause[] {
     return bad.map(([name, { value, isTransient }]) => ({
       key: `health ${node.name} ${name}`,
       nodes: [node.name],
-      text: (names: string) =>
-        `${names} is unhealthy: ${name} is ${value} there (node-health-strategy=${strategy}). Fix what it watches, or ` +
-        `"crm_attribute --node ${node.name} --name '${name}' --delete${isTransient ? " --lifetime reboot" : ""}" ends it`,
+      diagnose: (): Diagnostic => ({
+        code: "node-unhealthy",
+        details: [name],
+        ...subjectIs(
+          node.name,
+          `unhealthy: ${name} is ${value} there (node-health-strategy=${strategy})`,
+        ),
+        remedy: inlineRemedy(
+          [
+            `crm_attribute --node ${node.name} --name '${name}' --delete${isTransient ? " --lifetime reboot" : ""}`,
+          ],
+          (command) => `. Fix what it watches, or ${command} ends it`,
+        ),
+      }),
     }));
   });
 }
 
-const byFailures = "by its failures there";
-const byParameters = "finds its parameters wrong";
-
-/** Whether a line says that failures are the reason: what had failed tells more. */
-export function isByFailures(line: string): boolean {
-  return line.includes(byFailures) || line.includes(byParameters);
-}
-
-/** Why it is started on no node at all, whatever else is said of single ones. */
+/** Diagnoses a resource whose agent returned "not configured" (exit code 6). Pacemaker then starts it on no node. */
 export function misconfiguration(
   { placement }: Evidence,
   id: string,
-): string | undefined {
-  return placement.misconfigured.has(id)
-    ? `${id} is started nowhere, since its agent ${byParameters} (exit code 6); once they are right, Pacemaker tries again ` +
-        `where that is forgotten: "${pcsFor(placement, id)} cleanup ${id}" forgets it`
-    : undefined;
+): Diagnostic | undefined {
+  if (!placement.misconfigured.has(id)) return undefined;
+  return {
+    code: "misconfigured",
+    ...subjectIs(
+      id,
+      `started nowhere, since its agent finds its parameters wrong (exit code 6); once they are right, Pacemaker tries again ` +
+        `where that is forgotten`,
+    ),
+    remedy: commandRemedy(
+      `${pcsFor(placement, id)} cleanup ${id}`,
+      "forgets it",
+    ),
+  };
 }
 
 /** The nodes on which it has failed too often. */
@@ -77,9 +101,19 @@ export function failureCauses(
         return {
           key: `${id} fail-count`,
           nodes: [node.name],
-          text: (names: string) =>
-            `${id} is kept from ${names} ${byFailures} (fail-count ${formatScore(count)}` +
-            `${threshold < infinity ? `, migration-threshold ${threshold}` : ""}): "${pcsFor(placement, id)} cleanup ${id}" forgets them`,
+          diagnose: (nodes: readonly string[]): Diagnostic => ({
+            code: "fail-count",
+            nodes,
+            ...subjectIs(
+              id,
+              `kept from ${listed(nodes)} by its failures there (fail-count ${formatScore(count)}` +
+                `${threshold < infinity ? `, migration-threshold ${threshold}` : ""})`,
+            ),
+            remedy: commandRemedy(
+              `${pcsFor(placement, id)} cleanup ${id}`,
+              "forgets them",
+            ),
+          }),
         };
       });
     });
@@ -104,9 +138,25 @@ export function utilizationCauses(evidence: Evidence, id: string): NodeCause[] {
       return {
         key: `utilization ${name} ${left} ${capacity}`,
         nodes: [node.name],
-        text: (names: string) =>
-          `${unit} needs ${name}=${need}, and ${left} of ${capacity} is left on ${names} (placement-strategy=${strategy}): ` +
-          `"pcs node utilization NODE ${name}=..." raises it, "pcs resource utilization" lowers the need`,
+        lacksCapacity: true,
+        diagnose: (nodes: readonly string[]): Diagnostic => ({
+          code: "utilization",
+          subject: unit,
+          nodes,
+          details: [name],
+          text: `${unit} needs ${name}=${need}, and ${left} of ${capacity} is left on ${listed(nodes)} (placement-strategy=${strategy})`,
+          remedy: {
+            ...inlineRemedy(
+              [
+                `pcs node utilization NODE ${name}=...`,
+                "pcs resource utilization",
+              ],
+              (raise, lower) =>
+                `: ${raise} raises it, ${lower} lowers the need`,
+            ),
+            overridesPlacement: true,
+          },
+        }),
       };
     }),
   );

@@ -70,3 +70,8 @@ function indexConstraints(placement: Placement): Lookup<IndexedConstraint> {
     ];
   });
 }
+
+/** Whether "pcs resource ban" or "pcs resource move" created the constraint. Such constraints are often forgotten. */
+export function isCliConstraint(id: string): boolean {
+  return id.startsWith("cli-");
+}

@@ -4,6 +4,7 @@ import { infinity, parseScore } from "../../model/score";
 import { isFalse, resolve, type Placement } from "../../model/placement";
 import {
   constraintsOn,
+  isCliConstraint,
   membersOf,
   setsOf,
   type SetMember,
@@ -17,15 +18,24 @@ import {
   type Evidence,
   type NodeCause,
 } from "./evidence";
+import {
+  commandRemedy,
+  formatDiagnostic,
+  inlineRemedy,
+  subjectIs,
+  type Diagnostic,
+  type Remedy,
+} from "../diagnostic";
 
 /** What a constraint holds up: that something runs at all, or only that an instance of it is promoted. */
 export type Aim = "start" | "promote";
 
-/** Something that a resource cannot run without. */
+/** A resource that must run, or be promoted, before another resource can. */
 export interface Dependency {
-  readonly line: string;
-  /** What it waits for, to be asked in its turn. */
-  readonly on: string;
+  /** The ID of the required resource, which the caller diagnoses next. */
+  readonly requiredId: string;
+  /** Describes the dependency. Omitted if the required resource is reported anyway. */
+  readonly diagnostic?: Diagnostic;
 }
 
 /** That one thing runs where another does; or, with a score below 0, where it does not. */
@@ -55,47 +65,69 @@ function indexDependencies(placement: Placement): Record<Aim, DependencyIndex> {
   return { start: indexFor("start"), promote: indexFor("promote") };
 }
 
-/** Colocations with what runs nowhere, and orders after it: nothing of the subjects can start, or be promoted, before it. */
+/** Returns the mandatory colocations and orders that block the subjects because the other resource is not running. */
 export function dependencies(
   evidence: Evidence,
   subjects: readonly string[],
   aim: Aim = "start",
 ): Dependency[] {
   const { placement } = evidence;
-  const isStart = aim === "start";
   const index = placement.memo(indexDependencies, placement)[aim];
-  const beside = index
-    .colocations(subjects)
-    .filter(({ score }) => score >= infinity)
-    .flatMap(({ id, dependent, primary, primaryRole }) =>
-      meant(evidence, dependent, subjects).flatMap((subject) =>
-        outside(placement, primary, subjects).flatMap((on) => {
-          const lack = lacking(evidence, on, primaryRole);
-          if (lack === undefined) return [];
-          return {
-            on,
-            line:
-              `${subject} ${isStart ? `runs only where ${on} does` : `is promoted only where ${on} runs`}, and ${lack} ` +
-              `(constraint ${id}): "pcs constraint delete ${id}" parts them`,
-          };
-        }),
-      ),
-    );
-  const after = index.orders(subjects).flatMap(({ id, first, then, role }) =>
-    meant(evidence, then, subjects).flatMap((subject) =>
-      outside(placement, first, subjects).flatMap((on) => {
-        const lack = lacking(evidence, on, role);
-        if (lack === undefined) return [];
-        return {
-          on,
-          line:
-            `${subject} ${isStart ? "starts" : "is promoted"} only after ${on}, and ${lack} (constraint ${id}): ` +
-            `"pcs constraint delete ${id}" parts them`,
+  const links = [
+    ...index
+      .colocations(subjects)
+      .filter(({ score }) => score >= infinity)
+      .map(({ id, dependent, primary, primaryRole }) => ({
+        code: "colocated-with-stopped" as const,
+        id,
+        dependent,
+        required: primary,
+        role: primaryRole,
+      })),
+    ...index.orders(subjects).map(({ id, first, then, role }) => ({
+      code: "ordered-after-stopped" as const,
+      id,
+      dependent: then,
+      required: first,
+      role,
+    })),
+  ];
+  return links.flatMap(({ code, id, dependent, required, role }) =>
+    meant(evidence, dependent, subjects).flatMap((subject) =>
+      outside(placement, required, subjects).flatMap((requiredId) => {
+        const state = lacking(evidence, requiredId, role);
+        if (state === undefined) return [];
+        const isOrder = code === "ordered-after-stopped";
+        const rest = `, and ${state} (constraint ${id})`;
+        const wording =
+          aim === "promote"
+            ? subjectIs(
+                subject,
+                `promoted only ${isOrder ? `after ${requiredId}` : `where ${requiredId} runs`}${rest}`,
+              )
+            : {
+                text: `${subject} ${isOrder ? `starts only after ${requiredId}` : `runs only where ${requiredId} does`}${rest}`,
+              };
+        const diagnostic: Diagnostic = {
+          code,
+          subject,
+          constraint: id,
+          details: [aim, requiredId],
+          ...wording,
+          remedy: separationRemedy(id),
         };
+        return { requiredId, diagnostic };
       }),
     ),
   );
-  return [...beside, ...after];
+}
+
+/** Returns the remedy that deletes a constraint between two resources. */
+function separationRemedy(constraint: string): Remedy {
+  return {
+    ...commandRemedy(`pcs constraint delete ${constraint}`, "parts them"),
+    isLastResort: true,
+  };
 }
 
 /** The nodes without what it must run beside, and those with what it must not run beside. */
@@ -119,57 +151,91 @@ export function colocationCauses(
           const isMust = score >= infinity;
           if (nodes.length === 0 || (score >= 0 && !isMust)) return [];
           const all = placement.nodes.map(({ name }) => name);
+          const reason = isMust
+            ? `it ${runs} ${other} does, on ${listed(nodes)}`
+            : `${other} runs there`;
+          const remedy = isMust
+            ? separationRemedy(id)
+            : commandRemedy(
+                `pcs constraint delete ${id}`,
+                `lets it ${run} beside it`,
+              );
           return {
             key: `${subject} ${id} ${other}`,
             nodes: isMust ? all.filter((name) => !nodes.includes(name)) : nodes,
-            text: (names: string) =>
-              isMust
-                ? `${subject} is ${kept} ${names}, because it ${runs} ${other} does, on ${listed(nodes)} (constraint ${id}): ` +
-                  `"pcs constraint delete ${id}" parts them`
-                : `${subject} is ${kept} ${names}, because ${other} runs there (constraint ${id}): ` +
-                  `"pcs constraint delete ${id}" lets it ${run} beside it`,
+            diagnose: (excluded: readonly string[]): Diagnostic => ({
+              code: "colocation",
+              nodes: excluded,
+              constraint: id,
+              details: [aim, other, ...(isMust ? nodes : [])],
+              ...subjectIs(
+                subject,
+                `${kept} ${listed(excluded)}, because ${reason} (constraint ${id})`,
+              ),
+              remedy: { ...remedy, overridesPlacement: !isCliConstraint(id) },
+            }),
           };
         }),
       ),
     );
 }
 
-/** Tickets that this cluster does not hold. */
+/** Diagnoses the tickets that the subjects need and that are not granted to this cluster, or are in standby. */
 export function ticketCauses(
   evidence: Evidence,
   subjects: readonly string[],
   aim: Aim = "start",
-): string[] {
+): Diagnostic[] {
   return missingTickets(evidence, subjects, aim).map(
-    ({ subject, id, ticket, why }) =>
-      `${subject} needs the ticket ${ticket}${aim === "start" ? "" : " to be promoted"} (constraint ${id}), ${why}`,
+    ({ subject, constraint, ticket, clause, remedy }) => ({
+      code: "ticket-missing",
+      subject,
+      constraint,
+      details: [aim],
+      text: `${subject} needs the ticket ${ticket}${aim === "start" ? "" : " to be promoted"} (constraint ${constraint}), ${clause}`,
+      remedy,
+    }),
   );
 }
 
-/** The tickets whose loss has Pacemaker neither stop nor change what runs. */
-export function freezingTickets(
+/** Diagnoses revoked tickets with `loss-policy=freeze`. Pacemaker neither stops nor changes the affected resources. */
+export function diagnoseFreezingTickets(
   evidence: Configured,
   subjects: readonly string[],
-): string[] {
+): Diagnostic[] {
   return missingTickets(evidence, subjects)
     .filter(
       ({ isGranted, lossPolicy }) => !isGranted && lossPolicy === "freeze",
     )
-    .map(
-      ({ subject, id, ticket, why }) =>
-        `${subject} is left as it is (loss-policy=freeze of the constraint ${id}) without the ticket ${ticket}, ${why}`,
-    );
+    .map(({ subject, constraint, ticket, clause, remedy }) => ({
+      code: "ticket-freeze",
+      constraint,
+      ...subjectIs(
+        subject,
+        `left as it is (loss-policy=freeze of the constraint ${constraint}) without the ticket ${ticket}, ${clause}`,
+      ),
+      remedy,
+    }));
+}
+
+/** Returns the result of `diagnoseFreezingTickets` as lines for an error message. */
+export function freezingTickets(
+  evidence: Configured,
+  subjects: readonly string[],
+): string[] {
+  return diagnoseFreezingTickets(evidence, subjects).map(formatDiagnostic);
 }
 
 interface MissingTicket {
   readonly subject: string;
-  /** The constraint's. */
-  readonly id: string;
+  /** The ID of the ticket constraint. */
+  readonly constraint: string;
   readonly ticket: string;
   readonly isGranted: boolean;
   readonly lossPolicy: string | undefined;
-  /** What it lacks, and the command that gives it. */
-  readonly why: string;
+  /** A relative clause that describes the state of the ticket. */
+  readonly clause: string;
+  readonly remedy: Remedy;
 }
 
 function missingTickets(
@@ -193,11 +259,27 @@ function missingTickets(
       const state = placement.tickets.get(ticket);
       const isGranted = state?.granted === true;
       if (isGranted && !state.standby) return [];
-      const why = isGranted
-        ? `which is in standby: "crm_ticket --ticket ${ticket} --activate" ends it`
-        : `which this cluster has not been granted: "booth grant ${ticket}" brings it here; without booth, revoke it at the site that ` +
-          `has it, and only then "crm_ticket --ticket ${ticket} --grant --force"`;
-      const missing = { id, ticket, isGranted, lossPolicy, why };
+      const clause = isGranted
+        ? "which is in standby"
+        : "which this cluster has not been granted";
+      const remedy = isGranted
+        ? commandRemedy(`crm_ticket --ticket ${ticket} --activate`)
+        : inlineRemedy(
+            [
+              `booth grant ${ticket}`,
+              `crm_ticket --ticket ${ticket} --grant --force`,
+            ],
+            (booth, force) =>
+              `: ${booth} brings it here; without booth, revoke it at the site that has it, and only then ${force}`,
+          );
+      const missing = {
+        constraint: id,
+        ticket,
+        isGranted,
+        lossPolicy,
+        clause,
+        remedy,
+      };
       return [...new Set(named)].map((subject) => ({ subject, ...missing }));
     },
   );

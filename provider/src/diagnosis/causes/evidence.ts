@@ -8,6 +8,7 @@ import {
   type PlacedObject,
 } from "../../model/placement";
 import type { Simulated } from "../../model/simulatedStatus";
+import type { Diagnostic } from "../diagnostic";
 
 /** What the configuration alone tells. */
 export interface Configured {
@@ -21,12 +22,15 @@ export interface Evidence extends Configured {
   readonly simulated: Simulated;
 }
 
-/** Something that keeps a resource from some nodes. */
+/** A cause that keeps a resource off some nodes. */
 export interface NodeCause {
-  /** The object that says so: causes of the same object are told in one line. */
+  /** Identifies the constraint or setting. Causes with the same key are merged into one diagnostic. */
   readonly key: string;
   readonly nodes: readonly string[];
-  readonly text: (nodes: string) => string;
+  /** Whether the nodes lack capacity. The scheduler checks capacity after scoring, so the scores do not show it. */
+  readonly lacksCapacity?: boolean;
+  /** Builds the diagnostic for the given nodes. */
+  readonly diagnose: (nodes: readonly string[]) => Diagnostic;
 }
 
 /** The nodes on which something could be started now. */

@@ -5,7 +5,11 @@ import { spellRule } from "../../model/ruleText";
 import { infinity, formatScore, parseScore } from "../../model/score";
 import { isFalse, type Placement } from "../../model/placement";
 import { child, children, type XmlElement } from "../../model/xml";
-import { constraintsOn, type IndexedConstraint } from "./constraintIndex";
+import {
+  constraintsOn,
+  isCliConstraint,
+  type IndexedConstraint,
+} from "./constraintIndex";
 import {
   listed,
   meant,
@@ -13,6 +17,13 @@ import {
   type Evidence,
   type NodeCause,
 } from "./evidence";
+import {
+  commandRemedy,
+  operatorRemedy,
+  subjectIs,
+  type Diagnostic,
+  type Remedy,
+} from "../diagnostic";
 
 /** The location constraints that keep the subjects from nodes: plain, by a pattern, in sets, under rules. */
 export function locationCauses(
@@ -67,30 +78,45 @@ export function preferencesFor(
     .filter(({ score }) => score > 0);
 }
 
-/** The location constraints by which a clone's instances on these nodes are not promoted. */
+/** Diagnoses the location constraints that forbid promoting the clone's instances on the given nodes. */
 export function promotionBans(
   evidence: Configured,
   clone: string,
   nodes: readonly string[],
-): string[] {
-  const found = constraintsOn(evidence.placement, "rsc_location", [clone]);
-  return found.flatMap(({ constraint }) => {
-    const { id = "", rsc, role, node: named } = constraint.attributes;
+): Diagnostic[] {
+  const constraints = constraintsOn(evidence.placement, "rsc_location", [
+    clone,
+  ]);
+  return constraints.flatMap(({ constraint }): Diagnostic | [] => {
+    const { id = "", rsc, role, node: namedNode } = constraint.attributes;
     if (meant(evidence, rsc, [clone]).length === 0) return [];
-    if (named !== undefined && !isPromoted(role)) return [];
+    if (namedNode !== undefined && !isPromoted(role)) return [];
     const banned = nodes.filter((node) =>
       scoresOn(evidence, constraint, node, true).some(({ score }) => score < 0),
     );
-    if (banned.length > 0 && isOfDrbd(id))
-      return [
-        `${clone} is not promoted on ${listed(banned)}, because the data there are outdated (DRBD's constraint ${id}): ` +
-          `DRBD takes that away itself once it has synchronized them`,
-      ];
-    return banned.length > 0
-      ? [
-          `${clone} is not promoted on ${listed(banned)} by the constraint ${id}: "pcs constraint delete ${id}" ends it`,
-        ]
-      : [];
+    if (banned.length === 0) return [];
+    const ban = {
+      code: "promotion-ban",
+      nodes: banned,
+      constraint: id,
+    } as const;
+    if (isOfDrbd(id))
+      return {
+        ...ban,
+        ...subjectIs(
+          clone,
+          `not promoted on ${listed(banned)}, because the data there are outdated (DRBD's constraint ${id}): ` +
+            `DRBD takes that away itself once it has synchronized them`,
+        ),
+      };
+    return {
+      ...ban,
+      ...subjectIs(
+        clone,
+        `not promoted on ${listed(banned)} by the constraint ${id}`,
+      ),
+      remedy: commandRemedy(`pcs constraint delete ${id}`),
+    };
   });
 }
 
@@ -113,11 +139,40 @@ export function optInCauses(
     {
       key: "symmetric-cluster",
       nodes: nodes.map(({ name }) => name),
-      text: (names) =>
-        `${unit} is kept from ${names} because symmetric-cluster is false and no location constraint lets it run there: ` +
-        `"pcs constraint location ${unit} prefers NODE=0" does`,
+      diagnose: (excluded) => ({
+        code: "opt-in-cluster",
+        nodes: excluded,
+        ...subjectIs(
+          unit,
+          `kept from ${listed(excluded)} because symmetric-cluster is false and no location constraint lets it run there`,
+        ),
+        remedy: optInRemedy(unit),
+      }),
     },
   ];
+}
+
+/**
+ * Returns the remedy that allows a resource on a node of an opt-in cluster.
+ *
+ * @param target A resource ID, or a pattern in the syntax of pcs.
+ */
+export function optInRemedy(target: string): Remedy {
+  return {
+    ...commandRemedy(
+      `pcs constraint location ${target} prefers NODE=0`,
+      "does",
+    ),
+    overridesPlacement: true,
+  };
+}
+
+/** Returns the remedy that deletes the given location constraints. */
+export function deleteLocationsRemedy(ids: readonly string[]): Remedy {
+  return {
+    ...operatorRemedy(`pcs constraint delete ${ids.join(" ")}`),
+    overridesPlacement: !isCliConstraint(ids[0] ?? ""),
+  };
 }
 
 /** The location constraints that apply to the start of any of the subjects. */
@@ -225,8 +280,12 @@ function bansOf(
           return {
             key: `${subject} ${id} ${name}`,
             nodes: [name],
-            text: () =>
-              healthBanText(constraint.attributes.rsc ?? subject, check, name),
+            diagnose: () =>
+              healthBanDiagnostic(
+                constraint.attributes.rsc ?? subject,
+                check,
+                name,
+              ),
           };
         const details = [
           ...(pattern === undefined ? [] : [`rsc-pattern ${pattern}`]),
@@ -239,8 +298,17 @@ function bansOf(
         return {
           key: `${subject} ${id} ${rule?.attributes.id ?? ""} ${score}`,
           nodes: [name],
-          text: (names: string) =>
-            `${subject} is ${how} from ${names} by ${by} ${id}${more}; left so. "pcs constraint delete ${id}" ends it`,
+          diagnose: (nodes: readonly string[]): Diagnostic => ({
+            code: "location-ban",
+            nodes,
+            constraint: id,
+            details: [Math.max(score, -infinity), rule ? spellRule(rule) : ""],
+            ...subjectIs(
+              subject,
+              `${how} from ${listed(nodes)} by ${by} ${id}${more}`,
+            ),
+            remedy: deleteLocationsRemedy([id]),
+          }),
         };
       }),
   );
@@ -258,16 +326,22 @@ function checkBanningBy(
     : undefined;
 }
 
-/** The constraint stays: the ban is the node attribute, and it is lifted there. */
-export function healthBanText(
+/** Builds the diagnostic for a ban by a health check. The remedy deletes the node attribute and keeps the constraint. */
+export function healthBanDiagnostic(
   address: string,
   check: string,
   node: string,
-): string {
-  return (
-    `the health check ${check} has banned ${address} from ${node} for ten minutes at most, because Postfix did not answer there: ` +
-    `"attrd_updater --name ${check} --delete --node ${node}" ends it`
-  );
+): Diagnostic {
+  return {
+    code: "health-check-ban",
+    subject: address,
+    nodes: [node],
+    details: [check],
+    text: `the health check ${check} has banned ${address} from ${node} for ten minutes at most, because Postfix did not answer there`,
+    remedy: commandRemedy(
+      `attrd_updater --name ${check} --delete --node ${node}`,
+    ),
+  };
 }
 
 /** Where one constraint looks for a resource exclusively, all other nodes are forbidden. */
@@ -293,9 +367,16 @@ function exclusion(
     {
       key: `${subject} exclusive`,
       nodes,
-      text: (names) =>
-        `${subject} is kept from ${names} because resource-discovery is exclusive in ${ids.join(", ")}; left so. ` +
-        `"pcs constraint delete ${ids.join(" ")}" ends it`,
+      diagnose: (excluded) => ({
+        code: "exclusive-discovery",
+        nodes: excluded,
+        constraint: constraint.attributes.id ?? "",
+        ...subjectIs(
+          subject,
+          `kept from ${listed(excluded)} because resource-discovery is exclusive in ${ids.join(", ")}`,
+        ),
+        remedy: deleteLocationsRemedy(ids),
+      }),
     },
   ];
 }

@@ -10,7 +10,7 @@ import {
 import {
   colocationCauses,
   dependencies,
-  freezingTickets,
+  diagnoseFreezingTickets,
   ticketCauses,
   type Dependency,
 } from "./dependencies";
@@ -28,118 +28,142 @@ import {
 } from "./evidence";
 import { locationCauses, optInCauses } from "./location";
 import { lacksPromotion, whyNotPromoted } from "./promotion";
-import { blockedBy, stoppedBy, unmanaged } from "./settings";
+import {
+  blockedBy,
+  nodeMaintenanceDiagnostic,
+  stoppedBy,
+  unmanaged,
+} from "./settings";
+import {
+  commandRemedy,
+  inlineRemedy,
+  parenthesizedRemedy,
+  subjectIs,
+  uniqueDiagnostics,
+  withoutRemedy,
+  type Diagnostic,
+} from "../diagnostic";
 
 /**
- * Why Pacemaker does not start resources: one sentence a line, each with the object that says so and what ends it. What
- * forbids single nodes is told only where no node is left.
+ * Diagnoses why Pacemaker does not start the resources. A cause that excludes only some nodes is reported only if no
+ * node remains.
  */
 export function reasonsNotStarted(
   evidence: Evidence,
   resources: readonly string[],
-): string[] {
-  const asked = new Set(
+): Diagnostic[] {
+  const visited = new Set(
     resources.map((id) => declaredAs(evidence.placement, id)),
   );
-  const lines = [...asked].flatMap((id) =>
+  const diagnostics = [...visited].flatMap((id) =>
     stoppedPart(evidence, id) !== undefined
-      ? reasonsOf(evidence, id, asked)
-      : reasonsLeft(evidence, id),
+      ? diagnoseStopped(evidence, id, visited)
+      : diagnoseFrozen(evidence, id),
   );
-  return [...new Set([...unusable(evidence), ...lines])];
+  return uniqueDiagnostics([...unusable(evidence), ...diagnostics]);
 }
 
-/** Why Pacemaker leaves alone what runs, where that is no operator's word about the resource itself. */
-function reasonsLeft(evidence: Evidence, id: string): string[] {
+/** Diagnoses why Pacemaker does not act on an active resource, apart from maintenance mode and `is-managed=false`. */
+function diagnoseFrozen(evidence: Evidence, id: string): Diagnostic[] {
   return [
     ...blockedBy(evidence, id),
-    ...freezingTickets(evidence, subjectsOf(evidence, id)),
+    ...diagnoseFreezingTickets(evidence, subjectsOf(evidence, id)),
   ];
 }
 
-function reasonsOf(
+/**
+ * Diagnoses a stopped resource and, recursively, the resources that it depends on.
+ *
+ * @param visited The resources that are already being diagnosed. Dependencies are added, so each is reported once.
+ */
+function diagnoseStopped(
   evidence: Evidence,
   id: string,
-  asked: Set<string>,
-): string[] {
+  visited: Set<string>,
+): Diagnostic[] {
   const subjects = subjectsOf(evidence, id);
-  const own = stoppedBy(evidence, id);
+  const settings = stoppedBy(evidence, id);
   const tickets = ticketCauses(evidence, subjects);
-  const waits: Wait[] = [
-    ...predecessors(evidence, id, asked),
-    ...dependencies(evidence, subjects).map(asWait),
+  const unmet = [
+    ...findStoppedPredecessor(evidence, id, visited),
+    ...dependencies(evidence, subjects),
   ];
-  const isHeld =
-    own.length + tickets.length + waits.length > 0 ||
+  const hasOtherCause =
+    settings.length + tickets.length + unmet.length > 0 ||
     isTrue(evidence.placement.properties["stop-all-resources"]);
   return [
-    ...own,
+    ...settings,
     ...tickets,
-    ...nodeReasons(evidence, id, subjects, isHeld),
-    ...waiting(evidence, waits, asked),
+    ...diagnoseNoNodeLeft(evidence, id, subjects, hasOtherCause),
+    ...diagnoseDependencies(evidence, unmet, visited),
   ];
 }
 
-/** Why a clone that runs is promoted nowhere, and why what has to run first does not. */
+/**
+ * Diagnoses why a running clone has no promoted instance, including why its dependencies are not running.
+ *
+ * @param visited The resources that are already being diagnosed.
+ */
 export function reasonsNotPromoted(
   evidence: Evidence,
   id: string,
-  asked = new Set([id]),
-): string[] {
+  visited = new Set([id]),
+): Diagnostic[] {
   const [primitive = id] = primitivesIn(evidence.placement, id);
   const subjects = subjectsOf(evidence, primitive);
-  const waits = dependencies(evidence, subjects, "promote");
+  const unmet = dependencies(evidence, subjects, "promote");
   return [
     ...whyNotPromoted(evidence, id),
-    ...waiting(evidence, waits.map(asWait), asked),
+    ...diagnoseDependencies(evidence, unmet, visited),
   ];
 }
 
-/** What is waited for, each with its own reasons. */
-function waiting(
+/** Reports each unmet dependency, followed by the diagnosis of the required resource unless that is in `visited`. */
+function diagnoseDependencies(
   evidence: Evidence,
-  waits: readonly Wait[],
-  asked: Set<string>,
-): string[] {
-  return waits.flatMap(({ line, on }) => {
-    const part = stoppedPart(evidence, on)?.id ?? on;
-    const isTold = asked.has(part);
-    asked.add(part);
-    if (isTold) return line;
-    const why = [
+  unmet: readonly Dependency[],
+  visited: Set<string>,
+): Diagnostic[] {
+  return unmet.flatMap(({ diagnostic, requiredId }) => {
+    const dependency = diagnostic ? [diagnostic] : [];
+    const part = stoppedPart(evidence, requiredId)?.id ?? requiredId;
+    if (visited.has(part)) return dependency;
+    visited.add(part);
+    const causes = [
       ...unmanaged(evidence, part),
-      ...reasonsOf(evidence, part, asked),
+      ...diagnoseStopped(evidence, part, visited),
     ];
     return [
-      ...line,
-      ...(why.length === 0 && lacksPromotion(evidence, part)
-        ? reasonsNotPromoted(evidence, part, asked)
-        : why),
+      ...dependency,
+      ...(causes.length === 0 && lacksPromotion(evidence, part)
+        ? reasonsNotPromoted(evidence, part, visited)
+        : causes),
     ];
   });
 }
 
-/** What it waits for, and how that is said, if at all. */
-interface Wait {
-  readonly on: string;
-  readonly line: readonly string[];
-}
-
-const asWait = ({ on, line }: Dependency): Wait => ({ on, line: [line] });
-
-/** The member before it in its group that does not run. Where that was asked about too, its own lines say it. */
-function predecessors(
+/**
+ * Returns the first stopped member that precedes the resource in its group, as a dependency. The dependency has no
+ * diagnostic if that member is in `visited`, because it is then reported on its own.
+ */
+function findStoppedPredecessor(
   evidence: Evidence,
   id: string,
-  asked: ReadonlySet<string>,
-): Wait[] {
-  const before = membersBefore(evidence.placement, id);
-  const first = before.find((one) => stoppedPart(evidence, one) !== undefined);
-  if (first === undefined) return [];
+  visited: ReadonlySet<string>,
+): Dependency[] {
+  const requiredId = membersBefore(evidence.placement, id).find(
+    (member) => stoppedPart(evidence, member) !== undefined,
+  );
+  if (requiredId === undefined) return [];
+  if (visited.has(requiredId)) return [{ requiredId }];
   const { parent = "" } = evidence.placement.objects.get(id)!;
-  const { role } = stoppedPart(evidence, first)!;
-  const line = `${id} comes after ${first} in the group ${parent}, and that is ${role}`;
-  return [{ on: first, line: asked.has(first) ? [] : [line] }];
+  const { role } = stoppedPart(evidence, requiredId)!;
+  const diagnostic: Diagnostic = {
+    code: "earlier-member-stopped",
+    subject: id,
+    text: `${id} comes after ${requiredId} in the group ${parent}, and that is ${role}`,
+  };
+  return [{ requiredId, diagnostic }];
 }
 
 /** All that keeps it from single nodes, whether or not others are left. */
@@ -158,118 +182,149 @@ export function nodeCauses(
   ];
 }
 
-/** What keeps it from each single node, where together that is all of them. */
-function nodeReasons(
+/**
+ * Diagnoses what excludes each node, if the resource is excluded from all usable nodes. Otherwise returns nothing.
+ *
+ * @param hasOtherCause Whether a setting, ticket or dependency already keeps the resource stopped.
+ */
+function diagnoseNoNodeLeft(
   evidence: Evidence,
   id: string,
   subjects: readonly string[],
-  isHeld: boolean,
-): string[] {
+  hasOtherCause: boolean,
+): Diagnostic[] {
   const usable = usableNodes(evidence);
   const scores = evidence.simulated.scores.get(id);
   const causes = nodeCauses(evidence, id, subjects);
-  const named = new Set(causes.flatMap(({ nodes }) => nodes));
-  const isForbidden = (node: string) => {
+  const explained = new Set(causes.flatMap(({ nodes }) => nodes));
+  const isExcluded = (node: string): boolean => {
     const score = scores?.get(node);
-    return score === undefined || score < 0 || isShort(causes, node);
+    return (
+      score === undefined ||
+      score < 0 ||
+      causes.some(
+        ({ lacksCapacity, nodes }) => lacksCapacity && nodes.includes(node),
+      )
+    );
   };
-  const left = usable.filter((node) => !named.has(node));
-  // What is held anyway has no score of its own.
-  if (isHeld && left.length > 0) return [];
-  if (!usable.every(isForbidden)) return [];
-  // Its failures on single nodes are no more than the trace of that, and to move its group would be in vain.
-  const everywhere = misconfiguration(evidence, id);
-  if (everywhere !== undefined && left.length > 0) return [everywhere];
-  // Where a node may run it that is away now, that node is what is missing: the constraints for the others are meant so.
-  const isAway = ({ name }: { name: string }): boolean =>
-    !usable.includes(name) && !named.has(name);
-  if (usable.length === 0 && evidence.simulated.nodes.some(isAway)) return [];
-  const reasons = [...together(causes), ...elsewhere(evidence, id, left)];
-  return evidence.simulated.nodes.some(isAway)
-    ? reasons.map((line) => line.replace(constraintsEnd, ""))
-    : reasons;
-}
-
-/**
- * How a sentence says what ends a constraint, or raises what a node is said to have. What "pcs resource ban" and "move" have left behind is
- * meant by nobody.
- */
-const constraintsEnd =
-  /(?:; left so\.|[;:]) "pcs (?:constraint (?:delete (?!cli-)|location )[^"]*"[^"]*|node utilization .*)$/;
-
-/** What Pacemaker reckons with only once it has all scores. */
-function isShort(causes: readonly NodeCause[], node: string): boolean {
-  return causes.some(
-    ({ key, nodes }) => key.startsWith("utilization ") && nodes.includes(node),
+  const unexplained = usable.filter((node) => !explained.has(node));
+  // The scores of a resource that is kept stopped for another reason say nothing about the nodes.
+  if (hasOtherCause && unexplained.length > 0) return [];
+  if (!usable.every(isExcluded)) return [];
+  // Failures on single nodes are only a symptom of a misconfiguration, and moving the group would not help.
+  const misconfigured = misconfiguration(evidence, id);
+  if (misconfigured && unexplained.length > 0) return [misconfigured];
+  // If an unavailable node may run the resource, the fix is to bring that node back, not to change the placement rules.
+  const hasUnavailableCandidate = evidence.simulated.nodes.some(
+    ({ name }) => !usable.includes(name) && !explained.has(name),
+  );
+  if (usable.length === 0 && hasUnavailableCandidate) return [];
+  return [
+    ...mergeNodeCauses(causes),
+    ...diagnoseUnexplainedNodes(evidence, id, unexplained),
+  ].map((diagnostic) =>
+    hasUnavailableCandidate && diagnostic.remedy?.overridesPlacement
+      ? withoutRemedy(diagnostic)
+      : diagnostic,
   );
 }
 
-/** Nodes that are forbidden, though no cause of its own is known. */
-function elsewhere(
+/** Diagnoses excluded nodes for which no cause was found. Either the group runs on another node, or the cause is unknown. */
+function diagnoseUnexplainedNodes(
   evidence: Evidence,
   id: string,
   nodes: readonly string[],
-): string[] {
+): Diagnostic[] {
   if (nodes.length === 0) return [];
   const { placement, now } = evidence;
-  const [beside] = membersBefore(placement, id).flatMap((one) =>
-    nodesOf(evidence, one),
+  const [groupNode] = membersBefore(placement, id).flatMap((member) =>
+    nodesOf(evidence, member),
   );
-  if (beside === undefined || nodes.includes(beside))
+  if (groupNode === undefined || nodes.includes(groupNode))
     return [
-      `${id} is kept from ${listed(nodes)} for a reason that is not known here: ` +
-        `"crm_resource --why --resource ${id}" and "crm_simulate --live-check --show-scores" on a node show more`,
+      {
+        code: "unknown-reason",
+        nodes,
+        ...subjectIs(
+          id,
+          `kept from ${listed(nodes)} for a reason that is not known here`,
+        ),
+        remedy: inlineRemedy(
+          [
+            `crm_resource --why --resource ${id}`,
+            "crm_simulate --live-check --show-scores",
+          ],
+          (why, scores) => `: ${why} and ${scores} on a node show more`,
+        ),
+      },
     ];
   const { parent = "" } = placement.objects.get(id)!;
   const critical = metaOf(placement, id, "critical", now);
-  const isLeft = critical !== undefined && isFalse(critical.value);
+  const isNonCritical = critical !== undefined && isFalse(critical.value);
   return [
-    `${id} is kept from ${listed(nodes)}, because the group ${parent} runs on ${beside}` +
-      (isLeft
-        ? ` and does not move for a member that is not critical (critical=false): ` +
-          `"${metaWayOut(critical, "critical")}" lets it`
-        : `: "pcs resource move ${parent} NODE" moves it`),
+    {
+      code: "group-runs-elsewhere",
+      nodes,
+      ...subjectIs(
+        id,
+        `kept from ${listed(nodes)}, because the group ${parent} runs on ${groupNode}` +
+          (isNonCritical
+            ? " and does not move for a member that is not critical (critical=false)"
+            : ""),
+      ),
+      remedy: isNonCritical
+        ? commandRemedy(metaWayOut(critical, "critical"), "lets it")
+        : commandRemedy(`pcs resource move ${parent} NODE`, "moves it"),
+    },
   ];
 }
 
-/** Causes of the same object in one line, with all the nodes that it forbids. */
-function together(causes: readonly NodeCause[]): string[] {
+/** Merges the causes with the same key into one diagnostic that lists all their nodes. */
+function mergeNodeCauses(causes: readonly NodeCause[]): Diagnostic[] {
   const byKey = new Map<string, NodeCause[]>();
   for (const cause of causes)
     byKey.set(cause.key, [...(byKey.get(cause.key) ?? []), cause]);
-  return [...byKey.values()].flatMap((same) => {
-    const nodes = [...new Set(same.flatMap((cause) => cause.nodes))].sort();
-    return nodes.length > 0 ? [same[0]!.text(listed(nodes))] : [];
+  return [...byKey.values()].flatMap((sameKey) => {
+    const nodes = [...new Set(sameKey.flatMap((cause) => cause.nodes))].sort();
+    return nodes.length > 0 ? [sameKey[0]!.diagnose(nodes)] : [];
   });
 }
 
-/** Nodes that are up and yet run nothing. Those that are offline or in standby are told anyhow. */
-export function unusable({ placement, simulated }: Evidence): string[] {
-  const isFencing = !isFalse(
+/** Diagnoses the nodes that cannot run resources, except cleanly offline and standby nodes, which callers report. */
+export function unusable({ placement, simulated }: Evidence): Diagnostic[] {
+  const isFencingEnabled = !isFalse(
     findProperty(placement.properties, "stonith-enabled").value,
   );
-  return simulated.nodes.flatMap((node) => {
+  return simulated.nodes.flatMap((node): Diagnostic | [] => {
     const { name } = node;
-    // "pcs stonith confirm" wants --force or --yes, by version, where nobody is there to be asked.
-    if (node.unclean && isFencing)
-      return [
-        `${name} has to be fenced first (UNCLEAN), and nothing that may run there starts before: see "pcs stonith history"; ` +
-          `where ${name} is surely off, "stonith_admin --confirm ${name}" says so`,
-      ];
+    if (node.unclean && isFencingEnabled)
+      return {
+        code: "node-unclean",
+        subject: name,
+        text: `${name} has to be fenced first (UNCLEAN), and nothing that may run there starts before`,
+        // Without a terminal, "pcs stonith confirm" needs --force or --yes depending on its version, so use stonith_admin.
+        remedy: inlineRemedy(
+          ["pcs stonith history", `stonith_admin --confirm ${name}`],
+          (history, confirm) =>
+            `: see ${history}; where ${name} is surely off, ${confirm} says so`,
+        ),
+      };
     if (!node.online) return [];
-    if (node.maintenance)
-      return [
-        `${name} is in maintenance: "pcs node unmaintenance ${name}" ends it`,
-      ];
+    if (node.maintenance) return nodeMaintenanceDiagnostic([name]);
     if (node.standbyOnFail)
-      return [
-        `${name} is in standby after a failure (on-fail=standby): "pcs resource cleanup" ends it`,
-      ];
-    if (node.shutdown) return [`${name} is being shut down`];
-    return node.pending
-      ? [
-          `${name} has not joined the cluster: it is starting, or Pacemaker does not run there ("pcs cluster start ${name}")`,
-        ]
-      : [];
+      return {
+        code: "node-standby-on-fail",
+        ...subjectIs(name, "in standby after a failure (on-fail=standby)"),
+        remedy: commandRemedy("pcs resource cleanup"),
+      };
+    if (node.shutdown)
+      return { code: "node-shutdown", ...subjectIs(name, "being shut down") };
+    if (!node.pending) return [];
+    return {
+      code: "node-pending",
+      subject: name,
+      text: `${name} has not joined the cluster: it is starting, or Pacemaker does not run there`,
+      remedy: parenthesizedRemedy(`pcs cluster start ${name}`),
+    };
   });
 }

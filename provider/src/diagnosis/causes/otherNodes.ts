@@ -13,11 +13,17 @@ import {
 import { preferencesFor } from "./location";
 import { limitedBy } from "./settings";
 import { nodeCauses, unusable } from "./notStarted";
+import {
+  commandRemedy,
+  subjectIs,
+  uniqueDiagnostics,
+  type Diagnostic,
+} from "../diagnostic";
 
 /** A node where it does not run, and why: sentences, each with the next step. */
 export interface Elsewhere {
   readonly node: string;
-  readonly why: readonly string[];
+  readonly why: readonly Diagnostic[];
 }
 
 /** The nodes where a resource, a group or a clone does not run while it runs on others. */
@@ -29,58 +35,80 @@ export function whyNotOn(evidence: Evidence, id: string): Elsewhere[] {
     .map(({ name: node }) => ({
       node,
       why: usable.includes(node)
-        ? whyAvoided(evidence, id, here, node)
+        ? diagnoseAvoidedNode(evidence, id, here, node)
         : whyIdle(evidence, node),
     }));
 }
 
-/** Why a node can be given nothing to run; empty where it can. */
-export function whyIdle(evidence: Evidence, name: string): string[] {
+/** Diagnoses why a node cannot run any resource. Returns an empty list if it can. */
+export function whyIdle(evidence: Evidence, name: string): Diagnostic[] {
   const { simulated } = evidence;
-  // Pacemaker calls a node online that is not healthy, and keeps resources from it all the same.
+  // Pacemaker reports an unhealthy node as online, but keeps resources off it.
   if (usableNodes(evidence).includes(name))
     return healthCauses(evidence, "")
       .filter(({ nodes }) => nodes.includes(name))
-      .map(({ text }) => text(name));
+      .map(({ diagnose }) => diagnose([name]));
   const nodes = simulated.nodes.filter((node) => node.name === name);
-  const [found] = nodes;
-  const lines = unusable({ ...evidence, simulated: { ...simulated, nodes } });
-  if (lines.length > 0 || !found) return lines;
-  if (!found.online) return [`${name} is offline`];
-  return [`${name} is in standby: "${unstandby(evidence, name)}" ends it`];
+  const [node] = nodes;
+  const diagnostics = unusable({
+    ...evidence,
+    simulated: { ...simulated, nodes },
+  });
+  if (diagnostics.length > 0 || !node) return diagnostics;
+  if (!node.online)
+    return [{ code: "node-offline", ...subjectIs(name, "offline") }];
+  return [
+    {
+      code: "node-standby",
+      ...subjectIs(name, "in standby"),
+      remedy: commandRemedy(unstandby(evidence, name)),
+    },
+  ];
 }
 
-function whyAvoided(
+/** Diagnoses why a resource that runs on `activeNodes` does not run on `node`, which is usable. */
+function diagnoseAvoidedNode(
   evidence: Evidence,
   id: string,
-  here: readonly string[],
+  activeNodes: readonly string[],
   node: string,
-): string[] {
+): Diagnostic[] {
   const primitives = primitivesIn(evidence.placement, id);
   const causes = (primitives.length > 0 ? primitives : [id])
-    .flatMap((one) => nodeCauses(evidence, one))
+    .flatMap((primitive) => nodeCauses(evidence, primitive))
     .filter(({ nodes }) => nodes.includes(node));
-  const lines = [...new Set(causes.map(({ text }) => text(node)))];
-  if (lines.length > 0) return lines;
-  // A member goes where its group does.
+  if (causes.length > 0)
+    return uniqueDiagnostics(causes.map(({ diagnose }) => diagnose([node])));
+  // A group member is placed with its group.
   const { parent = "" } = evidence.placement.objects.get(id) ?? {};
   if (evidence.placement.objects.get(parent)?.kind === "group")
-    return whyAvoided(evidence, parent, here, node);
+    return diagnoseAvoidedNode(evidence, parent, activeNodes, node);
   const { scores } = evidence.simulated;
-  // Those of a group's later members only say where the first one is.
+  // For a group, use the first member: the scores of later members only reflect where the first one runs.
   const score = (scores.get(id) ?? scores.get(primitives[0] ?? ""))?.get(node);
   if (score !== undefined && score <= -infinity)
     return [
-      `${id} is kept from ${node} for a reason that is not known here: ` +
-        `"crm_simulate --live-check --show-scores" on a node shows more`,
+      {
+        code: "unknown-reason",
+        nodes: [node],
+        ...subjectIs(
+          id,
+          `kept from ${node} for a reason that is not known here`,
+        ),
+        remedy: commandRemedy(
+          "crm_simulate --live-check --show-scores",
+          "on a node shows more",
+        ),
+      },
     ];
   const [first = id] = primitives;
-  if (!chainOf(evidence.placement, first).some(isClone))
-    return [whyRather(evidence, id, here, node)];
-  const limits = limitedBy(evidence, first);
-  return limits.length > 0
-    ? limits
-    : [`${node} may run an instance of ${id}, and runs none now`];
+  const isCloned = chainOf(evidence.placement, first).some(isClone);
+  const limits = isCloned ? limitedBy(evidence, first) : [];
+  if (limits.length > 0) return limits;
+  const text = isCloned
+    ? `${node} may run an instance of ${id}, and runs none now`
+    : whyRather(evidence, id, activeNodes, node);
+  return [{ code: "node-allowed", subject: id, nodes: [node], text }];
 }
 
 /** Nothing forbids the other node: what speaks for this one. */

@@ -5,6 +5,7 @@ import { parseScore } from "../../model/score";
 import { colocationCauses, ticketCauses } from "./dependencies";
 import { listed, nodesOf, subjectsOf, type Evidence } from "./evidence";
 import { promotionBans } from "./location";
+import { commandRemedy, subjectIs, type Diagnostic } from "../diagnostic";
 
 /** Where its instances are that can be asked for something: what a lost node ran is still listed there. */
 function livingOn(evidence: Evidence, id: string, role?: string): string[] {
@@ -38,48 +39,65 @@ function promotionCandidates({ attributes }: NodeFacts): Set<string> {
   );
 }
 
-/** Sentences, each with the next step; but for what has to run first. */
-export function whyNotPromoted(evidence: Evidence, id: string): string[] {
-  const { placement, now } = evidence;
+/** Diagnoses why no instance of a clone is promoted. The caller adds the dependencies that are not running. */
+export function whyNotPromoted(evidence: Evidence, id: string): Diagnostic[] {
+  const { placement } = evidence;
   const nodes = livingOn(evidence, id).sort();
   const [primitive = id] = primitivesIn(placement, id);
-  const role = metaOf(placement, primitive, "target-role", now);
-  const limits = ["promoted-max", "master-max"].flatMap((name) => {
-    const found = metaOf(placement, id, name, now);
-    return found?.value === "0"
-      ? `${id} is promoted on no node (${name}=0): "${metaWayOut(found, name)}" ends it`
-      : [];
-  });
-  const bans = promotionBans(evidence, id, nodes);
-  const asks = placement.nodes.filter((node) =>
-    placement.memo(promotionCandidates, node).has(primitive),
-  );
   const subjects = subjectsOf(evidence, primitive);
-  const proposed = asks
+  // A promotion score counts only on an online node that runs an instance.
+  const candidates = placement.nodes
+    .filter((node) => placement.memo(promotionCandidates, node).has(primitive))
     .map(({ name }) => name)
     .filter((name) => nodes.includes(name));
-  const beside = colocationCauses(evidence, subjects, "promote");
-  const isApart = proposed.every((name) =>
-    beside.some((cause) => cause.nodes.includes(name)),
+  const colocations = colocationCauses(evidence, subjects, "promote");
+  const areAllExcluded = candidates.every((name) =>
+    colocations.some((cause) => cause.nodes.includes(name)),
   );
-  return [
-    ...(/^(unpromoted|slave)$/i.test(role?.value ?? "")
-      ? [
-          `${role!.holder} may not be promoted (target-role=${role!.value}): "${metaWayOut(role!, "target-role")}" ends it`,
-        ]
-      : []),
-    ...limits,
-    ...bans,
+  const diagnostics = [
+    ...diagnosePromotionSettings(evidence, id, primitive),
+    ...promotionBans(evidence, id, nodes),
     ...ticketCauses(evidence, subjects, "promote"),
-    ...(isApart ? beside : []).flatMap((cause) => {
-      const kept = proposed.filter((name) => cause.nodes.includes(name));
-      return kept.length > 0 ? [cause.text(listed(kept))] : [];
+    ...(areAllExcluded ? colocations : []).flatMap((cause) => {
+      const excluded = candidates.filter((name) => cause.nodes.includes(name));
+      return excluded.length > 0 ? [cause.diagnose(excluded)] : [];
     }),
-    // The score of a node that is away proposes nothing that runs.
-    ...(proposed.length === 0
-      ? [
-          `the agent of ${primitive} proposes none of ${listed(nodes)} (no promotion score above 0): see the cluster's log there`,
-        ]
-      : []),
   ];
+  if (candidates.length === 0)
+    diagnostics.push({
+      code: "no-promotion-score",
+      subject: primitive,
+      nodes,
+      text: `the agent of ${primitive} proposes none of ${listed(nodes)} (no promotion score above 0): see the cluster's log there`,
+    });
+  return diagnostics;
+}
+
+/** Diagnoses the meta attributes that forbid promotion: `target-role=Unpromoted` and `promoted-max=0`. */
+function diagnosePromotionSettings(
+  { placement, now }: Evidence,
+  clone: string,
+  primitive: string,
+): Diagnostic[] {
+  const diagnostics: Diagnostic[] = [];
+  const role = metaOf(placement, primitive, "target-role", now);
+  if (role && /^(unpromoted|slave)$/i.test(role.value))
+    diagnostics.push({
+      code: "promotion-disabled",
+      subject: role.holder,
+      details: [role.value],
+      text: `${role.holder} may not be promoted (target-role=${role.value})`,
+      remedy: commandRemedy(metaWayOut(role, "target-role")),
+    });
+  for (const name of ["promoted-max", "master-max"]) {
+    const limit = metaOf(placement, clone, name, now);
+    if (limit?.value === "0")
+      diagnostics.push({
+        code: "promotion-limit",
+        details: [name],
+        ...subjectIs(clone, `promoted on no node (${name}=0)`),
+        remedy: commandRemedy(metaWayOut(limit, name)),
+      });
+  }
+  return diagnostics;
 }

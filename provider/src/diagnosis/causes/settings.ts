@@ -2,104 +2,217 @@ import { isClone, metaHolder, metaOf, metaWayOut } from "../../model/inherited";
 import { chainOf, isFalse, isTrue } from "../../model/placement";
 import { stagedMark } from "../../model/staging";
 import { listed, pcsFor, usableNodes, type Evidence } from "./evidence";
+import {
+  commandRemedy,
+  inlineRemedy,
+  operatorRemedy,
+  subjectIs,
+  type Diagnostic,
+} from "../diagnostic";
 
 /** Who has it stopped: an operator, a default, a limit of its clone; or that it still waits for a change of ours. */
-export function stoppedBy(evidence: Evidence, id: string): string[] {
+export function stoppedBy(evidence: Evidence, id: string): Diagnostic[] {
   const { properties } = evidence.placement;
-  return [...disabledBy(evidence, id), ...limitedBy(evidence, id, 1)].concat(
-    isTrue(properties["stop-all-resources"]) ? [] : lockedBy(evidence, id),
+  return [
+    ...diagnoseTargetRole(evidence, id),
+    ...limitedBy(evidence, id, 1),
+  ].concat(
+    isTrue(properties["stop-all-resources"])
+      ? []
+      : diagnoseShutdownLock(evidence, id),
   );
 }
 
-function disabledBy({ placement, now }: Evidence, id: string): string[] {
+/** Diagnoses `target-role=Stopped`, whether it is set by the provider, by an operator, or by a default or rule. */
+function diagnoseTargetRole(
+  { placement, now }: Evidence,
+  id: string,
+): Diagnostic[] {
   const role = metaOf(placement, id, "target-role", now);
   if (role?.value.toLowerCase() !== "stopped") return [];
-  const starter = metaOf(placement, id, stagedMark, now);
-  if (role.by === "itself" && starter?.by === "itself") {
-    const wayOut = role.isBehind
+  const mark = metaOf(placement, id, stagedMark, now);
+  if (role.by === "itself" && mark?.by === "itself") {
+    const release = role.isBehind
       ? `cibadmin --delete-all --force --xpath "//meta_attributes[@id='${role.set}']/nvpair[@name='target-role' or @name='${stagedMark}']"`
       : `${pcsFor(placement, id)} meta ${id} target-role= ${stagedMark}=`;
     return [
-      `${id} is stopped until its own program starts it (${stagedMark}=${starter.value}): run "pulumi up" there, or "${wayOut}"`,
+      {
+        code: "held-stopped",
+        ...subjectIs(
+          id,
+          `stopped until its own program starts it (${stagedMark}=${mark.value})`,
+        ),
+        remedy: inlineRemedy(
+          ["pulumi up", release],
+          (up, manual) => `: run ${up} there, or ${manual}`,
+        ),
+      },
     ];
   }
-  const isByHand =
+  const isSetDirectly =
     (role.by === "itself" || role.by === "parent") && !role.isRuled;
-  const enabling = role.isBehind
-    ? metaWayOut(role, "target-role")
+  const unset = metaWayOut(role, "target-role");
+  const enable = role.isBehind
+    ? unset
     : `${pcsFor(placement, role.holder)} enable ${role.holder}`;
   return [
-    isByHand
-      ? `${role.holder} is disabled by an operator (target-role=${role.value}); left so. "${enabling}" ends it`
-      : `${id} is disabled by ${metaHolder(role)} (target-role=${role.value}); left so. ` +
-        `"${metaWayOut(role, "target-role")}" ends it`,
+    isSetDirectly
+      ? disabledDiagnostic(role.holder, role.value, enable)
+      : {
+          code: "disabled-indirectly",
+          ...subjectIs(
+            id,
+            `disabled by ${metaHolder(role)} (target-role=${role.value})`,
+          ),
+          remedy: operatorRemedy(unset),
+        },
   ];
 }
 
-/** The clone around it may not run, or not on every node. */
+/** Builds the diagnostic for a resource that an operator has disabled. */
+export function disabledDiagnostic(
+  id: string,
+  targetRole: string,
+  command: string,
+): Diagnostic {
+  return {
+    code: "disabled",
+    ...subjectIs(id, `disabled by an operator (target-role=${targetRole})`),
+    remedy: operatorRemedy(command),
+  };
+}
+
+/**
+ * Diagnoses the limits of an enclosing clone: a `clone-max` below `nodeCount`, or another instance limit of 0.
+ *
+ * @param nodeCount The number of nodes on which the resource is expected to run.
+ */
 export function limitedBy(
   evidence: Evidence,
   id: string,
-  nodes = usableNodes(evidence).length,
-): string[] {
+  nodeCount = usableNodes(evidence).length,
+): Diagnostic[] {
   const { placement, now } = evidence;
   return chainOf(placement, id)
     .filter(isClone)
     .flatMap((clone) =>
       ["clone-max", "clone-node-max", "promoted-max", "master-max"].flatMap(
-        (name) => {
-          const found = metaOf(placement, clone.id, name, now);
-          if (!found || !(Number(found.value) < nodes)) return [];
-          if (name !== "clone-max" && found.value !== "0") return [];
-          const what =
+        (name): Diagnostic | [] => {
+          const limit = metaOf(placement, clone.id, name, now);
+          if (!limit || !(Number(limit.value) < nodeCount)) return [];
+          if (name !== "clone-max" && limit.value !== "0") return [];
+          const setting = `(${name}=${limit.value})`;
+          const wording =
             name === "clone-max"
-              ? `runs on at most ${found.value} of the nodes`
+              ? {
+                  text: `${clone.id} runs on at most ${limit.value} of the nodes ${setting}`,
+                }
               : name === "clone-node-max"
-                ? "runs on no node"
-                : `is promoted on at most ${found.value} of the nodes`;
-          return `${clone.id} ${what} (${name}=${found.value}): "${metaWayOut(found, name)}" ends it`;
+                ? { text: `${clone.id} runs on no node ${setting}` }
+                : subjectIs(
+                    clone.id,
+                    `promoted on at most ${limit.value} of the nodes ${setting}`,
+                  );
+          return {
+            code: "clone-limit",
+            subject: clone.id,
+            details: [name],
+            ...wording,
+            remedy: commandRemedy(metaWayOut(limit, name)),
+          };
         },
       ),
     );
 }
 
-function lockedBy({ simulated }: Evidence, id: string): string[] {
+function diagnoseShutdownLock(
+  { simulated }: Evidence,
+  id: string,
+): Diagnostic[] {
   return (simulated.instances.get(id) ?? []).flatMap(({ lockedTo }) =>
     lockedTo === undefined
       ? []
-      : `${id} waits for ${lockedTo}, which was shut down while it ran there (shutdown-lock): start that node, or ` +
-        `"crm_resource --refresh --resource ${id} --node ${lockedTo}" lets it run elsewhere`,
+      : {
+          code: "shutdown-lock",
+          subject: id,
+          nodes: [lockedTo],
+          text: `${id} waits for ${lockedTo}, which was shut down while it ran there (shutdown-lock)`,
+          remedy: inlineRemedy(
+            [`crm_resource --refresh --resource ${id} --node ${lockedTo}`],
+            (refresh) =>
+              `: start that node, or ${refresh} lets it run elsewhere`,
+          ),
+        },
   );
 }
 
-/** Where it is active too often, Pacemaker may be told to leave it alone. Only a new look at the nodes ends that. */
+/** Diagnoses a resource that is active on several nodes with `multiple-active=block`. Only a new probe unblocks it. */
 export function blockedBy(
   { placement, simulated, now }: Evidence,
   id: string,
-): string[] {
-  const chain = chainOf(placement, id);
-  const nodes = (simulated.instances.get(id) ?? []).flatMap((one) => one.nodes);
-  const found = metaOf(placement, id, "multiple-active", now);
-  return !chain.some(isClone) && nodes.length > 1 && found?.value === "block"
-    ? [
-        `${id} is active on ${listed([...nodes].sort())}, and ${metaHolder(found)} says multiple-active=block: stop it by hand on all ` +
-          `but one, then "pcs resource refresh ${id}"`,
-      ]
+): Diagnostic[] {
+  const nodes = (simulated.instances.get(id) ?? [])
+    .flatMap((instance) => instance.nodes)
+    .sort();
+  const policy = metaOf(placement, id, "multiple-active", now);
+  const isCloned = chainOf(placement, id).some(isClone);
+  if (isCloned || nodes.length < 2 || policy?.value !== "block") return [];
+  return [
+    {
+      code: "multiple-active-blocked",
+      nodes,
+      ...subjectIs(
+        id,
+        `active on ${listed(nodes)}, and ${metaHolder(policy)} says multiple-active=block`,
+      ),
+      remedy: inlineRemedy(
+        [`pcs resource refresh ${id}`],
+        (refresh) => `: stop it by hand on all but one, then ${refresh}`,
+      ),
+    },
+  ];
+}
+
+/** Diagnoses a resource that is unmanaged according to the configuration. The cluster status is not consulted. */
+export function unmanaged(evidence: Evidence, id: string): Diagnostic[] {
+  const { placement, now } = evidence;
+  const source = unmanagedBy(evidence, id);
+  if (source) return [unmanagedDiagnostic([id], source.wayOut, source.holder)];
+  const isManaged = metaOf(placement, id, "is-managed", now);
+  return isManaged && isFalse(isManaged.value)
+    ? [unmanagedDiagnostic([id], `pcs resource manage ${id}`)]
     : [];
 }
 
-/** That Pacemaker leaves it alone, in the words in which it is said of what is asked about. */
-export function unmanaged(evidence: Evidence, id: string): string[] {
-  const { placement, now } = evidence;
-  const elsewhere = unmanagedBy(evidence, id);
-  if (elsewhere)
-    return [
-      `${id} is unmanaged by ${elsewhere.holder}: "${elsewhere.wayOut}" ends it`,
-    ];
-  const found = metaOf(placement, id, "is-managed", now);
-  return found && isFalse(found.value)
-    ? [`${id} is unmanaged: "pcs resource manage ${id}" ends it`]
-    : [];
+/**
+ * Builds the diagnostic for unmanaged resources.
+ *
+ * @param holder Describes where the setting comes from, if "pcs resource manage" cannot remove it.
+ */
+export function unmanagedDiagnostic(
+  ids: readonly string[],
+  command: string,
+  holder?: string,
+): Diagnostic {
+  return {
+    code: "unmanaged",
+    ...subjectIs(
+      ids.join(", "),
+      holder === undefined ? "unmanaged" : `unmanaged by ${holder}`,
+    ),
+    remedy: commandRemedy(command),
+  };
+}
+
+/** Builds the diagnostic for nodes that are in maintenance mode. */
+export function nodeMaintenanceDiagnostic(
+  nodes: readonly string[],
+): Diagnostic {
+  return {
+    code: "node-maintenance",
+    ...subjectIs(nodes.join(", "), "in maintenance"),
+    remedy: commandRemedy(`pcs node unmaintenance ${nodes.join(" ")}`),
+  };
 }
 
 /**
