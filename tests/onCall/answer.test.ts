@@ -143,7 +143,7 @@ for (const suite of suites)
         ),
       );
       const [{ causes }] = explainAsJson(bound, ["banned"]).answers as [
-        ReturnType<typeof answersTo>["answers"][0],
+        Answer<DiagnosticJson>,
       ];
       const bond = causes.find(({ why }) => why.includes("off-first"));
       assert.equal(

@@ -289,11 +289,12 @@ describe('a fencing device, of which "pcs resource" knows nothing', () => {
 
   test("is managed again by a command of its own", () => {
     const cib = parseCib(cibWith(ip + device(set("is-managed", "false"))));
-    assert.deepEqual(heldByOperator(status, cib, ["smtp_ip", "fence"]), {
-      why: "smtp_ip, fence is unmanaged",
-      wayOut:
-        "pcs resource manage smtp_ip && pcs stonith meta fence is-managed=",
-    });
+    const hold = heldByOperator(status, cib, ["smtp_ip", "fence"])!;
+    assert.equal(hold.why, "smtp_ip, fence is unmanaged");
+    assert.equal(
+      hold.wayOut,
+      "pcs resource manage smtp_ip && pcs stonith meta fence is-managed=",
+    );
     const kept = parseCib(cibWith(device(set("maintenance", "true"))));
     assert.equal(
       heldByOperator(status, kept, ["fence"])?.wayOut,

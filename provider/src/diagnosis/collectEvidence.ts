@@ -1,12 +1,13 @@
+/** Reads the evidence with which a failed wait explains why a resource is not running. */
 import { parsePlacement } from "../model/placement";
 import { parseSimulated } from "../model/simulatedStatus";
 import { onMember, read, type Cluster } from "../cluster/nodes/nodeSet";
 import type { Evidence } from "./causes/evidence";
 
 /**
- * Reads what tells why something does not run: the whole CIB, its status included, and what Pacemaker computes from it.
+ * Reads the complete CIB, including its status section, and the scheduler's scores.
  *
- * @returns undefined where that cannot be read: the error that it would explain must not give way to another one.
+ * @returns Undefined if they cannot be read, so that a second error does not hide the error that is being explained.
  */
 export async function lookForCauses(
   cluster: Cluster,

@@ -92,7 +92,9 @@ export interface Remedy {
   readonly isInline?: boolean;
   /** Whether the remedy removes a dependency between resources. `explain` does not offer it for a stopped resource. */
   readonly isLastResort?: boolean;
-  /** Whether the remedy undoes a deliberate placement rule. It is omitted if an unavailable node may run the resource. */
+  /**
+   * Whether the remedy undoes a deliberate placement rule. It is omitted if an unavailable node may run the resource.
+   */
   readonly overridesPlacement?: boolean;
 }
 

@@ -1,8 +1,9 @@
+/** Collects the diagnostics that explain why resources have not started or stopped. */
 import { isDisabled } from "../model/staging";
 import { isFencing, type Cib } from "../model/cib";
 import { indexByResource } from "../model/lookup";
-import { isTrue, parsePlacement } from "../model/placement";
-import { findProperty } from "../model/propertyNames";
+import { parsePlacement } from "../model/placement";
+import { diagnoseAbsentNodes, diagnoseCluster } from "./causes/clusterState";
 import type {
   ClusterStatus,
   FailureStatus,
@@ -10,9 +11,7 @@ import type {
 } from "../model/status";
 import {
   declaredAs,
-  isInPassingStandby,
   pcsFor,
-  unstandby,
   type Configured,
   type Evidence,
 } from "./causes/evidence";
@@ -28,7 +27,6 @@ import {
   commandRemedy,
   formatDiagnostics,
   inlineRemedy,
-  parenthesizedRemedy,
   subjectIs,
   uniqueDiagnostics,
   type Diagnostic,
@@ -50,7 +48,12 @@ export interface Findings {
   readonly failures: readonly Diagnostic[];
 }
 
-/** @param evidence what Pacemaker computed; where it could not be read, only what the status itself tells is said */
+/**
+ * Collects the diagnostics for resources that are not started.
+ *
+ * @param evidence The complete CIB and the scheduler's scores. Without it, the only reasons found are plain bans and
+ *   disabled resources.
+ */
 export function findingsOf(
   status: ClusterStatus,
   cib: Cib,
@@ -89,10 +92,11 @@ export function explainNotStarted(
   return formatDiagnostics(diagnoseNotStarted(...args));
 }
 
-/** How an operator keeps Pacemaker from starting and stopping resources, where one does. */
+/** An operator's setting that keeps Pacemaker from starting and stopping resources: maintenance mode or unmanaged. */
 export interface Held {
+  /** Describes the setting. */
   readonly why: string;
-  /** The command that ends it. */
+  /** The command that removes the setting. */
   readonly wayOut: string;
 }
 
@@ -132,14 +136,16 @@ function diagnoseMaintenance(
   return nodes.length > 0 ? nodeMaintenanceDiagnostic(nodes) : undefined;
 }
 
-/** A resource that is blocked after a failure is unmanaged too, but not by an operator's decision. */
+/**
+ * Returns the resources that an operator has made unmanaged. Resources that are blocked after a failure are omitted.
+ */
 export function unmanagedAmong(
   status: ClusterStatus,
   resources: readonly string[],
 ): ResourceStatus[] {
   return resources.flatMap((id) => {
-    const found = status.resources.get(id);
-    return found && !found.managed && !found.blocked ? [found] : [];
+    const resource = status.resources.get(id);
+    return resource && !resource.managed && !resource.blocked ? [resource] : [];
   });
 }
 
@@ -181,8 +187,8 @@ function diagnoseHold(
   // "pcs resource manage" only removes a plain is-managed=false from the resource or its parents.
   const [source] = ids.flatMap((id) => unmanagedBy(evidence, id) ?? []);
   return source
-    ? unmanagedDiagnostic(ids, source.wayOut, source.holder)
-    : unmanagedDiagnostic(ids, managing(evidence, ids));
+    ? unmanagedDiagnostic(ids, source.command, source.holder)
+    : unmanagedDiagnostic(ids, manageCommand(evidence, ids));
 }
 
 /** Returns the hold for nodes that are known to be in maintenance mode. */
@@ -190,8 +196,14 @@ export function nodesInMaintenance(nodes: readonly string[]): Held {
   return toHold(nodeMaintenanceDiagnostic(nodes));
 }
 
-/** Where one of them is a fencing device, "pcs resource manage" does nothing for all of them. */
-function managing({ placement }: Configured, ids: readonly string[]): string {
+/**
+ * Returns the command that makes the resources managed again. Fencing devices get their own command: if one is among
+ * its arguments, "pcs resource manage" changes nothing at all.
+ */
+function manageCommand(
+  { placement }: Configured,
+  ids: readonly string[],
+): string {
   const isDevice = (id: string): boolean =>
     pcsFor(placement, id) === "pcs stonith";
   const others = ids.filter((id) => !isDevice(id));
@@ -201,7 +213,7 @@ function managing({ placement }: Configured, ids: readonly string[]): string {
   ].join(" && ");
 }
 
-/** The command that enables what an operator has disabled. */
+/** Returns the command that enables a disabled resource or fencing device. */
 export function enabling(cib: Cib, id: string): string {
   const isDevice = isFencing(cib.primitives.get(id));
   return `pcs ${isDevice ? "stonith" : "resource"} enable ${id}`;
@@ -283,137 +295,9 @@ function diagnoseState(status: ClusterStatus, id: string): Diagnostic {
   };
 }
 
-/** What a partition without quorum does, by its policy, where that is not to stop all. */
-const withoutQuorum: Readonly<Record<string, string>> = {
-  freeze: "starts nothing that ran on the others",
-  demote: "runs nothing but instances that are not promoted",
-};
-
-/** Of two nodes, one that is alone lacks quorum only until it has seen the other one since its start (wait_for_all). */
-function awaitedNode({ quorate, nodes }: ClusterStatus): string | undefined {
-  const members = nodes.filter(({ isRemote }) => !isRemote);
-  const away = members.filter(({ online }) => !online);
-  return !quorate && members.length === 2 && away.length === 1
-    ? away[0]!.name
-    : undefined;
-}
-
-function readFencingSetup(cib: Cib): {
-  properties: Readonly<Record<string, string>>;
-  hasDevice: boolean;
-} {
-  return {
-    properties: parsePlacement(cib.text).properties,
-    hasDevice: [...cib.primitives.values()].some(isFencing),
-  };
-}
-
-/** Diagnoses the conditions that keep the whole cluster from running resources. */
-function diagnoseCluster(status: ClusterStatus, cib: Cib): Diagnostic[] {
-  const { properties, hasDevice } = cib.memo(readFencingSetup, cib);
-  const diagnostics: Diagnostic[] = [];
-  if (!status.quorate && status.quorumPolicy !== "ignore")
-    diagnostics.push(noQuorumDiagnostic(status));
-  if (status.fencing && !hasDevice && !isTrue(properties["have-watchdog"]))
-    diagnostics.push({
-      code: "no-fencing-device",
-      subject: "",
-      text: `${findProperty(properties, "stonith-enabled").name} is true and there is no fencing device, so Pacemaker starts nothing: define a fencing device`,
-      remedy: parenthesizedRemedy("pcs stonith create"),
-    });
-  if (status.stopAll)
-    diagnostics.push({
-      code: "stop-all-resources",
-      subject: "",
-      text: "stop-all-resources is set",
-      remedy: commandRemedy("pcs property unset stop-all-resources", ""),
-    });
-  return diagnostics;
-}
-
-function noQuorumDiagnostic(status: ClusterStatus): Diagnostic {
-  const policy = status.quorumPolicy ?? "stop";
-  const diagnostic: Diagnostic = {
-    code: "no-quorum",
-    subject: "",
-    text:
-      `the nodes that are left have no quorum, and without it the cluster ` +
-      `${withoutQuorum[policy] ?? "runs nothing"} (no-quorum-policy is ${policy})`,
-  };
-  const peer = awaitedNode(status);
-  if (peer === undefined) return diagnostic;
-  const remedy = inlineRemedy(
-    ["pcs quorum unblock"],
-    (unblock) =>
-      `. Two nodes that start wait for each other: start ${peer}; or, where it is surely off, ` +
-      `${unblock} on the other one goes on without it`,
-  );
-  return { ...diagnostic, remedy };
-}
-
-/** Lists the nodes that are offline or in standby, grouped by the command that brings them back. */
-function diagnoseAbsentNodes(
-  status: ClusterStatus,
-  evidence: Evidence | undefined,
-): Diagnostic[] {
-  const offline = status.nodes
-    .filter((node) => !node.online)
-    .map(({ name }) => name);
-  const allStandby = status.nodes.filter(
-    // Pacemaker also reports a node that has not joined yet as in standby.
-    (node) => node.online && node.standby && !node.pending,
-  );
-  const byOperator = allStandby
-    .filter((node) => !node.isStandbyOnFail)
-    .map(({ name }) => name);
-  const transient = byOperator.filter(
-    (name) => evidence !== undefined && isInPassingStandby(evidence, name),
-  );
-  const permanent = byOperator.filter((name) => !transient.includes(name));
-  const byFailure = allStandby
-    .filter((node) => node.isStandbyOnFail)
-    .map(({ name }) => name);
-  const listNodes = (
-    code: Diagnostic["code"],
-    label: string,
-    nodes: readonly string[],
-    command?: string,
-  ): Diagnostic[] => {
-    if (nodes.length === 0) return [];
-    const subject = nodes.join(", ");
-    const remedy =
-      command === undefined ? {} : { remedy: parenthesizedRemedy(command) };
-    return [{ code, subject, text: `${label}: ${subject}`, ...remedy }];
-  };
-  return [
-    ...listNodes("nodes-offline", "offline", offline),
-    ...listNodes(
-      "nodes-standby",
-      "in standby",
-      permanent,
-      `pcs node unstandby ${permanent.join(" ")}`,
-    ),
-    ...transient.flatMap((name) =>
-      listNodes(
-        "nodes-standby",
-        "in standby until its next start",
-        [name],
-        unstandby(evidence!, name),
-      ),
-    ),
-    // With evidence, `diagnoseUnusableNodes` reports these nodes.
-    ...(evidence
-      ? []
-      : listNodes(
-          "nodes-standby-on-fail",
-          "in standby after a failure (on-fail=standby)",
-          byFailure,
-          "pcs resource cleanup",
-        )),
-  ];
-}
-
-/** Diagnoses the plain -INFINITY location constraints on the resources and their groups. Used if there is no evidence. */
+/**
+ * Diagnoses the plain -INFINITY location constraints on the resources and their groups. Used if there is no evidence.
+ */
 function diagnosePlainBans(
   cib: Cib,
   resources: readonly string[],

@@ -1,3 +1,4 @@
+/** Reads the state of a cluster for the commands `explain`, `status` and `graph`. */
 import { PacemakerError, type ErrorKind } from "../common/errors";
 import { parseCib, type Cib } from "../model/cib";
 import { parseHistory, type PastOperation } from "../model/history";
@@ -16,42 +17,46 @@ import {
 } from "../cluster/nodes/nodeSet";
 import type { Evidence } from "./causes/evidence";
 
-/** How a cluster is at one moment, with all that tells why. */
+/** The state of a cluster at one moment, with everything that is needed to diagnose it. */
 export interface Situation {
-  /** The node that told it. */
+  /** The node from which the data was read. */
   readonly from: string;
   readonly cib: Cib;
   readonly status: ClusterStatus;
   readonly evidence: Evidence;
-  /** What the nodes remember, in the order in which it happened. */
+  /** The operation history from the CIB's status section, in chronological order. */
   readonly history: readonly PastOperation[];
 }
 
-/** What the error is called where no host has quorum, and another one lets nobody in. */
-const withoutQuorum: readonly ErrorKind[] = [
+/**
+ * The error kinds that can mean that no reachable node has quorum. If another host also rejects the login, the error
+ * has the kind of that rejection.
+ */
+const noQuorumErrorKinds: readonly ErrorKind[] = [
   ...(["quorum", "trust", "auth", "rights"] as const),
 ];
 
 /**
- * Looks at a cluster by three commands on one node, also where no node that answers has quorum.
+ * Reads the status, the CIB and the scheduler's scores from one node. If no reachable node has quorum, reads from the
+ * largest partition.
  *
- * @throws PacemakerError where no Pacemaker answers.
+ * @throws PacemakerError if Pacemaker answers on no node.
  */
 export async function lookAround(cluster: Cluster): Promise<Situation> {
   try {
-    return await onMember(cluster, async (member, seen) =>
-      situationOn(member, seen ?? (await readStatus(member))),
+    return await onMember(cluster, async (member, knownStatus) =>
+      inspectFromNode(member, knownStatus ?? (await readStatus(member))),
     );
   } catch (error) {
-    const isSeen = error instanceof PacemakerError && cluster.isReached;
-    if (!isSeen || !withoutQuorum.includes(error.kind)) throw error;
-    const [largest] = await partitions(cluster);
+    const wasReached = error instanceof PacemakerError && cluster.isReached;
+    if (!wasReached || !noQuorumErrorKinds.includes(error.kind)) throw error;
+    const [largest] = await readPartitions(cluster);
     if (!largest) throw error;
-    return situationOn(largest.member, largest.status);
+    return inspectFromNode(largest.member, largest.status);
   }
 }
 
-/** What `crm_simulate` says would come of a whole CIB, with the score of each node for each resource. */
+/** Runs `crm_simulate` on a complete CIB. Returns its XML output, with the score of each node for each resource. */
 export function simulateScores(member: Member, cib: string): Promise<string> {
   return read(
     member,
@@ -63,33 +68,35 @@ export function simulateScores(member: Member, cib: string): Promise<string> {
   );
 }
 
-async function situationOn(
+async function inspectFromNode(
   member: Member,
   status: ClusterStatus,
 ): Promise<Situation> {
-  const text = await read(member, ["/usr/sbin/cibadmin", "--query"]);
-  const simulation = await simulateScores(member, text);
-  return parse(member, "cibadmin or crm_simulate", text, () =>
-    situationFrom(member.node, status, text, simulation),
+  const cibXml = await read(member, ["/usr/sbin/cibadmin", "--query"]);
+  const simulation = await simulateScores(member, cibXml);
+  return parse(member, "cibadmin or crm_simulate", cibXml, () =>
+    situationFrom(member.node, status, cibXml, simulation),
   );
 }
 
 /**
- * @param text the whole CIB, its status included
- * @param simulation what `crm_simulate --run --show-scores --output-as=xml` prints of it
- * @throws Error where one of them is not that.
+ * Builds an inspection from the raw output of Pacemaker's tools.
+ *
+ * @param cibXml The complete CIB, including its status section.
+ * @param simulation The output of `crm_simulate --run --show-scores --output-as=xml` for that CIB.
+ * @throws Error if either text cannot be parsed.
  */
 export function situationFrom(
   from: string,
   status: ClusterStatus,
-  text: string,
+  cibXml: string,
   simulation: string,
   now = Date.now(),
 ): Situation {
   return {
-    ...{ from, status, cib: parseCib(text), history: parseHistory(text) },
+    ...{ from, status, cib: parseCib(cibXml), history: parseHistory(cibXml) },
     evidence: {
-      placement: parsePlacement(text),
+      placement: parsePlacement(cibXml),
       simulated: parseSimulated(simulation),
       now,
     },
@@ -101,20 +108,20 @@ interface Partition {
   readonly status: ClusterStatus;
 }
 
-/** What the nodes see that answer, the one that sees most of the others leading. */
-async function partitions(cluster: Cluster): Promise<Partition[]> {
-  const seen = await Promise.all(
-    reachEach(cluster).map(async (reaching) => {
-      const reach = await reaching;
-      if (!("member" in reach)) return [];
-      const { member } = reach;
+/** Returns each reachable node's view of the cluster. The view with the most online nodes comes first. */
+async function readPartitions(cluster: Cluster): Promise<Partition[]> {
+  const views = await Promise.all(
+    reachEach(cluster).map(async (attempt) => {
+      const outcome = await attempt;
+      if (!("member" in outcome)) return [];
+      const { member } = outcome;
       return readView(member).then(
         (status) => [{ member, status }],
         () => [],
       );
     }),
   );
-  const size = ({ status }: Partition): number =>
+  const onlineCount = ({ status }: Partition): number =>
     status.nodes.filter(({ online }) => online).length;
-  return seen.flat().sort((one, other) => size(other) - size(one));
+  return views.flat().sort((a, b) => onlineCount(b) - onlineCount(a));
 }

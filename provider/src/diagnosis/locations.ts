@@ -1,4 +1,4 @@
-/** Where something is active, as somebody on call means it. */
+/** Determines where a primitive really runs, and whether it is healthy. */
 import { hostsOf, listed } from "./causes/evidence";
 import type { Situation } from "./inspectCluster";
 import { isClone } from "../model/inherited";
@@ -6,7 +6,7 @@ import { chainOf } from "../model/placement";
 import { isUnderWay, type ResourceStatus } from "../model/status";
 import type { Diagnostic } from "./diagnostic";
 
-/** The nodes on which a primitive is active, without those that are offline. */
+/** Returns the online nodes on which a primitive is active. A bundle's container counts as its host node. */
 export function placesOf(
   { evidence, status }: Situation,
   id: string,
@@ -20,11 +20,11 @@ export function placesOf(
 
 /** Diagnoses a primitive that is active only on offline nodes. Pacemaker counts it as active until they are fenced. */
 export function lostWith(
-  situation: Situation,
+  inspection: Situation,
   id: string,
 ): Diagnostic | undefined {
-  const nodes = situation.status.resources.get(id)?.nodes ?? [];
-  if (nodes.length === 0 || placesOf(situation, id).length > 0)
+  const nodes = inspection.status.resources.get(id)?.nodes ?? [];
+  if (nodes.length === 0 || placesOf(inspection, id).length > 0)
     return undefined;
   return {
     code: "on-offline-node",
@@ -34,27 +34,30 @@ export function lostWith(
   };
 }
 
-/** Whether a primitive runs as it should. */
-export function isUp(situation: Situation, id: string): boolean {
-  const found = situation.status.resources.get(id);
+/** Whether a primitive is active on an online node, and is not failed, blocked or wrongly active on several nodes. */
+export function isUp(inspection: Situation, id: string): boolean {
+  const resource = inspection.status.resources.get(id);
   return (
-    found?.active === true &&
-    !found.failed &&
-    !found.blocked &&
-    lostWith(situation, id) === undefined &&
-    !isDoubled(situation, found)
+    resource?.active === true &&
+    !resource.failed &&
+    !resource.blocked &&
+    lostWith(inspection, id) === undefined &&
+    !isDoubled(inspection, resource)
   );
 }
 
-/** Whether it is active on several nodes, and is to be on one: an address, or data, would suffer. */
+/**
+ * Whether a primitive is active on several nodes although it must run on only one, which endangers its address or data.
+ * Clones, fencing devices and resources with an operation in progress do not count.
+ */
 export function isDoubled(
-  situation: Situation,
-  found: ResourceStatus,
+  inspection: Situation,
+  resource: ResourceStatus,
 ): boolean {
   return (
-    placesOf(situation, found.id).length > 1 &&
-    !isUnderWay(found) &&
-    !found.agent.startsWith("stonith:") &&
-    !chainOf(situation.evidence.placement, found.id).some(isClone)
+    placesOf(inspection, resource.id).length > 1 &&
+    !isUnderWay(resource) &&
+    !resource.agent.startsWith("stonith:") &&
+    !chainOf(inspection.evidence.placement, resource.id).some(isClone)
   );
 }

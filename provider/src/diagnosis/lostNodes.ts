@@ -1,4 +1,4 @@
-/** The node that was lost while something ran there: it records no stop. */
+/** Detects failovers from a lost node. Such a node records no stop operation, so the move has to be inferred. */
 import { whyIdle } from "./causes/otherNodes";
 import type { Situation } from "./inspectCluster";
 import type { PastOperation } from "../model/history";
@@ -7,37 +7,42 @@ import { firstOperationOn } from "./operationHistory";
 
 export interface Lost {
   readonly node: string;
-  /** When the first of it began to start elsewhere, in milliseconds since the epoch: of the loss itself, nobody notes the time. */
+  /** When the resource began to start on the new node, in epoch milliseconds. The time of the loss is not recorded. */
   readonly began: number;
   readonly cause: string;
 }
 
-/** How long after a failure was seen the stop that comes of it may begin, in milliseconds; and a start after what it waited for. */
+/**
+ * The longest delay between two events that are assumed to be related: a failure and the resulting stop, or a start and
+ * the operation that it waited for.
+ */
 export const reaction = 60_000;
 
 /**
- * Where it ran before it was started where it is now, if that node was lost.
+ * Returns the node on which a resource ran before its current node, if that node went offline or was fenced.
  *
- * @param own what is remembered of it
- * @param moved its starts and stops that were done, of these
- * @param here where it is now
+ * @param operations The operation history of the resource.
+ * @param startsAndStops The successful starts and stops among these operations.
+ * @param currentNode The node on which the resource runs now.
  */
 export function lostBefore(
-  situation: Situation,
-  own: readonly PastOperation[],
-  moved: readonly PastOperation[],
-  here: string,
+  inspection: Situation,
+  operations: readonly PastOperation[],
+  startsAndStops: readonly PastOperation[],
+  currentNode: string,
 ): Lost | undefined {
-  const { evidence, status } = situation;
-  const arrival = moved.find(
-    ({ node, task }) => node === here && task === "start",
+  const { evidence, status } = inspection;
+  const arrival = startsAndStops.find(
+    ({ node, task }) => node === currentNode && task === "start",
   );
   if (!arrival) return undefined;
   const { began } = arrival;
-  const last = moved.findLast(({ node }) => node !== here);
-  // A node that is offline, and was not fenced, is remembered as it was.
-  if (last?.task === "start") {
-    const { node, ended } = last;
+  const lastElsewhere = startsAndStops.findLast(
+    ({ node }) => node !== currentNode,
+  );
+  // The history of an offline node that was not fenced is kept, and still ends with the start.
+  if (lastElsewhere?.task === "start") {
+    const { node, ended } = lastElsewhere;
     const isOffline = evidence.simulated.nodes.some(
       ({ name, online }) => name === node && !online,
     );
@@ -46,26 +51,32 @@ export function lostBefore(
       ? { node, began, cause: formatSummary(diagnostic) }
       : undefined;
   }
-  // With a fencing, all that the node remembers is forgotten: only the times tell.
+  // Fencing erases the history of the node, so only the timing links a fencing to this start.
   const isJustBefore = (time: number): boolean =>
     time <= began + 1000 && time >= began - reaction;
-  const hasFailedHere = own.some(
-    (one) =>
-      one.isFailure &&
-      one.task === "monitor" &&
-      one.node === here &&
-      isJustBefore(one.began),
+  const hasFailedHere = operations.some(
+    (operation) =>
+      operation.isFailure &&
+      operation.task === "monitor" &&
+      operation.node === currentNode &&
+      isJustBefore(operation.began),
   );
-  if (hasFailedHere || (last && last.ended >= began - reaction))
+  if (
+    hasFailedHere ||
+    (lastElsewhere && lastElsewhere.ended >= began - reaction)
+  )
     return undefined;
-  // Right after the start of the whole cluster, nobody knows where it ran.
-  const wasUp = firstOperationOn(situation, here) < began - reaction;
-  if (!wasUp) return undefined;
+  // Right after the whole cluster has started, the previous location of the resource is unknown.
+  const wasClusterUp =
+    firstOperationOn(inspection, currentNode) < began - reaction;
+  if (!wasClusterUp) return undefined;
   const fenced = (status.fencings ?? [])
-    .filter((one) => one.node !== here && isJustBefore(one.at))
-    .map((one) => one.node);
+    .filter(
+      (fencing) => fencing.node !== currentNode && isJustBefore(fencing.at),
+    )
+    .map((fencing) => fencing.node);
   const [node, ...others] = new Set(fenced);
-  // Of several, nobody knows on which it ran.
+  // If several nodes were fenced, it is unknown which of them ran the resource.
   return node === undefined || others.length > 0
     ? undefined
     : { node, began, cause: `${node} was fenced` };

@@ -1,11 +1,11 @@
-/** What is not installed on a node: the first look there says so, and Pacemaker lists no failure for it. */
+/** Detects software that is missing on a node. The probe reports it, but crm_mon lists no failure for it. */
 import { listed, pcsFor } from "./causes/evidence";
 import type { Situation } from "./inspectCluster";
 import { pastOperationsOf } from "./operationHistory";
 import { commandRemedy, type Diagnostic } from "./diagnostic";
 
-/** The exit code of an agent that lacks what it is to run. */
-const notInstalled = 5;
+/** OCF_ERR_INSTALLED: the agent, or the software that it manages, is not installed. */
+const notInstalledExitCode = 5;
 
 /**
  * Diagnoses the nodes on which the last operation of the resource was a probe that returned "not installed".
@@ -13,17 +13,17 @@ const notInstalled = 5;
  * @param nodes The nodes to consider. Defaults to all.
  */
 export function missingOn(
-  situation: Situation,
+  inspection: Situation,
   id: string,
   nodes?: readonly string[],
 ): Diagnostic | undefined {
-  const operations = pastOperationsOf(situation, [id]);
+  const operations = pastOperationsOf(inspection, [id]);
   const affected = operations
     .filter(
       ({ node, task, interval, exitCode }, index) =>
         task === "monitor" &&
         interval === 0 &&
-        exitCode === notInstalled &&
+        exitCode === notInstalledExitCode &&
         (nodes?.includes(node) ?? true) &&
         // A later operation on the node means that the software may have been installed since.
         operations.findLastIndex((operation) => operation.node === node) ===
@@ -40,7 +40,7 @@ export function missingOn(
       `${id} lacks something on ${listed(affected)} that it needs (not installed, exit code 5); once that is ` +
       `there, Pacemaker has to look again`,
     remedy: commandRemedy(
-      `${pcsFor(situation.evidence.placement, id)} refresh ${id}`,
+      `${pcsFor(inspection.evidence.placement, id)} refresh ${id}`,
       "",
     ),
   };

@@ -1,3 +1,4 @@
+/** Checks whether any node could run a service that is not in the cluster yet. */
 import { parseCib, type Cib } from "../model/cib";
 import { metaOf } from "../model/inherited";
 import { isFalse, isTrue, parsePlacement } from "../model/placement";
@@ -12,31 +13,31 @@ import { diagnoseNotStarted } from "./explain";
 import type { Evidence } from "./causes/evidence";
 
 /**
- * Asks Pacemaker whether it would start a service if it were declared now. The cluster is not touched.
+ * Simulates adding a service to a copy of the CIB, to see whether Pacemaker would start it. The cluster is not changed.
  *
- * @returns why it would not, one sentence a line; empty where it would
+ * @returns The reasons why the service would not start, one for each line. Empty if it would start.
  */
 export async function whyNowhere(
   { member, status, cib }: Observation,
   service: SupposedService,
 ): Promise<string[]> {
   const { id } = service;
-  const live = await read(member, ["/usr/sbin/cibadmin", "--query"]);
-  const text = supposeService(live, service);
-  const printed = await read(
+  const liveCib = await read(member, ["/usr/sbin/cibadmin", "--query"]);
+  const hypotheticalCib = supposeService(liveCib, service);
+  const simulation = await read(
     member,
     [
       ...["/usr/sbin/crm_simulate", "--xml-pipe", "--run"],
       ...["--show-scores", "--output-as=xml"],
     ],
-    { stdin: text },
+    { stdin: hypotheticalCib },
   );
   const evidence = {
-    placement: parsePlacement(text),
-    simulated: parseSimulated(printed),
+    placement: parsePlacement(hypotheticalCib),
+    simulated: parseSimulated(simulation),
     now: Date.now(),
   };
-  const actions = parseSimulation(printed).filter(
+  const actions = parseSimulation(simulation).filter(
     ({ resource, blocked }) => resource === id && !blocked,
   );
   const instances = evidence.simulated.instances.get(id) ?? [];
@@ -44,14 +45,21 @@ export async function whyNowhere(
     ? actions.some(({ action }) => action !== "stop")
     : instances.some(({ nodes }) => nodes.length > 0);
   if (runs) return [];
-  const causes = diagnoseNotStarted(status, parseCib(text), [id], evidence)
+  const causes = diagnoseNotStarted(
+    status,
+    parseCib(hypotheticalCib),
+    [id],
+    evidence,
+  )
     .filter(({ code }) => code !== "stopped" && code !== "resource-state")
     .map((cause) => formatDiagnostic(withPatternRemedy(cause, cib)));
-  const why = [...unmanaged(evidence, id), ...causes];
-  return why.length > 0 ? why : [`crm_simulate says no more than that`];
+  const reasons = [...explainUnmanaged(evidence, id), ...causes];
+  return reasons.length > 0 ? reasons : [`crm_simulate says no more than that`];
 }
 
-/** Rewrites the opt-in remedy for a resource that does not exist yet: a constraint can only refer to it by a pattern. */
+/**
+ * Rewrites the opt-in remedy for a resource that does not exist yet: a constraint can only refer to it by a pattern.
+ */
 function withPatternRemedy(diagnostic: Diagnostic, { ids }: Cib): Diagnostic {
   const { code, subject, remedy } = diagnostic;
   return code === "opt-in-cluster" && remedy && !ids.has(subject)
@@ -59,16 +67,16 @@ function withPatternRemedy(diagnostic: Diagnostic, { ids }: Cib): Diagnostic {
     : diagnostic;
 }
 
-/** What is not in the cluster yet has no status of its own that says so. */
-function unmanaged({ placement, now }: Evidence, id: string): string[] {
-  for (const [name, keeps] of [
+/** Explains why the service would be unmanaged. It has no status yet, so the inherited meta attributes are read. */
+function explainUnmanaged({ placement, now }: Evidence, id: string): string[] {
+  for (const [name, makesUnmanaged] of [
     ["is-managed", isFalse],
     ["maintenance", isTrue],
   ] as const) {
-    const found = metaOf(placement, id, name, now);
-    if (found && keeps(found.value))
+    const setting = metaOf(placement, id, name, now);
+    if (setting && makesUnmanaged(setting.value))
       return [
-        `${found.holder} says ${name}=${found.value}, so Pacemaker neither starts nor stops it`,
+        `${setting.holder} says ${name}=${setting.value}, so Pacemaker neither starts nor stops it`,
       ];
   }
   return [];

@@ -1,10 +1,10 @@
-/** The past operations and failures of single resources, without a scan of those of the whole cluster. */
+/** Looks up the past operations and failures of a resource through indexes, without scanning the whole history. */
 import type { Situation } from "./inspectCluster";
 import type { PastOperation } from "../model/history";
 import { indexByResource } from "../model/lookup";
 import type { FailureStatus } from "../model/status";
 
-/** In the order in which they ended. */
+/** Returns the recorded operations of the resources, in the order in which they ended. */
 export function pastOperationsOf(
   { cib, history }: Situation,
   resources: readonly string[],
@@ -12,7 +12,7 @@ export function pastOperationsOf(
   return cib.memo(indexByResource<PastOperation>, history)(resources);
 }
 
-/** In the order in which crm_mon lists them. */
+/** Returns the failed operations of the resources, in the order in which crm_mon lists them. */
 export function listedFailuresOf(
   { cib, status }: Situation,
   resources: readonly string[],
@@ -20,17 +20,21 @@ export function listedFailuresOf(
   return cib.memo(indexByResource<FailureStatus>, status.failures)(resources);
 }
 
-/** When the oldest operation that the node remembers ended, in milliseconds since the epoch; Infinity if there is none. */
+/**
+ * Returns when the oldest recorded operation on the node ended, in epoch milliseconds, or Infinity if there is none.
+ */
 export function firstOperationOn(
   { cib, history }: Situation,
   node: string,
 ): number {
-  return cib.memo(firstOperations, history).get(node) ?? Infinity;
+  return cib.memo(indexOldestOperationTimes, history).get(node) ?? Infinity;
 }
 
-function firstOperations(history: Situation["history"]): Map<string, number> {
-  const first = new Map<string, number>();
+function indexOldestOperationTimes(
+  history: Situation["history"],
+): Map<string, number> {
+  const oldest = new Map<string, number>();
   for (const { node, ended } of history)
-    first.set(node, Math.min(ended, first.get(node) ?? Infinity));
-  return first;
+    oldest.set(node, Math.min(ended, oldest.get(node) ?? Infinity));
+  return oldest;
 }

@@ -1,10 +1,5 @@
 /** Ranks the findings about a resource that is not running, and separates causes from mere observations. */
-import {
-  failureDiagnostic,
-  failuresOf,
-  findingsOf,
-  type Findings,
-} from "./explain";
+import { failureDiagnostic, failuresOf, type Findings } from "./explain";
 import {
   listed,
   madeFor,
@@ -39,10 +34,11 @@ export interface RankedCauses {
  * Ranks the findings about primitives that are not running correctly.
  *
  * @param findings The result of `collectFindings` for these primitives.
- * @param isRequested Whether the user named the resource. If so, unavailable nodes are listed even if they are no cause.
+ * @param isRequested Whether the user named the resource. If so, unavailable nodes are listed even if they are not a
+ *   cause.
  */
 export function rankCauses(
-  situation: Situation,
+  inspection: Situation,
   primitives: readonly string[],
   findings: Findings,
   isRequested: boolean,
@@ -57,17 +53,17 @@ export function rankCauses(
     failures,
     unclean,
     idle,
-  } = classifyFindings(situation, primitives, findings);
+  } = classifyFindings(inspection, primitives, findings);
   // The headline already says that the resource is stopped.
   const notableStates = states.filter(({ code }) => code !== "stopped");
   // Fencing another node does not fix a failure on a usable node.
   const hasFailedOnUsableNode =
     specific.length === 0 &&
-    primitives.some((id) => isFailedOnUsableNode(situation, id));
+    primitives.some((id) => isFailedOnUsableNode(inspection, id));
   // If no node can run anything, earlier failures are not the cause.
   const hasNoNode =
-    usableNodes(situation.evidence).length === 0 &&
-    primitives.every((id) => placesOf(situation, id).length === 0);
+    usableNodes(inspection.evidence).length === 0 &&
+    primitives.every((id) => placesOf(inspection, id).length === 0);
   // If failures keep the resource from starting, the failed operations say more than the fail count.
   const areFailuresCause =
     hasFailedOnUsableNode ||
@@ -91,7 +87,7 @@ export function rankCauses(
     ...(hasRemedy ? [...specific, ...nodes] : [...nodes, ...specific]),
     ...(hasFailedOnUsableNode ||
     (!hasNoNode && specific.length + nodes.length === 0)
-      ? suggestCleanup(situation, primitives)
+      ? suggestCleanup(inspection, primitives)
       : []),
   ];
   const otherFailures = areFailuresCause ? [] : failures;
@@ -111,11 +107,11 @@ export function rankCauses(
   };
 }
 
-function isFailedOnUsableNode(situation: Situation, id: string): boolean {
-  const usable = usableNodes(situation.evidence);
+function isFailedOnUsableNode(inspection: Situation, id: string): boolean {
+  const usable = usableNodes(inspection.evidence);
   return (
-    situation.status.resources.get(id)?.failed === true &&
-    placesOf(situation, id).some((node) => usable.includes(node))
+    inspection.status.resources.get(id)?.failed === true &&
+    placesOf(inspection, id).some((node) => usable.includes(node))
   );
 }
 
@@ -126,18 +122,18 @@ function isFailedOnUsableNode(situation: Situation, id: string): boolean {
  * @param findings The result of `collectFindings` for these primitives.
  */
 export function rankPromotionCauses(
-  situation: Situation,
+  inspection: Situation,
   clone: string,
   primitives: readonly string[],
   findings: Findings,
 ): RankedCauses {
-  const { cib, evidence } = situation;
+  const { cib, evidence } = inspection;
   const { holds, cluster, unclean } = classifyFindings(
-    situation,
+    inspection,
     primitives,
     findings,
   );
-  const failures = listedFailuresOf(situation, primitives).filter(
+  const failures = listedFailuresOf(inspection, primitives).filter(
     ({ task }) => task === "promote",
   );
   const causes = [
@@ -146,7 +142,7 @@ export function rankPromotionCauses(
     ...unclean,
     ...failures.map((failure) => failureDiagnostic(failure, cib)),
     ...reasonsNotPromoted(evidence, clone),
-    ...(failures.length > 0 ? suggestCleanup(situation, primitives) : []),
+    ...(failures.length > 0 ? suggestCleanup(inspection, primitives) : []),
   ];
   return { causes: causes.map(withoutLastResort), observations: [] };
 }
@@ -158,12 +154,12 @@ function withoutLastResort(cause: Diagnostic): Diagnostic {
 
 /** Suggests a cleanup for each primitive with failures, and for each bundle whose implicit resources have failures. */
 function suggestCleanup(
-  situation: Situation,
+  inspection: Situation,
   primitives: readonly string[],
 ): Diagnostic[] {
-  const { evidence } = situation;
+  const { evidence } = inspection;
   const hasFailed = (id: string): boolean =>
-    listedFailuresOf(situation, [id]).length > 0;
+    listedFailuresOf(inspection, [id]).length > 0;
   const bundles = primitives.flatMap((id) =>
     implicitSiblingsOf(evidence, id).some(hasFailed)
       ? bundleOf(evidence, id)!
@@ -206,21 +202,25 @@ interface ClassifiedFindings extends Omit<Findings, "reasons"> {
   readonly idle: readonly Diagnostic[];
 }
 
-/** Splits `reasons` into node and resource findings, and adds findings about bundles, offline nodes and missing software. */
+/**
+ * Splits `reasons` into node and resource findings, and adds findings about bundles, offline nodes and missing
+ * software.
+ */
 function classifyFindings(
-  situation: Situation,
+  inspection: Situation,
   primitives: readonly string[],
   { reasons, ...findings }: Findings,
 ): ClassifiedFindings {
-  const { status, cib, evidence } = situation;
+  const { status, cib, evidence } = inspection;
   const nodeKeys = new Set(unusable(evidence).map(diagnosticKey));
   const isAboutNode = (reason: Diagnostic): boolean =>
     nodeKeys.has(diagnosticKey(reason));
   const nodes = reasons.filter(isAboutNode);
   const notInstalled = primitives
     .filter((id) => !status.resources.get(id)?.active)
-    .flatMap((id) => diagnoseMissingSoftware(situation, id));
-  // Missing software replaces an unknown reason. In a bundle it is dropped too: the primitive has scores only for containers.
+    .flatMap((id) => diagnoseMissingSoftware(inspection, id));
+  // Missing software replaces an unknown reason. For a primitive in a bundle, an unknown reason is meaningless and is
+  // always dropped, because the primitive has scores only for containers.
   const replacesUnknown =
     notInstalled.length > 0 ||
     primitives.some((id) => bundleOf(evidence, id) !== undefined);
@@ -237,12 +237,12 @@ function classifyFindings(
   return {
     ...findings,
     states: findings.states.map(
-      (state) => lostWith(situation, state.subject) ?? state,
+      (state) => lostWith(inspection, state.subject) ?? state,
     ),
     // Several monitors of one resource may have failed in the same way.
     failures: uniqueDiagnostics([...bundleFailures, ...findings.failures]),
     multipleActive: primitives.flatMap((id) =>
-      diagnoseMultipleActive(situation, id),
+      diagnoseMultipleActive(inspection, id),
     ),
     specific:
       specific.length + findings.failures.length === 0
@@ -255,28 +255,28 @@ function classifyFindings(
 
 /** Diagnoses missing software. The remedy is omitted if an unavailable node has the software: that node is the fix. */
 function diagnoseMissingSoftware(
-  situation: Situation,
+  inspection: Situation,
   id: string,
 ): Diagnostic[] {
-  const { evidence } = situation;
-  const diagnostic = missingOn(situation, id);
+  const { evidence } = inspection;
+  const diagnostic = missingOn(inspection, id);
   if (!diagnostic) return [];
   const usable = usableNodes(evidence);
   const hasUnavailableCandidate = evidence.simulated.nodes.some(
-    ({ name }) => !usable.includes(name) && !missingOn(situation, id, [name]),
+    ({ name }) => !usable.includes(name) && !missingOn(inspection, id, [name]),
   );
   return [hasUnavailableCandidate ? withoutRemedy(diagnostic) : diagnostic];
 }
 
 /** Diagnoses a primitive that is active on several nodes, unless `multiple-active=block` already explains it. */
 function diagnoseMultipleActive(
-  situation: Situation,
+  inspection: Situation,
   id: string,
 ): Diagnostic[] {
-  const resource = situation.status.resources.get(id);
-  if (!resource || !isDoubled(situation, resource)) return [];
-  if (blockedBy(situation.evidence, id).length > 0) return [];
-  const nodes = placesOf(situation, id);
+  const resource = inspection.status.resources.get(id);
+  if (!resource || !isDoubled(inspection, resource)) return [];
+  if (blockedBy(inspection.evidence, id).length > 0) return [];
+  const nodes = placesOf(inspection, id);
   return [
     {
       code: "multiple-active",

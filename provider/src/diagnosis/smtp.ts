@@ -1,4 +1,4 @@
-/** What to say about a Postfix stack beyond Pacemaker's view: its greeting, and the verdicts of its health check. */
+/** Diagnoses what Pacemaker's status does not show about Postfix: its SMTP greeting and its health check results. */
 import type { SmtpProbe } from "../postfix/remote/greetings";
 import { listed } from "./causes/evidence";
 import { healthBanDiagnostic } from "./causes/location";
@@ -8,23 +8,25 @@ import { isClone } from "../model/inherited";
 import { chainOf } from "../model/placement";
 import { commandRemedy, type Diagnostic } from "./diagnostic";
 
-/** What a health check has last published on a node. */
+/** The latest result that a health check has published on a node, as a node attribute. */
 export interface HealthVerdict {
-  /** The ids of the check and of the service that it checks. */
+  /** The ID of the health check resource. */
   readonly check: string;
+  /** The ID of the checked service. */
   readonly service: string;
   readonly node: string;
-  /** A `CheckResult`, unless somebody else has set the attribute. */
+  /** A `HealthCheckResult`, unless something else has set the node attribute. */
   readonly result: string;
 }
 
+/** Returns the latest result of each health check on each online node. */
 export function healthVerdictsIn({
   cib,
   evidence,
 }: Situation): HealthVerdict[] {
   const online = new Set(
     evidence.simulated.nodes
-      .filter((one) => one.online)
+      .filter((node) => node.online)
       .map(({ name }) => name),
   );
   return [...cib.primitives.values()]
@@ -39,20 +41,23 @@ export function healthVerdictsIn({
     );
 }
 
-/** One remark for each check and each verdict other than "passed". A ban has one for each node, with its command. */
+/**
+ * Returns the remarks about health checks: one for each ban, with the command that lifts it, and one for each check
+ * that is "failing" or has "failed", listing the nodes.
+ */
 export function healthRemarks(
-  situation: Situation,
+  inspection: Situation,
   verdicts: readonly HealthVerdict[],
 ): Diagnostic[] {
   return verdicts.flatMap(({ check, service, node, result }): Diagnostic[] => {
     if (result === "banned") {
       const { address = service } =
-        situation.cib.primitives.get(check)!.options;
+        inspection.cib.primitives.get(check)!.options;
       return [healthBanDiagnostic(address, check, node)];
     }
     const nodes = verdicts
-      .filter((one) => one.check === check && one.result === result)
-      .map((one) => one.node);
+      .filter((verdict) => verdict.check === check && verdict.result === result)
+      .map((verdict) => verdict.node);
     if (node !== nodes[0]) return [];
     const consequence =
       result === "failing"
@@ -73,26 +78,26 @@ export function healthRemarks(
   });
 }
 
-/** Why Postfix counts as not running, with what to do; undefined where the probe shows no fault. */
+/** Diagnoses a Postfix that does not answer the SMTP probe. Returns undefined if the probe shows no fault. */
 export function smtpFault(
-  situation: Situation,
+  inspection: Situation,
   probe: SmtpProbe,
 ): Diagnostic | undefined {
-  const symptom = symptomOf(probe);
+  const symptom = describeSymptom(probe);
   if (symptom === undefined) return undefined;
   const { service, node, from } = probe;
-  const { cib, evidence } = situation;
+  const { cib, evidence } = inspection;
   const clone = chainOf(evidence.placement, service).find(isClone);
   const viewpoint = from === node ? "" : ` (seen from ${from})`;
-  const unnoticed = healthCheckOf(cib, service)
+  const healthCheckHint = healthCheckOf(cib, service)
     ? ""
     : `. Pacemaker notices this only with the input healthCheck`;
   return {
     code: "smtp-fault",
     ...identifyProbe(probe),
     text:
-      `Postfix does not answer at ${endpointOf(probe)}${viewpoint}: ${symptom}. ` +
-      `Read its log on ${node} (journalctl -e SYSLOG_FACILITY=2), and restart it${unnoticed}`,
+      `Postfix does not answer at ${formatEndpoint(probe)}${viewpoint}: ${symptom}. ` +
+      `Read its log on ${node} (journalctl -e SYSLOG_FACILITY=2), and restart it${healthCheckHint}`,
     remedy: commandRemedy(
       `pcs resource restart ${clone ? `${clone.id} ${node}` : service}`,
       "",
@@ -107,11 +112,12 @@ function identifyProbe(
   return {
     subject: probe.service,
     nodes: [probe.node],
-    details: [endpointOf(probe), probe.outcome],
+    details: [formatEndpoint(probe), probe.outcome],
   };
 }
 
-function symptomOf(probe: SmtpProbe): string | undefined {
+/** Describes the fault that the probe shows. Returns undefined if its outcome is not a fault. */
+function describeSymptom(probe: SmtpProbe): string | undefined {
   switch (probe.outcome) {
     case "suspended":
       return "a signal has stopped its master process";
@@ -128,19 +134,19 @@ function symptomOf(probe: SmtpProbe): string | undefined {
 
 /** Returns a remark if the probe's outcome is notable but not a fault, for example if Postfix is busy. */
 export function smtpRemarks(probe: SmtpProbe): Diagnostic[] {
-  const text = remarkOn(probe);
+  const text = describeNotableOutcome(probe);
   return text === undefined
     ? []
     : [{ code: "smtp-remark", ...identifyProbe(probe), text }];
 }
 
-function remarkOn(probe: SmtpProbe): string | undefined {
+function describeNotableOutcome(probe: SmtpProbe): string | undefined {
   const { service, address, node, from } = probe;
   switch (probe.outcome) {
     case "busy":
-      return `${service} is busy on ${node}: all ${probe.limit} smtpd processes of ${endpointOf(probe)} have a session, and new clients wait`;
+      return `${service} is busy on ${node}: all ${probe.limit} smtpd processes of ${formatEndpoint(probe)} have a session, and new clients wait`;
     case "declined":
-      return `${service} greets at ${endpointOf(probe)} with "${probe.reply}"`;
+      return `${service} greets at ${formatEndpoint(probe)} with "${probe.reply}"`;
     case "not configured":
       return `${service} takes no mail at ${address}: Postfix's configuration on ${from} has no SMTP service there`;
     case "unknown":
@@ -150,7 +156,8 @@ function remarkOn(probe: SmtpProbe): string | undefined {
   }
 }
 
-function endpointOf(probe: SmtpProbe): string {
+/** Formats the probed address and port, with an IPv6 address in brackets. */
+function formatEndpoint(probe: SmtpProbe): string {
   const { address } = probe;
   if (!("port" in probe)) return address;
   return `${address.includes(":") ? `[${address}]` : address}:${probe.port}`;

@@ -1,4 +1,4 @@
-/** Why is it not running? What a look at the cluster tells of each resource, as data. */
+/** Builds the result of `explain`: the state of each resource and the causes, as data. */
 import { failureDiagnostic, findingsOf } from "../../diagnosis/explain";
 import type { SmtpProbe } from "../../postfix/remote/greetings";
 import { failureCauses } from "../../diagnosis/causes/capacity";
@@ -42,25 +42,27 @@ import {
 } from "../../diagnosis/smtp";
 import { atTime } from "../format/time";
 
-/** Why a resource runs, or does not. */
+/** The state of one resource, and the causes of that state. */
 export interface Answer<Cause = Diagnostic> {
   readonly id: string;
   /** "primitive", "group", "clone", ... */
   readonly kind: string;
-  /** "runs" where it does what it is there for: a group as a whole, a promotable clone with an instance that is promoted. */
+  /** "runs" means fully working: a group with all its members, or a promotable clone with a promoted instance. */
   readonly state:
     "runs" | "stopped" | "partly stopped" | "failed" | "not promoted";
-  /** Whether Pacemaker is starting, stopping or moving it. */
+  /** Whether Pacemaker is starting, stopping or moving the resource. */
   readonly isUnderWay: boolean;
-  /** Where it is active. */
+  /** The online nodes on which the resource is active. */
   readonly nodes: readonly string[];
-  /** The primitives in it, or itself, that do not run as they should. */
+  /** The primitives that are not running correctly: the resource itself, or primitives in it. */
   readonly wrong: readonly string[];
-  /** The likeliest cause leading. */
+  /** The causes, the most likely first. */
   readonly causes: readonly Cause[];
-  /** What else there is to see, which is no cause by itself. */
+  /** Observations that are not causes by themselves, as sentences. */
   readonly evidence: readonly string[];
-  /** Where it was asked about by name: the nodes where it does not run, though it runs on others. */
+  /**
+   * The nodes on which a running resource does not run, with the reasons. Filled only if the user named the resource.
+   */
   readonly elsewhere: readonly {
     readonly node: string;
     readonly why: readonly Cause[];
@@ -97,54 +99,59 @@ function answersToJson(result: Answers<Diagnostic>): Answers {
   };
 }
 
-/** The ids that can be asked about: whatever runs, or holds what runs, and the tags of these. */
+/** Returns the IDs that `explain` accepts: all primitives, groups, clones, bundles and tags. */
 export function askable({ evidence }: Situation): string[] {
   const { objects, tags } = evidence.placement;
   return [...objects.keys(), ...tags.keys()];
 }
 
-function idsAnswered(
+/**
+ * Resolves the requested IDs, which may be tags, to resource IDs. Returns all top-level resources if none is requested.
+ */
+function resolveRequestedIds(
   { evidence: { placement } }: Situation,
-  asked: readonly string[],
+  requested: readonly string[],
 ): string[] {
-  return asked.length > 0
-    ? [...new Set(asked.flatMap((id) => resolve(placement, id)))]
+  return requested.length > 0
+    ? [...new Set(requested.flatMap((id) => resolve(placement, id)))]
     : [...placement.objects.values()]
         .filter(({ parent }) => parent === undefined)
         .map(({ id }) => id);
 }
 
-/** The primitives that the answers to these ids are about. */
+/** Returns the primitives in the requested resources, or in all resources if none is requested. */
 export function primitivesAsked(
-  situation: Situation,
-  asked: readonly string[],
+  inspection: Situation,
+  requested: readonly string[],
 ): Set<string> {
   return new Set(
-    idsAnswered(situation, asked).flatMap((id) =>
-      partsOf(situation.evidence, id),
+    resolveRequestedIds(inspection, requested).flatMap((id) =>
+      partsOf(inspection.evidence, id),
     ),
   );
 }
 
 /**
- * @param asked the ids; none: all that stands by itself
- * @param smtp the probes of the Postfix stacks among these
+ * Explains the state of the requested resources, and collects remarks about the cluster that are not among the causes.
+ *
+ * @param requested Resource or tag IDs. If empty, all top-level resources are explained.
+ * @param smtp The SMTP probes of the Postfix stacks among these resources.
  */
 export function answersTo(
-  situation: Situation,
-  asked: readonly string[] = [],
+  inspection: Situation,
+  requested: readonly string[] = [],
   smtp: readonly SmtpProbe[] = [],
 ): Explanation {
-  const answers = idsAnswered(situation, asked).map((id) =>
-    answerTo(situation, id, asked.length > 0),
+  const answers = resolveRequestedIds(inspection, requested).map((id) =>
+    answerTo(inspection, id, requested.length > 0),
   );
-  const primitives = primitivesAsked(situation, asked);
-  const healthChecks = healthVerdictsIn(situation).filter(
+  const primitives = primitivesAsked(inspection, requested);
+  const healthChecks = healthVerdictsIn(inspection).filter(
     ({ check, service }) =>
       [
         check,
         service,
-        situation.cib.primitives.get(check)?.options.address ?? "",
+        inspection.cib.primitives.get(check)?.options.address ?? "",
       ].some((id) => primitives.has(id)),
   );
   const causeKeys = new Set(
@@ -152,22 +159,22 @@ export function answersTo(
   );
   const running = answers
     .filter(({ state }) => state === "runs")
-    .flatMap(({ id }) => partsOf(situation.evidence, id));
+    .flatMap(({ id }) => partsOf(inspection.evidence, id));
   const remarks = [
-    ...aboutCluster(situation, running),
-    ...healthRemarks(situation, healthChecks),
+    ...clusterRemarks(inspection, running),
+    ...healthRemarks(inspection, healthChecks),
     ...smtp.flatMap(smtpRemarks),
-    ...(asked.length > 0
+    ...(requested.length > 0
       ? []
       : [
-          ...idleNodes(situation),
-          ...leftOvers(situation),
-          ...bansLeft(situation, answers),
+          ...idleNodeRemarks(inspection),
+          ...orphanRemarks(inspection),
+          ...leftoverBanRemarks(inspection, answers),
         ]),
-    ...pastFailures(situation, running),
+    ...pastFailureRemarks(inspection, running),
   ];
   const result = {
-    answers: answers.map((answer) => withSmtpFaults(situation, answer, smtp)),
+    answers: answers.map((answer) => withSmtpFaults(inspection, answer, smtp)),
     remarks: uniqueDiagnostics(remarks, findingKey).filter(
       (remark) => !causeKeys.has(findingKey(remark)),
     ),
@@ -177,18 +184,21 @@ export function answersTo(
   return { ...result, toJSON: () => answersToJson(result) };
 }
 
-/** A Postfix that does not answer has failed, and so has its address, whatever Pacemaker says of them. */
+/**
+ * Adds SMTP faults to an answer. A Postfix that does not answer, and its address, count as failed even if Pacemaker
+ * reports them as running.
+ */
 export function withSmtpFaults(
-  situation: Situation,
+  inspection: Situation,
   answer: Answer,
   smtp: readonly SmtpProbe[],
 ): Answer {
-  const parts = partsOf(situation.evidence, answer.id);
+  const parts = partsOf(inspection.evidence, answer.id);
   const faults = smtp.flatMap((probe) => {
     const ids = [probe.addressId, probe.service].filter((id) =>
       parts.includes(id),
     );
-    const cause = ids.length > 0 && smtpFault(situation, probe);
+    const cause = ids.length > 0 && smtpFault(inspection, probe);
     return cause ? [{ ids, cause }] : [];
   });
   if (faults.length === 0) return answer;
@@ -201,8 +211,8 @@ export function withSmtpFaults(
   };
 }
 
-/** What holds for all that runs: maintenance, no fencing device, ... */
-function aboutCluster(
+/** Returns the remarks that affect the running resources as a whole, such as maintenance mode or missing fencing. */
+function clusterRemarks(
   { status, cib, evidence }: Situation,
   running: readonly string[],
 ): Diagnostic[] {
@@ -210,18 +220,21 @@ function aboutCluster(
   return [...holds, ...cluster];
 }
 
-function idleNodes({ evidence }: Situation): Diagnostic[] {
+function idleNodeRemarks({ evidence }: Situation): Diagnostic[] {
   return evidence.simulated.nodes.flatMap(({ name }) =>
     whyIdle(evidence, name),
   );
 }
 
-/** A ban that "pcs resource ban" or "move" has left: by it a clone lacks an instance, and anything else a place to go to. */
-function bansLeft(
+/**
+ * Reports the bans that "pcs resource ban" or "pcs resource move" has left on running resources. Such a ban costs a
+ * clone an instance, and any other resource a failover target.
+ */
+function leftoverBanRemarks(
   { evidence }: Situation,
   answers: readonly Answer[],
 ): Diagnostic[] {
-  const isKnownClone = (id: string): boolean =>
+  const isCloned = (id: string): boolean =>
     isClone(evidence.placement.objects.get(id)!);
   return answers
     .filter(({ state }) => state === "runs")
@@ -231,17 +244,17 @@ function bansLeft(
           evidence,
           partsOf(evidence, id).at(-1) ?? id,
         );
-        const [liked] = isKnownClone(id)
+        const [preference] = isCloned(id)
           ? []
           : preferencesFor(evidence, subjects, node);
         return why
           .filter(({ constraint }) => constraint?.startsWith("cli-ban-"))
           .map((ban) => {
-            if (!liked) return ban;
-            const warning = `; it may move there at once when that is deleted (${liked.id} prefers it)`;
+            if (!preference) return ban;
+            const warning = `; it may move there at once when that is deleted (${preference.id} prefers it)`;
             return {
               ...ban,
-              details: [...(ban.details ?? []), liked.id],
+              details: [...(ban.details ?? []), preference.id],
               text: ban.text + warning,
               shortText: (ban.shortText ?? ban.text) + warning,
             };
@@ -250,15 +263,18 @@ function bansLeft(
     );
 }
 
-/** What was taken out of the configuration while it could not be stopped, and what an operator has Pacemaker leave running. */
-function leftOvers({ status, evidence }: Situation): Diagnostic[] {
+/**
+ * Reports resources that are still active although they were removed from the configuration, because their stop failed
+ * or an operator has told Pacemaker to leave them running.
+ */
+function orphanRemarks({ status, evidence }: Situation): Diagnostic[] {
   return [...status.resources.values()]
     .filter(
-      (found) =>
-        found.orphaned &&
-        found.active &&
-        !isUnderWay(found) &&
-        !evidence.placement.objects.has(found.id),
+      (resource) =>
+        resource.orphaned &&
+        resource.active &&
+        !isUnderWay(resource) &&
+        !evidence.placement.objects.has(resource.id),
     )
     .map(({ id, nodes }) => ({
       code: "orphaned",
@@ -272,40 +288,45 @@ function leftOvers({ status, evidence }: Situation): Diagnostic[] {
     }));
 }
 
-/** What had failed, and runs again: until it is forgotten, it may be kept from a node. */
-function pastFailures(
-  situation: Situation,
+/**
+ * Reports the recorded failures of resources that run again. Until a cleanup, a failure may keep a resource off a node.
+ */
+function pastFailureRemarks(
+  inspection: Situation,
   running: readonly string[],
 ): Diagnostic[] {
-  const { status, cib, evidence } = situation;
-  return listedFailuresOf(situation, running).map((failure) => {
+  const { status, cib, evidence } = inspection;
+  return listedFailuresOf(inspection, running).map((failure) => {
     const { resource, node } = failure;
-    const runsInstead = (node: string): boolean =>
+    // On another node, a clone does not replace the instance that failed.
+    const runsAgain = (node: string): boolean =>
       !chainOf(evidence.placement, resource).some(isClone) ||
       status.resources.get(resource)!.nodes.includes(node);
-    const when = pastOperationsOf(situation, [resource]).findLast(
-      (one) => one.isFailure && one.node === node,
+    const operation = pastOperationsOf(inspection, [resource]).findLast(
+      (candidate) => candidate.isFailure && candidate.node === node,
     );
-    // Its failures there may be all that keeps it where it runs.
+    // The fail count may be all that keeps the resource from moving back to this node.
     const isKeptOff =
       usableNodes(evidence).includes(node) &&
       !status.resources.get(resource)!.nodes.includes(node) &&
       failureCauses(evidence, [resource]).some(({ nodes }) =>
         nodes.includes(node),
       );
-    const [liked] =
-      isKeptOff && runsInstead(node)
+    const [preference] =
+      isKeptOff && runsAgain(node)
         ? preferencesFor(evidence, subjectsOf(evidence, resource), node)
         : [];
-    const back = liked
-      ? `, and may move back to ${node} at once when that is forgotten (${liked.id} prefers it)`
+    const failbackWarning = preference
+      ? `, and may move back to ${node} at once when that is forgotten (${preference.id} prefers it)`
       : "";
-    const time = when ? `at ${atTime(when.began, evidence.now)} ` : "";
+    const time = operation
+      ? `at ${atTime(operation.began, evidence.now)} `
+      : "";
     const diagnostic = failureDiagnostic(failure, cib);
     return {
       ...diagnostic,
       code: "past-failure",
-      text: `${time}${formatDiagnostic(diagnostic)}; ${runsInstead(node) ? `it runs again${back}` : "it does not run there now"}`,
+      text: `${time}${formatDiagnostic(diagnostic)}; ${runsAgain(node) ? `it runs again${failbackWarning}` : "it does not run there now"}`,
       remedy: commandRemedy(
         `${pcsFor(evidence.placement, resource)} cleanup ${resource}`,
         "",
@@ -314,95 +335,111 @@ function pastFailures(
   });
 }
 
-/** @param isAsked whether it was asked about by name: then all that bears on it is told */
+/**
+ * Explains the state of one resource.
+ *
+ * @param isRequested Whether the user named the resource. If so, the answer also covers the other nodes.
+ */
 export function answerTo(
-  situation: Situation,
+  inspection: Situation,
   id: string,
-  isAsked: boolean,
+  isRequested: boolean,
 ): Answer {
-  const { evidence, status } = situation;
+  const { evidence, status } = inspection;
   const { placement } = evidence;
   const primitives = partsOf(evidence, id);
-  const wrong = primitives.filter((one) => !isUp(situation, one));
-  const state = stateOf(situation, id, wrong);
+  const wrong = primitives.filter((primitive) => !isUp(inspection, primitive));
+  const state = classifyState(inspection, id, wrong);
   const common = {
     ...{ id, kind: placement.objects.get(id)!.kind, state, wrong },
     nodes: [
-      ...new Set(primitives.flatMap((one) => placesOf(situation, one))),
+      ...new Set(
+        primitives.flatMap((primitive) => placesOf(inspection, primitive)),
+      ),
     ].sort(),
-    isUnderWay: primitives.some((one) => isUnderWay(status.resources.get(one))),
+    isUnderWay: primitives.some((primitive) =>
+      isUnderWay(status.resources.get(primitive)),
+    ),
   };
   if (state === "runs")
     return {
       ...common,
       ...{ causes: [], evidence: [] },
-      elsewhere: !isAsked
+      elsewhere: !isRequested
         ? []
         : whyNotOn(evidence, id).map(({ node, why }) => ({
             node,
             why: why.map((cause) =>
               cause.code === "unknown-reason"
                 ? (primitives
-                    .map((one) => missingOn(situation, one, [node]))
-                    .find((one) => one !== undefined) ?? cause)
+                    .map((primitive) =>
+                      missingOn(inspection, primitive, [node]),
+                    )
+                    .find((missing) => missing !== undefined) ?? cause)
                 : cause,
             ),
           })),
     };
   const affected = state === "not promoted" ? primitives : wrong;
-  const findings = findingsOf(status, situation.cib, affected, evidence);
+  const findings = findingsOf(status, inspection.cib, affected, evidence);
   const { causes, observations } =
     state === "not promoted"
-      ? rankPromotionCauses(situation, id, affected, findings)
-      : rankCauses(situation, affected, findings, isAsked);
+      ? rankPromotionCauses(inspection, id, affected, findings)
+      : rankCauses(inspection, affected, findings, isRequested);
   return {
     ...common,
     causes,
     evidence: [
       ...observations.map(formatDiagnostic),
-      ...lastEvents(situation, wrong),
+      ...describeRecentEvents(inspection, wrong),
     ],
     elsewhere: [],
   };
 }
 
-function stateOf(
-  situation: Situation,
+function classifyState(
+  inspection: Situation,
   id: string,
-  wrong: readonly string[],
+  unhealthy: readonly string[],
 ): Answer["state"] {
-  const { evidence, status } = situation;
-  const stopped = wrong.filter(
-    (one) =>
-      !status.resources.get(one)?.active ||
-      lostWith(situation, one) !== undefined,
+  const { evidence, status } = inspection;
+  const stopped = unhealthy.filter(
+    (primitive) =>
+      !status.resources.get(primitive)?.active ||
+      lostWith(inspection, primitive) !== undefined,
   );
   if (stopped.length > 0)
     return stopped.length < partsOf(evidence, id).length
       ? "partly stopped"
       : "stopped";
-  if (wrong.length > 0) return "failed";
+  if (unhealthy.length > 0) return "failed";
   return lacksPromotion(evidence, id) ? "not promoted" : "runs";
 }
 
-/** How many of these are told of one resource. */
-const eventsTold = 3;
+/** The maximum number of past operations that are shown for each resource. */
+const maxEventsShown = 3;
 
-/** When each failed, or else when it was stopped, as far as the nodes remember it. */
-function lastEvents(
-  situation: Situation,
+/**
+ * Describes the latest failures of each resource from the operation history, or its latest stops if it has no failures.
+ */
+function describeRecentEvents(
+  inspection: Situation,
   resources: readonly string[],
 ): string[] {
-  const { evidence } = situation;
+  const { evidence } = inspection;
   return resources.flatMap((id) => {
-    const own = pastOperationsOf(situation, [id]);
-    const failures = own.filter(({ isFailure }) => isFailure);
+    const operations = pastOperationsOf(inspection, [id]);
+    const failures = operations.filter(({ isFailure }) => isFailure);
     const events = failures.length
       ? failures
-      : own.filter(({ task, exitCode }) => task === "stop" && exitCode === 0);
-    return events.slice(-eventsTold).map(({ isFailure, task, node, began }) => {
-      const what = isFailure ? `failed to ${task}` : "was stopped";
-      return `${id} ${what} on ${node} at ${atTime(began, evidence.now)}`;
-    });
+      : operations.filter(
+          ({ task, exitCode }) => task === "stop" && exitCode === 0,
+        );
+    return events
+      .slice(-maxEventsShown)
+      .map(({ isFailure, task, node, began }) => {
+        const verb = isFailure ? `failed to ${task}` : "was stopped";
+        return `${id} ${verb} on ${node} at ${atTime(began, evidence.now)}`;
+      });
   });
 }

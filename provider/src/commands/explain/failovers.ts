@@ -1,4 +1,4 @@
-/** The last moves of each resource, out of what the nodes remember of its operations. */
+/** Reconstructs the recent failovers of each resource from the operation history in the CIB. */
 import { nodesOf } from "../../diagnosis/causes/evidence";
 import { preferencesFor } from "../../diagnosis/causes/location";
 import { whyIdle } from "../../diagnosis/causes/otherNodes";
@@ -15,24 +15,30 @@ import { lostBefore, reaction } from "../../diagnosis/lostNodes";
 import { healthVerdictsIn } from "../../diagnosis/smtp";
 
 export interface Failover {
-  /** The group, or the resource that stands by itself. */
+  /** The ID of the group or top-level primitive. */
   readonly id: string;
   readonly from: string;
   readonly to: string;
   /**
-   * Milliseconds since the epoch, in whole seconds: when its failure was seen, or else when it began to stop; where its node was
-   * lost, when it began to start on the other one.
+   * When the failover began, in epoch milliseconds with a resolution of one second: when the failure was detected, or
+   * else when the stop began. If the old node was lost, it is when the start on the new node began.
    */
   readonly at: number;
-  /** From then until it was started on the other node, in milliseconds; of the last move only: the next one writes over it. */
+  /**
+   * The time from `at` until the start completed, in milliseconds. Known only for the latest move of a resource,
+   * because each move overwrites the history of the previous one.
+   */
   readonly took?: number;
-  /** As far as it can still be told. */
+  /** The cause, if it can still be determined. */
   readonly cause?: string;
 }
 
-/** All that is remembered, the latest leading. A node remembers one stop of each resource, until it is started there again. */
-export function failoversIn(situation: Situation): Failover[] {
-  const { placement } = situation.evidence;
+/**
+ * Returns all failovers that the history shows, the latest first. A node keeps one stop of each resource, until the
+ * resource starts there again.
+ */
+export function failoversIn(inspection: Situation): Failover[] {
+  const { placement } = inspection.evidence;
   return [...placement.objects.values()]
     .filter(
       ({ id, parent, kind }) =>
@@ -40,75 +46,81 @@ export function failoversIn(situation: Situation): Failover[] {
         kind !== "clone" &&
         !chainOf(placement, id).some(isClone),
     )
-    .flatMap(({ id }) => movesOf(situation, id))
-    .sort((one, other) => other.at - one.at);
+    .flatMap(({ id }) => failoversOf(inspection, id))
+    .sort((a, b) => b.at - a.at);
 }
 
-function movesOf(situation: Situation, id: string): Failover[] {
-  const { evidence } = situation;
+/** Returns the failovers of one group or top-level primitive, the oldest first. */
+function failoversOf(inspection: Situation, id: string): Failover[] {
+  const { evidence } = inspection;
   const members = primitivesIn(evidence.placement, id);
-  const own = pastOperationsOf(situation, members);
-  const done = own.filter(
+  const operations = pastOperationsOf(inspection, members);
+  const succeeded = operations.filter(
     ({ exitCode, isFailure }) => exitCode === 0 && !isFailure,
   );
-  // What has failed to start on a node never ran there.
+  // A stop after a failed start is not a move: the resource never ran on that node.
   const hasRun = ({ node, resource }: PastOperation): boolean =>
-    !own.some(
-      (one) =>
-        one.isFailure &&
-        one.task === "start" &&
-        one.node === node &&
-        one.resource === resource,
+    !operations.some(
+      (operation) =>
+        operation.isFailure &&
+        operation.task === "start" &&
+        operation.node === node &&
+        operation.resource === resource,
     );
-  const stops = done.filter((one) => one.task === "stop" && hasRun(one));
-  // Of a group with a member that is stopped, the others have moved all the same.
-  const [here] = members.flatMap((one) => nodesOf(evidence, one));
-  const moved = done.filter(
-    (one) => one.task === "start" || stops.includes(one),
+  const stops = succeeded.filter(
+    (operation) => operation.task === "stop" && hasRun(operation),
+  );
+  // Use the first active member, because a group has moved even if one of its members is stopped.
+  const [currentNode] = members.flatMap((member) => nodesOf(evidence, member));
+  const startsAndStops = succeeded.filter(
+    (operation) => operation.task === "start" || stops.includes(operation),
   );
   const lost =
-    here === undefined ? undefined : lostBefore(situation, own, moved, here);
-  // The first of its stops on each node: they follow each other.
-  const left = [
+    currentNode === undefined
+      ? undefined
+      : lostBefore(inspection, operations, startsAndStops, currentNode);
+  // The members stop one after another, so the first stop on each node marks the departure from that node.
+  const departures = [
     ...stops.filter(
-      ({ node }, at) => stops.findIndex((one) => one.node === node) === at,
+      ({ node }, index) =>
+        stops.findIndex((stop) => stop.node === node) === index,
     ),
     ...(lost ? [lost] : []),
-  ].sort((one, other) => one.began - other.began);
-  return left.flatMap((stop, at): Failover[] => {
-    const next = left[at + 1];
-    const to = next?.node ?? here;
-    if (to === undefined || to === stop.node) return [];
-    if ("cause" in stop) {
-      const { node: from, began, cause } = stop;
+  ].sort((a, b) => a.began - b.began);
+  return departures.flatMap((departure, index): Failover[] => {
+    const next = departures[index + 1];
+    const to = next?.node ?? currentNode;
+    if (to === undefined || to === departure.node) return [];
+    if ("cause" in departure) {
+      const { node: from, began, cause } = departure;
       return [{ id, from, to, at: began, cause }];
     }
-    const failure = own.findLast(
-      (one) =>
-        one.isFailure &&
-        one.node === stop.node &&
-        one.began <= stop.began + 1000 &&
-        one.began >= stop.began - reaction,
+    const failure = operations.findLast(
+      (operation) =>
+        operation.isFailure &&
+        operation.node === departure.node &&
+        operation.began <= departure.began + 1000 &&
+        operation.began >= departure.began - reaction,
     );
-    const began = Math.min(stop.began, failure?.began ?? stop.began);
-    const starts = done.filter(
-      (one) => one.task === "start" && one.node === to,
+    const began = Math.min(departure.began, failure?.began ?? departure.began);
+    const starts = succeeded.filter(
+      (operation) => operation.task === "start" && operation.node === to,
     );
     const took = next
       ? undefined
-      : timeOf(
+      : moveDurationMs(
           began,
-          stops.filter(({ node }) => node === stop.node),
+          stops.filter(({ node }) => node === departure.node),
           starts,
         );
     const cause = failure
-      ? wordsOf(situation, failure)
+      ? describeFailedOperation(inspection, failure)
       : next
         ? undefined
-        : causeNow(situation, id, stop.node, to);
+        : inferCauseFromState(inspection, id, departure.node, to);
     return [
       {
-        ...{ id, from: stop.node, to, at: began },
+        ...{ id, from: departure.node, to, at: began },
         ...(took === undefined ? {} : { took }),
         ...(cause === undefined ? {} : { cause }),
       },
@@ -117,59 +129,67 @@ function movesOf(situation: Situation, id: string): Failover[] {
 }
 
 /**
- * How long a move took, from its beginning to the last start. Of each member a node remembers only the last one: where that came
- * much later, it was started once more, and where it came before the stop, the nodes' clocks differ. Then nobody knows.
+ * Returns the time in milliseconds from the beginning of a move to the end of its last start, or undefined if it is
+ * unknown. A node keeps only the latest start of each member: a much later start is a restart, and a start that ends
+ * before the move began means that the nodes' clocks differ.
  */
-function timeOf(
+function moveDurationMs(
   began: number,
   stops: readonly PastOperation[],
   starts: readonly PastOperation[],
 ): number | undefined {
-  let last = Math.max(began, ...stops.map(({ ended }) => ended));
+  let lastEnded = Math.max(began, ...stops.map(({ ended }) => ended));
   for (const start of starts) {
-    if (start.began - last > reaction) return undefined;
-    last = Math.max(last, start.ended);
+    if (start.began - lastEnded > reaction) return undefined;
+    lastEnded = Math.max(lastEnded, start.ended);
   }
   const end = starts.at(-1)?.ended;
   return end === undefined || end < began ? undefined : end - began;
 }
 
-function wordsOf(
-  situation: Situation,
+/** Describes the failed operation that caused a failover, in a few words. */
+function describeFailedOperation(
+  inspection: Situation,
   { resource, node, task, exitCode, exitReason }: PastOperation,
 ): string {
-  const said = listedFailuresOf(situation, [resource]).find(
-    (one) => one.node === node,
+  const listedFailure = listedFailuresOf(inspection, [resource]).find(
+    (failure) => failure.node === node,
   );
-  const why =
-    exitReason || said?.exitStatus.toLowerCase() || `exit code ${exitCode}`;
+  const reason =
+    exitReason ||
+    listedFailure?.exitStatus.toLowerCase() ||
+    `exit code ${exitCode}`;
   return task === "monitor"
-    ? `${resource}: ${why}`
-    : `${resource} failed to ${task}: ${why}`;
+    ? `${resource}: ${reason}`
+    : `${resource} failed to ${task}: ${reason}`;
 }
 
-/** What still speaks against the old node, or for the new one. */
-function causeNow(
-  situation: Situation,
+/**
+ * Infers the cause of a move from the current state: the old node is unavailable or banned by a health check, or a
+ * constraint prefers the new node.
+ */
+function inferCauseFromState(
+  inspection: Situation,
   id: string,
   from: string,
   to: string,
 ): string | undefined {
-  const { evidence } = situation;
-  const state = evidence.simulated.nodes.find(({ name }) => name === from);
-  const isIdle = state && (!state.online || state.standby || state.maintenance);
+  const { evidence } = inspection;
+  const oldNode = evidence.simulated.nodes.find(({ name }) => name === from);
+  const isIdle =
+    oldNode && (!oldNode.online || oldNode.standby || oldNode.maintenance);
   if (isIdle)
     return whyIdle(evidence, from).map((diagnostic) =>
       formatSummary(diagnostic),
     )[0];
   const members = primitivesIn(evidence.placement, id);
-  const ban = situation.cib
-    .memo(healthVerdictsIn, situation)
+  const ban = inspection.cib
+    .memo(healthVerdictsIn, inspection)
     .find(
       ({ service, node, result }) =>
         result === "banned" && node === from && members.includes(service),
     );
   if (ban) return `${ban.check}: no answer`;
-  const [liked] = preferencesFor(evidence, [id], to);
-  return liked && `${liked.id} prefers ${to}`;
+  const [preference] = preferencesFor(evidence, [id], to);
+  return preference && `${preference.id} prefers ${to}`;
 }

@@ -1,3 +1,4 @@
+/** Formats the result of `explain` for a terminal. */
 import { listed } from "../../diagnosis/causes/evidence";
 import type { Answer, Explanation } from "./answer";
 import {
@@ -8,24 +9,26 @@ import {
 import { wrapDiagnostic, wrap } from "../format/wrap";
 
 /**
- * The answers as a person reads them: first what does not run, each with its causes and the commands that end these.
+ * Formats the result of `explain`: first the resources that are not running, with their causes and commands, then the
+ * running resources, then the remarks.
  *
- * @param isAsked whether single resources were asked about: then those that run say why they are where they are
+ * @param isRequested Whether the user named resources. If so, each running resource explains why it is not on other
+ *   nodes.
  */
 export function answersAsText(
   { answers, remarks }: Pick<Explanation, "answers" | "remarks">,
-  isAsked: boolean,
+  isRequested: boolean,
 ): string {
-  const wrong = answers.filter(({ state }) => state !== "runs");
-  const right = answers.filter(({ state }) => state === "runs");
-  const places = right.map(({ id, nodes }) => `${id} on ${listed(nodes)}`);
-  const all =
-    wrong.length > 0
+  const notRunning = answers.filter(({ state }) => state !== "runs");
+  const running = answers.filter(({ state }) => state === "runs");
+  const locations = running.map(({ id, nodes }) => `${id} on ${listed(nodes)}`);
+  const summary =
+    notRunning.length > 0
       ? "All other resources run"
       : remarks.length > 0
         ? "All of it runs"
         : "All is well";
-  const common = commonCauses(wrong);
+  const common = groupSharedCauses(notRunning);
   const commonKeys = new Set(
     common.flatMap(({ causes }) => causes.map(diagnosticKey)),
   );
@@ -41,28 +44,28 @@ export function answersAsText(
       ...causes.flatMap((cause) => wrapDiagnostic(cause, "  - ")),
       "",
     ]),
-    ...wrong
+    ...notRunning
       .map((answer) => ({
         ...answer,
         causes: answer.causes.filter((cause) => !isCommon(cause)),
       }))
       .filter(({ causes, evidence }) => causes.length + evidence.length > 0)
-      .flatMap((answer) => [...problem(answer), ""]),
-    ...withoutCause(wrong),
-    ...(isAsked
-      ? right.flatMap((answer) => [
-          ...placed(answer, wrong.length + remarks.length === 0),
+      .flatMap((answer) => [...formatProblem(answer), ""]),
+    ...formatUnexplained(notRunning),
+    ...(isRequested
+      ? running.flatMap((answer) => [
+          ...formatPlacement(answer, notRunning.length + remarks.length === 0),
           "",
         ])
-      : places.length > 0
-        ? [...wrap(`${all}: ${places.join("; ")}.`, "", "  "), ""]
-        : wrong.length > 0
+      : locations.length > 0
+        ? [...wrap(`${summary}: ${locations.join("; ")}.`, "", "  "), ""]
+        : notRunning.length > 0
           ? []
           : ["The cluster has no resources.", ""]),
     ...(remarks.length > 0
       ? [
           "Worth knowing:",
-          ...remarks.flatMap((one) => wrapDiagnostic(one, "  - ")),
+          ...remarks.flatMap((remark) => wrapDiagnostic(remark, "  - ")),
           "",
         ]
       : []),
@@ -72,9 +75,9 @@ export function answersAsText(
     .join("");
 }
 
-/** Those of which nothing is known but that they do not run: as a rule Pacemaker is about to start them. */
-function withoutCause(wrong: readonly Answer[]): string[] {
-  const ids = wrong
+/** Formats the resources that are not running for no known cause. Usually Pacemaker is about to start them. */
+function formatUnexplained(notRunning: readonly Answer[]): string[] {
+  const ids = notRunning
     .filter(({ causes, evidence }) => causes.length + evidence.length === 0)
     .map(({ id }) => id);
   return ids.length > 0
@@ -90,22 +93,23 @@ function withoutCause(wrong: readonly Answer[]): string[] {
     : [];
 }
 
-interface Common {
+/** Causes that several resources have in common. */
+interface SharedCauses {
   readonly ids: readonly string[];
   readonly causes: readonly Diagnostic[];
-  /** Whether none of them runs at all. */
+  /** Whether all of these resources are completely stopped. */
   readonly areStopped: boolean;
 }
 
-/** What stops several of them is told once: no quorum, a node, another resource. */
-function commonCauses(wrong: readonly Answer[]): Common[] {
-  const found = new Map<string, Common>();
-  const keyed = wrong.map((answer) => ({
+/** Groups the causes that affect several resources, such as lost quorum, so that each is printed only once. */
+function groupSharedCauses(notRunning: readonly Answer[]): SharedCauses[] {
+  const groups = new Map<string, SharedCauses>();
+  const keyed = notRunning.map((answer) => ({
     answer,
     keys: new Set(answer.causes.map(diagnosticKey)),
   }));
   for (const cause of uniqueDiagnostics(
-    wrong.flatMap(({ causes }) => causes),
+    notRunning.flatMap(({ causes }) => causes),
   )) {
     const key = diagnosticKey(cause);
     const answers = keyed
@@ -113,20 +117,25 @@ function commonCauses(wrong: readonly Answer[]): Common[] {
       .map(({ answer }) => answer);
     if (answers.length < 2) continue;
     const ids = answers.map(({ id }) => id);
-    const known = found.get(ids.join(" "));
-    found.set(ids.join(" "), {
+    const group = groups.get(ids.join(" "));
+    groups.set(ids.join(" "), {
       ids,
-      causes: [...(known?.causes ?? []), cause],
+      causes: [...(group?.causes ?? []), cause],
       areStopped: answers.every(({ state }) => state === "stopped"),
     });
   }
-  return [...found.values()];
+  return [...groups.values()];
 }
 
-function problem(answer: Answer): string[] {
+/** Formats a resource that is not running: a headline, the causes and the observations. */
+function formatProblem(answer: Answer): string[] {
   const { causes, evidence } = answer;
   return [
-    ...wrap(`${headline(answer)}${causes.length > 0 ? ":" : "."}`, "", "  "),
+    ...wrap(
+      `${formatHeadline(answer)}${causes.length > 0 ? ":" : "."}`,
+      "",
+      "  ",
+    ),
     ...causes.flatMap((cause) => wrapDiagnostic(cause, "  - ")),
     ...(evidence.length > 0
       ? wrap(`${evidence.join("; ")}.`, "  Seen: ", "        ")
@@ -134,27 +143,39 @@ function problem(answer: Answer): string[] {
   ];
 }
 
-/** What is wrong with it, in a few words. */
-function headline({ id, state, wrong, nodes, isUnderWay }: Answer): string {
-  const now = isUnderWay ? "; the cluster is at work on it" : "";
+/** Summarizes in a few words what is wrong with a resource. */
+function formatHeadline({
+  id,
+  state,
+  wrong,
+  nodes,
+  isUnderWay,
+}: Answer): string {
+  const progress = isUnderWay ? "; the cluster is at work on it" : "";
   switch (state) {
     case "not promoted":
-      return `${id} runs on ${listed(nodes)}, and is promoted nowhere${now}`;
+      return `${id} runs on ${listed(nodes)}, and is promoted nowhere${progress}`;
     case "partly stopped":
-      return `${id} does not run as a whole, without ${listed(wrong)}${now}`;
+      return `${id} does not run as a whole, without ${listed(wrong)}${progress}`;
     case "failed":
-      return `${id} does not run as it should${now}`;
+      return `${id} does not run as it should${progress}`;
     default:
-      return `${id} does not run${now}`;
+      return `${id} does not run${progress}`;
   }
 }
 
-function placed({ id, nodes, elsewhere }: Answer, isWell: boolean): string[] {
-  const well = isWell && elsewhere.length === 0 ? ": all is well" : "";
+/** Formats where a running resource runs, and why it does not run on each other node. */
+function formatPlacement(
+  { id, nodes, elsewhere }: Answer,
+  isAllWell: boolean,
+): string[] {
+  const suffix = isAllWell && elsewhere.length === 0 ? ": all is well" : "";
   return [
-    `${id} runs on ${listed(nodes)}${well}.`,
+    `${id} runs on ${listed(nodes)}${suffix}.`,
     ...elsewhere.flatMap(({ node, why }) =>
-      why.flatMap((one) => wrapDiagnostic(one, `  Not on ${node}: `, "    ")),
+      why.flatMap((cause) =>
+        wrapDiagnostic(cause, `  Not on ${node}: `, "    "),
+      ),
     ),
   ];
 }

@@ -1,55 +1,56 @@
-/** What our pictures have in common: SVG as text. */
+/** Builds the SVG elements that the CLI's pictures share, as strings. */
 import { escapeXml } from "../../model/xml";
 
 type Anchor = "start" | "middle" | "end";
 
-/** Further attributes of an element, by name. */
+/** Additional attributes of an element, by name. */
 type Attributes = Readonly<Record<string, string | number>>;
 
+/** Returns a `<text>` element. The content is escaped. */
 export function text(
   x: number,
   y: number,
-  words: string,
+  content: string,
   anchor: Anchor = "middle",
-  more: Attributes = {},
+  attributes: Attributes = {},
 ): string {
-  return `<text x="${round(x)}" y="${round(y)}" text-anchor="${anchor}"${spelled(more)}>${escapeXml(words)}</text>`;
+  return `<text x="${round(x)}" y="${round(y)}" text-anchor="${anchor}"${formatAttributes(attributes)}>${escapeXml(content)}</text>`;
 }
 
-/** A name in the room that it has. A browser shows all of it where the pointer rests. */
+/** Returns a `<text>` element with a name that is truncated to `maxWidth` pixels. Its tooltip shows the full name. */
 export function label(
   x: number,
   y: number,
   name: string,
-  room: number,
+  maxWidth: number,
   anchor: Anchor = "middle",
 ): string {
   return (
     `<text x="${round(x)}" y="${round(y)}" text-anchor="${anchor}"><title>${escapeXml(name)}</title>` +
-    `${escapeXml(shortened(name, room))}</text>`
+    `${escapeXml(shortened(name, maxWidth))}</text>`
   );
 }
 
-/** Of a letter, in pixels, by the size of the font. */
-const letters = { 12: 7.2, 10: 5.7 } as const;
-type FontSize = keyof typeof letters;
+/** The average width of a character in pixels, by font size. */
+const characterWidths = { 12: 7.2, 10: 5.7 } as const;
+type FontSize = keyof typeof characterWidths;
 
-/** How wide words are drawn, or a little less. Capitals take more room. */
-export function widthOf(words: string, size: FontSize = 12): number {
-  const wide = words.match(/[A-Zmw@%]/g)?.length ?? 0;
-  return (words.length + wide / 4) * letters[size];
+/** Estimates the rendered width of a text in pixels. Capitals and other wide characters count a quarter more. */
+export function widthOf(content: string, size: FontSize = 12): number {
+  const wideCount = content.match(/[A-Zmw@%]/g)?.length ?? 0;
+  return (content.length + wideCount / 4) * characterWidths[size];
 }
 
-/** As much of the words as there is room for. */
+/** Truncates a text with an ellipsis, so that it fits into `maxWidth` pixels. */
 export function shortened(
-  words: string,
-  room: number,
+  content: string,
+  maxWidth: number,
   size: FontSize = 12,
 ): string {
-  const width = widthOf(words, size);
-  if (width <= room) return words;
-  const fitting = Math.floor((words.length * room) / width);
-  return `${words.slice(0, Math.max(1, fitting - 1))}…`;
+  const width = widthOf(content, size);
+  if (width <= maxWidth) return content;
+  const fitting = Math.floor((content.length * maxWidth) / width);
+  return `${content.slice(0, Math.max(1, fitting - 1))}…`;
 }
 
 export interface Box {
@@ -59,20 +60,20 @@ export interface Box {
   readonly height: number;
 }
 
-/** @param title what a browser shows where the pointer rests */
+/** Returns a `<rect>` element with a tooltip. */
 export function box(
   { x, y, width, height }: Box,
   fill: string,
-  title: string,
-  more: Attributes = {},
+  tooltip: string,
+  attributes: Attributes = {},
 ): string {
   return (
-    `<rect x="${round(x)}" y="${round(y)}" width="${round(width)}" height="${round(height)}" fill="${fill}"${spelled(more)}>` +
-    `<title>${escapeXml(title)}</title></rect>`
+    `<rect x="${round(x)}" y="${round(y)}" width="${round(width)}" height="${round(height)}" fill="${fill}"${formatAttributes(attributes)}>` +
+    `<title>${escapeXml(tooltip)}</title></rect>`
   );
 }
 
-/** The whole document, on white. */
+/** Returns a complete SVG document with a white background. */
 export function picture(
   width: number,
   height: number,
@@ -88,7 +89,7 @@ export function picture(
 
 const round = (value: number): number => Number(value.toFixed(1));
 
-function spelled(attributes: Attributes): string {
+function formatAttributes(attributes: Attributes): string {
   return Object.entries(attributes)
     .map(([name, value]) => ` ${name}="${escapeXml(String(value))}"`)
     .join("");

@@ -1,16 +1,16 @@
-/** Rows under a header, in columns; numbers to the right. */
+/** Formats a header and rows as aligned columns of text. Numeric columns are aligned to the right. */
 export function table(
   header: readonly string[],
   rows: readonly (readonly string[])[],
 ): string {
-  const all = [header, ...rows];
+  const allRows = [header, ...rows];
   const widths = header.map((_, column) =>
-    Math.max(...all.map((row) => row[column]?.length ?? 0)),
+    Math.max(...allRows.map((row) => row[column]?.length ?? 0)),
   );
   const isNumeric = header.map((_, column) =>
     rows.every((row) => /^[\d.?-]*$/.test(row[column] ?? "")),
   );
-  return all
+  return allRows
     .map((row) =>
       row
         .map((cell, column) =>

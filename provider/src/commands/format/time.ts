@@ -1,16 +1,16 @@
 /**
- * Times as somebody on call reads them: of the last day by the clock, older ones with their date.
+ * Formats a timestamp in local time: "03:21:40" if it is within 24 hours of `now`, otherwise with the date.
  *
- * @param now when the cluster was looked at
+ * @param now When the cluster was read, in epoch milliseconds.
  */
-export function atTime(at: number, now: number): string {
-  const date = new Date(at);
-  const two = (value: number): string => String(value).padStart(2, "0");
+export function atTime(timestamp: number, now: number): string {
+  const date = new Date(timestamp);
+  const twoDigits = (value: number): string => String(value).padStart(2, "0");
   const clock = [date.getHours(), date.getMinutes(), date.getSeconds()]
-    .map(two)
+    .map(twoDigits)
     .join(":");
-  const isRecent = Math.abs(now - at) < 24 * 3600 * 1000;
+  const isRecent = Math.abs(now - timestamp) < 24 * 3600 * 1000;
   return isRecent
     ? clock
-    : `${date.getFullYear()}-${two(date.getMonth() + 1)}-${two(date.getDate())} ${clock}`;
+    : `${date.getFullYear()}-${twoDigits(date.getMonth() + 1)}-${twoDigits(date.getDate())} ${clock}`;
 }

@@ -1,21 +1,26 @@
-/** Text for a terminal of 80 columns. */
+/** Wraps text for a terminal of 80 columns. */
 import { formatSummary, type Diagnostic } from "../../diagnosis/diagnostic";
 
 export const columns = 80;
 
-/** Breaks a sentence into lines; a word that is longer than a line stays whole, so that it can be copied. */
+/**
+ * Wraps text into lines. A word that is longer than a line is not split, so that it can be copied.
+ *
+ * @param prefix The beginning of the first line.
+ * @param indent The beginning of every other line.
+ */
 export function wrap(
-  words: string,
-  first: string,
-  margin = " ".repeat(first.length),
+  text: string,
+  prefix: string,
+  indent = " ".repeat(prefix.length),
 ): string[] {
   const lines: string[] = [];
-  let line = first;
+  let line = prefix;
   let isEmpty = true;
-  for (const word of words.split(" ")) {
+  for (const word of text.split(" ")) {
     if (!isEmpty && line.length + 1 + word.length > columns) {
       lines.push(line);
-      line = margin;
+      line = indent;
       isEmpty = true;
     }
     line += isEmpty ? word : ` ${word}`;
@@ -24,7 +29,9 @@ export function wrap(
   return [...lines, line];
 }
 
-/** Wraps a diagnostic, and lists its commands below it. Each command is one unwrapped line, so that it can be copied. */
+/**
+ * Wraps a diagnostic, and lists its commands below it. Each command is one unwrapped line, so that it can be copied.
+ */
 export function wrapDiagnostic(
   diagnostic: Diagnostic,
   prefix: string,

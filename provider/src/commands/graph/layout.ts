@@ -1,4 +1,4 @@
-/** Where everything stands in the picture of a cluster. */
+/** Computes the positions of the columns and boxes in the SVG of `graph`. All lengths are in pixels. */
 import { widthOf, type Box } from "../format/svg";
 import { nodesOf, partsOf, usableNodes } from "../../diagnosis/causes/evidence";
 import type { Situation } from "../../diagnosis/inspectCluster";
@@ -8,29 +8,29 @@ import { placesOf } from "../../diagnosis/locations";
 import { formatSummary } from "../../diagnosis/diagnostic";
 
 export interface Column extends Pick<Box, "x" | "width"> {
-  /** The node's; undefined: what runs nowhere stands there. */
+  /** The name of the node. Undefined for the column of resources that run nowhere. */
   readonly node: string | undefined;
   readonly label: string;
-  /** Whether the node may run something. */
+  /** Whether the node can run resources. */
   readonly isReady: boolean;
 }
 
-/** A line in a box: a primitive. */
+/** The row of one primitive within a resource's box. */
 export interface Line extends Box {
   readonly id: string;
   readonly label: string;
   readonly runs: boolean;
 }
 
-/** A resource that stands by itself, a group or an instance of a clone: its frame, and what is in it. */
+/** The box of a top-level primitive, a group or a clone instance on one node. */
 export interface Unit extends Box {
   readonly id: string;
   readonly column: number;
-  /** Of a group or a clone. */
+  /** The heading of the box. Set for a group, a clone or a bundle. */
   readonly title?: string;
   readonly lines: readonly Line[];
   readonly state: Answer["state"];
-  /** Why it does not run: below what is in it. */
+  /** Why the resource is not running. It is drawn below the rows. */
   readonly why?: string;
 }
 
@@ -42,68 +42,72 @@ export interface Layout {
 }
 
 const margin = 20;
-const top = 56;
+const firstBoxY = 56;
 const rowHeight = 22;
-const between = 18;
-/** Between two columns: the arrows need it. */
+const boxGap = 18;
+/** The gap between two columns, which leaves room for the arrows. */
 export const gutter = 70;
-/** Beside the words in a box. */
+/** The total horizontal padding around the text in a box. */
 const padding = 24;
 
-/** Behind what does not run. */
+/** Appended to the label of a primitive that is not running. */
 export const stoppedMark = "  ✗";
 
-export function layoutOf(situation: Situation): Layout {
-  const { answers } = answersTo(situation);
-  const pieces = answers.flatMap((answer) => piecesOf(situation, answer));
-  const usable = usableNodes(situation.evidence);
-  const nodes = situation.evidence.simulated.nodes.map(({ name }) => ({
+/** Lays out one column for each node, and stacks the boxes of the node's resources in it. */
+export function layoutOf(inspection: Situation): Layout {
+  const { answers } = answersTo(inspection);
+  const contents = answers.flatMap((answer) =>
+    boxContentsOf(inspection, answer),
+  );
+  const usable = usableNodes(inspection.evidence);
+  const nodes = inspection.evidence.simulated.nodes.map(({ name }) => ({
     ...{ node: name, isReady: usable.includes(name) },
     label: usable.includes(name)
       ? name
-      : `${name} (${pieces.some(({ node }) => node === name) ? "not ready" : "runs nothing"})`,
+      : `${name} (${contents.some(({ node }) => node === name) ? "not ready" : "runs nothing"})`,
   }));
   const labels = [
     ...nodes.map(({ label }) => label),
-    ...pieces.flatMap(({ title = "", lines }) => [
+    ...contents.flatMap(({ title = "", lines }) => [
       title,
       ...lines.map(({ label, runs }) => label + (runs ? "" : stoppedMark)),
     ]),
   ];
   const widest = labels.reduce(
-    (most, label) => Math.max(most, widthOf(label)),
+    (max, label) => Math.max(max, widthOf(label)),
     0,
   );
   const width = Math.min(340, Math.max(190, widest + padding));
-  const isNowhere = pieces.some(({ node }) => node === undefined);
+  const hasStoppedColumn = contents.some(({ node }) => node === undefined);
   const columns = [
     ...nodes,
-    ...(isNowhere
+    ...(hasStoppedColumn
       ? [{ node: undefined, label: "runs nowhere", isReady: false }]
       : []),
-  ].map((column, at) => ({
+  ].map((column, index) => ({
     ...column,
-    x: margin + at * (width + gutter),
+    x: margin + index * (width + gutter),
     width,
   }));
-  const filled = columns.map(() => top);
-  const units = pieces.map(({ node, title, lines, ...rest }): Unit => {
-    const column = columns.findIndex((one) => one.node === node);
+  const nextY = columns.map(() => firstBoxY);
+  const units = contents.map(({ node, title, lines, ...rest }): Unit => {
+    const column = columns.findIndex((candidate) => candidate.node === node);
     const { x } = columns[column]!;
-    const y = filled[column]!;
-    const head = title === undefined ? 0 : rowHeight;
+    const y = nextY[column]!;
+    const titleHeight = title === undefined ? 0 : rowHeight;
     const inset = title === undefined ? 0 : 6;
-    const foot = rest.why === undefined ? 0 : rowHeight - 6;
-    const height = head + lines.length * rowHeight + inset + foot;
-    filled[column] = y + height + between;
+    const footerHeight = rest.why === undefined ? 0 : rowHeight - 6;
+    const height =
+      titleHeight + lines.length * rowHeight + inset + footerHeight;
+    nextY[column] = y + height + boxGap;
     return {
       ...rest,
       ...{ column, x, y, width, height },
       ...(title === undefined ? {} : { title }),
-      lines: lines.map((line, at) => ({
+      lines: lines.map((line, index) => ({
         ...line,
         x: x + inset,
-        y: y + head + at * rowHeight,
+        y: y + titleHeight + index * rowHeight,
         width: width - 2 * inset,
         height: rowHeight - 2,
       })),
@@ -111,55 +115,57 @@ export function layoutOf(situation: Situation): Layout {
   });
   return {
     width: 2 * margin + columns.length * (width + gutter) - gutter / 2,
-    height: filled.reduce((most, y) => Math.max(most, y), top + rowHeight) + 30,
+    height:
+      nextY.reduce((max, y) => Math.max(max, y), firstBoxY + rowHeight) + 30,
     columns,
     units,
   };
 }
 
-type Piece = Omit<Unit, keyof Box | "column" | "lines"> & {
+/** The content of a resource's box, before it has a position. */
+type BoxContent = Omit<Unit, keyof Box | "column" | "lines"> & {
   readonly node: string | undefined;
   readonly lines: readonly Omit<Line, keyof Box>[];
 };
 
-/** One for each node where any of it runs; one that runs nowhere where none does. */
-function piecesOf(
-  situation: Situation,
+/** Returns one box for each node that runs a part of the resource, or one box without a node if it runs nowhere. */
+function boxContentsOf(
+  inspection: Situation,
   { id, kind, state, nodes, causes }: Answer,
-): Piece[] {
-  const { evidence, status, cib } = situation;
+): BoxContent[] {
+  const { evidence, status, cib } = inspection;
   const parts = partsOf(evidence, id);
-  // Each container of a bundle runs once; one that runs nowhere is drawn with the first of the others.
-  const isDrawn = (one: string, node: string | undefined): boolean => {
-    if (cib.primitives.has(one) || node === undefined) return true;
-    const places = placesOf(situation, one);
+  // A bundle's container is drawn only on its own node. A stopped container is drawn on the bundle's first node.
+  const isDrawn = (part: string, node: string | undefined): boolean => {
+    if (cib.primitives.has(part) || node === undefined) return true;
+    const places = placesOf(inspection, part);
     return places.length > 0 ? places.includes(node) : node === nodes[0];
   };
-  const found = evidence.placement.objects.get(id)!;
-  const promoted = isClone(found) ? nodesOf(evidence, id, "Promoted") : [];
-  const piece = (node: string | undefined): Piece => ({
+  const resource = evidence.placement.objects.get(id)!;
+  const promoted = isClone(resource) ? nodesOf(evidence, id, "Promoted") : [];
+  const contentOn = (node: string | undefined): BoxContent => ({
     ...{ id, node, state },
     ...(kind === "primitive" ? {} : { title: id }),
     ...(causes[0] ? { why: formatSummary(causes[0], id) } : {}),
     lines: parts
-      .filter((one) => isDrawn(one, node))
-      .map((one) => {
-        const { options = {} } = cib.primitives.get(one) ?? {};
-        const about = [
+      .filter((part) => isDrawn(part, node))
+      .map((part) => {
+        const { options = {} } = cib.primitives.get(part) ?? {};
+        const notes = [
           ...(options.ip === undefined ? [] : [options.ip]),
           ...(node !== undefined && promoted.includes(node)
             ? ["promoted"]
             : []),
         ];
         return {
-          id: one,
-          label: [one, ...about].join("  "),
+          id: part,
+          label: [part, ...notes].join("  "),
           runs:
             node !== undefined &&
-            placesOf(situation, one).includes(node) &&
-            !status.resources.get(one)?.failed,
+            placesOf(inspection, part).includes(node) &&
+            !status.resources.get(part)?.failed,
         };
       }),
   });
-  return nodes.length > 0 ? nodes.map(piece) : [piece(undefined)];
+  return nodes.length > 0 ? nodes.map(contentOn) : [contentOn(undefined)];
 }

@@ -1,4 +1,4 @@
-/** The cluster as a picture: nodes as columns, what runs there in them, and what binds it as arrows. */
+/** Draws a cluster as SVG: nodes as columns, resources as boxes in them, and constraints as arrows. */
 import { box, picture, shortened, text, type Box } from "../format/svg";
 import { colocations, orders } from "../../diagnosis/causes/dependencies";
 import type { Situation } from "../../diagnosis/inspectCluster";
@@ -23,30 +23,33 @@ const colours = {
   stoppedEdge: "#a6402f",
 } as const;
 
-const arrows = {
-  order: { colour: "#3b6ea5", words: "starts first, then" },
-  with: { colour: "#6b5b95", words: "runs only where" },
-  apart: { colour: "#a6402f", words: "never runs where" },
+const arrowStyles = {
+  order: { colour: "#3b6ea5", caption: "starts first, then" },
+  with: { colour: "#6b5b95", caption: "runs only where" },
+  apart: { colour: "#a6402f", caption: "never runs where" },
 } as const;
 
 interface Arrow {
-  readonly kind: keyof typeof arrows;
-  /** The constraint's id. */
+  readonly kind: keyof typeof arrowStyles;
+  /** The ID of the constraint. */
   readonly constraint: string;
   readonly from: string;
   readonly to: string;
 }
 
-export function graphOf(situation: Situation): string {
-  const layout = layoutOf(situation);
-  const { status, evidence } = situation;
-  const drawn = arrowsOf(situation);
+/** Returns the SVG document of `graph`. */
+export function graphOf(inspection: Situation): string {
+  const layout = layoutOf(inspection);
+  const { status, evidence } = inspection;
+  const arrows = constraintArrows(inspection);
   const boxes = indexBoxes(layout);
-  const kinds = Object.keys(arrows) as (keyof typeof arrows)[];
-  const used = kinds.filter((kind) => drawn.some((one) => one.kind === kind));
-  const width = Math.max(layout.width, 20 + used.length * legendWidth);
+  const kinds = Object.keys(arrowStyles) as (keyof typeof arrowStyles)[];
+  const usedKinds = kinds.filter((kind) =>
+    arrows.some((arrow) => arrow.kind === kind),
+  );
+  const width = Math.max(layout.width, 20 + usedKinds.length * legendWidth);
   return picture(width, layout.height, [
-    `<defs>${kinds.map(head).join("")}</defs>`,
+    `<defs>${kinds.map(arrowheadMarker).join("")}</defs>`,
     text(
       20,
       20,
@@ -68,22 +71,29 @@ export function graphOf(situation: Situation): string {
         "font-weight": "bold",
       }),
     ]),
-    ...layout.units.flatMap(unit),
-    ...drawn.flatMap((arrow, at) => line(boxes, arrow, at)),
-    ...used.flatMap((kind, at) =>
-      legend(kind, 20 + at * legendWidth, layout.height - 12),
+    ...layout.units.flatMap(drawResourceBox),
+    ...arrows.flatMap((arrow, index) => drawArrow(boxes, arrow, index)),
+    ...usedKinds.flatMap((kind, index) =>
+      drawLegendEntry(kind, 20 + index * legendWidth, layout.height - 12),
     ),
   ]);
 }
 
-function unit({ title, lines, state, why, ...frame }: Unit): string[] {
+/** Draws the box of a resource: its frame and title, a row for each primitive, and the cause if it is not running. */
+function drawResourceBox({
+  title,
+  lines,
+  state,
+  why,
+  ...frame
+}: Unit): string[] {
   const isUp = state === "runs";
-  const words = `${frame.id}: ${why ?? state}`;
+  const tooltip = `${frame.id}: ${why ?? state}`;
   return [
     ...(title === undefined
       ? []
       : [
-          box(frame, isUp ? colours.frame : colours.stoppedFrame, words, {
+          box(frame, isUp ? colours.frame : colours.stoppedFrame, tooltip, {
             stroke: isUp ? colours.edge : colours.stoppedEdge,
             rx: 4,
           }),
@@ -95,24 +105,24 @@ function unit({ title, lines, state, why, ...frame }: Unit): string[] {
             { "font-style": "italic" },
           ),
         ]),
-    ...lines.flatMap((one) => [
+    ...lines.flatMap((row) => [
       box(
-        one,
-        one.runs ? colours.runs : colours.stopped,
-        one.runs ? `${one.id} runs` : words,
+        row,
+        row.runs ? colours.runs : colours.stopped,
+        row.runs ? `${row.id} runs` : tooltip,
         {
           rx: 3,
-          ...(one.runs
+          ...(row.runs
             ? {}
             : { stroke: colours.stoppedEdge, "stroke-dasharray": "3 3" }),
         },
       ),
       text(
-        one.x + 8,
-        one.y + 14,
-        one.runs
-          ? shortened(one.label, one.width - 12)
-          : shortened(one.label, one.width - 32) + stoppedMark,
+        row.x + 8,
+        row.y + 14,
+        row.runs
+          ? shortened(row.label, row.width - 12)
+          : shortened(row.label, row.width - 32) + stoppedMark,
         "start",
       ),
     ]),
@@ -130,91 +140,108 @@ function unit({ title, lines, state, why, ...frame }: Unit): string[] {
   ];
 }
 
-function arrowsOf({ evidence: { placement } }: Situation): Arrow[] {
-  const each = (
+/**
+ * Returns an arrow for each pair of resources in a mandatory order or a colocation, with tags and templates resolved.
+ */
+function constraintArrows({ evidence: { placement } }: Situation): Arrow[] {
+  const expandPairs = (
     kind: Arrow["kind"],
     constraint: string,
     from: string,
     to: string,
   ): Arrow[] =>
-    resolve(placement, from).flatMap((one) =>
-      resolve(placement, to).map((other) => ({
-        ...{ kind, constraint, from: one, to: other },
+    resolve(placement, from).flatMap((fromId) =>
+      resolve(placement, to).map((toId) => ({
+        ...{ kind, constraint, from: fromId, to: toId },
       })),
     );
   return [
     ...orders(placement).flatMap(({ id, first, then }) =>
-      each("order", id, first, then),
+      expandPairs("order", id, first, then),
     ),
     ...colocations(placement).flatMap(({ id, dependent, primary, score }) =>
-      each(score < 0 ? "apart" : "with", id, dependent, primary),
+      expandPairs(score < 0 ? "apart" : "with", id, dependent, primary),
     ),
   ];
 }
 
 type PlacedBox = Box & { readonly id: string; readonly column: number };
 
-/** Finds the boxes that an id has: its line, its frame, or one in each column where a clone runs. */
+/** Indexes the boxes and rows by resource ID. A clone has one box in each column in which it runs. */
 function indexBoxes({ units }: Layout): Lookup<PlacedBox> {
   return indexById(
-    units.flatMap((one): PlacedBox[] => [
-      one,
-      ...one.lines
-        .filter((line) => line.id !== one.id)
-        .map((line) => ({ ...line, column: one.column })),
+    units.flatMap((resourceBox): PlacedBox[] => [
+      resourceBox,
+      ...resourceBox.lines
+        .filter((line) => line.id !== resourceBox.id)
+        .map((line) => ({ ...line, column: resourceBox.column })),
     ]),
   );
 }
 
-/** From side to side; within a column, around what lies between. Each is bent a little more than the one before. */
-function line(boxes: Lookup<PlacedBox>, arrow: Arrow, at: number): string[] {
+/**
+ * Draws an arrow between the two closest boxes of its resources, from side to side. Within one column, the arrow curves
+ * out to the right, around the boxes in between.
+ *
+ * @param index The position among all arrows. It varies the offset and the curve, so that arrows do not overlap.
+ */
+function drawArrow(
+  boxes: Lookup<PlacedBox>,
+  arrow: Arrow,
+  index: number,
+): string[] {
   const starts = boxes([arrow.from]);
   const ends = boxes([arrow.to]);
   const pairs = starts.flatMap((start) => ends.map((end) => ({ start, end })));
   const [nearest] = pairs.sort(
-    (one, other) =>
-      distance(one.start, one.end) - distance(other.start, other.end),
+    (a, b) => columnDistance(a.start, a.end) - columnDistance(b.start, b.end),
   );
   if (!nearest) return [];
   const { start, end } = nearest;
-  const shift = (at % 4) * 5 - 7;
-  const y = (one: Box): number => one.y + Math.min(one.height / 2, 11) + shift;
+  const shift = (index % 4) * 5 - 7;
+  const anchorY = (target: Box): number =>
+    target.y + Math.min(target.height / 2, 11) + shift;
   const isLeft = end.column < start.column;
-  const side = (one: Box, left: boolean): number =>
-    left ? one.x : one.x + one.width;
-  const from = side(start, isLeft);
-  const to = side(end, !isLeft && end.column !== start.column);
-  const bend = gutter * (0.5 + (at % 4) * 0.12);
-  const out = from + (isLeft ? -bend : bend);
-  const back =
+  const sideX = (target: Box, left: boolean): number =>
+    left ? target.x : target.x + target.width;
+  const from = sideX(start, isLeft);
+  const to = sideX(end, !isLeft && end.column !== start.column);
+  const bend = gutter * (0.5 + (index % 4) * 0.12);
+  const startControlX = from + (isLeft ? -bend : bend);
+  const endControlX =
     end.column === start.column ? to + bend : to + (isLeft ? bend : -bend);
-  const { colour, words } = arrows[arrow.kind];
+  const { colour, caption } = arrowStyles[arrow.kind];
   const dashes = arrow.kind === "order" ? "" : ` stroke-dasharray="5 3"`;
   return [
-    `<path d="M${from} ${y(start)} C${out} ${y(start)} ${back} ${y(end)} ${to} ${y(end)}" fill="none" stroke="${colour}" ` +
+    `<path d="M${from} ${anchorY(start)} C${startControlX} ${anchorY(start)} ${endControlX} ${anchorY(end)} ${to} ${anchorY(end)}" fill="none" stroke="${colour}" ` +
       `stroke-width="1.5"${dashes} marker-end="url(#${arrow.kind})">` +
-      `<title>${escapeXml(`${arrow.constraint}: ${arrow.from} ${words} ${arrow.to}`)}</title></path>`,
+      `<title>${escapeXml(`${arrow.constraint}: ${arrow.from} ${caption} ${arrow.to}`)}</title></path>`,
   ];
 }
 
-const distance = (one: { column: number }, other: { column: number }): number =>
-  Math.abs(one.column - other.column);
+const columnDistance = (a: { column: number }, b: { column: number }): number =>
+  Math.abs(a.column - b.column);
 
-function head(kind: keyof typeof arrows): string {
+/** Returns the SVG marker for the head of an arrow. */
+function arrowheadMarker(kind: keyof typeof arrowStyles): string {
   return (
     `<marker id="${kind}" viewBox="0 0 8 8" refX="7" refY="4" markerWidth="7" markerHeight="7" orient="auto">` +
-    `<path d="M0 0 L8 4 L0 8 z" fill="${arrows[kind].colour}"/></marker>`
+    `<path d="M0 0 L8 4 L0 8 z" fill="${arrowStyles[kind].colour}"/></marker>`
   );
 }
 
-/** Of one arrow's words. */
+/** The width of one legend entry, in pixels. */
 const legendWidth = 190;
 
-function legend(kind: keyof typeof arrows, x: number, y: number): string[] {
-  const { colour, words } = arrows[kind];
+function drawLegendEntry(
+  kind: keyof typeof arrowStyles,
+  x: number,
+  y: number,
+): string[] {
+  const { colour, caption } = arrowStyles[kind];
   const dashes = kind === "order" ? "" : ` stroke-dasharray="5 3"`;
   return [
     `<line x1="${x}" y1="${y - 4}" x2="${x + 34}" y2="${y - 4}" stroke="${colour}" stroke-width="1.5"${dashes} marker-end="url(#${kind})"/>`,
-    text(x + 42, y, words, "start"),
+    text(x + 42, y, caption, "start"),
   ];
 }

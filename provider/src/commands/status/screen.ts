@@ -1,31 +1,34 @@
-/** One look after another in a terminal. */
+/** Redraws the terminal for `status --watch`. */
 
-/** A terminal's size; one that does not know it says 0. */
+/** The size of a terminal. A terminal that does not know its size reports 0. */
 export interface Size {
   readonly rows?: number | undefined;
   readonly columns?: number | undefined;
 }
 
 /**
- * What fits into the terminal, drawn from its first line on without clearing it first, which would flicker. No line is longer
- * than the terminal is wide: it would take two, and push the first ones out.
+ * Returns the text and escape sequences that redraw the terminal from its first line. The screen is not cleared first,
+ * which would flicker. Long lines are truncated, because wrapped lines would scroll the first lines out of view.
  */
 export function screen(text: string, { rows, columns }: Size): string {
   const lines = text.trimEnd().split("\n");
-  const room = (rows || 24) - 1;
+  const maxLines = (rows || 24) - 1;
   const width = columns || 80;
   const shown =
-    lines.length > room
+    lines.length > maxLines
       ? [
-          ...lines.slice(0, room - 1),
-          `... and ${lines.length - room + 1} lines more: without --watch`,
+          ...lines.slice(0, maxLines - 1),
+          `... and ${lines.length - maxLines + 1} lines more: without --watch`,
         ]
       : lines;
-  return `\x1b[H${shown.map((line) => `${drawn(line, width)}\n`).join("")}\x1b[J`;
+  return `\x1b[H${shown.map((line) => `${renderLine(line, width)}\n`).join("")}\x1b[J`;
 }
 
-/** Behind a full line the cursor stands on its last letter still: to erase from there on would take that away. */
-function drawn(line: string, width: number): string {
+/**
+ * Fits a line to the width, and erases the rest of the row. A full line is not followed by the erase sequence: the
+ * cursor stays on its last character, which would be erased too.
+ */
+function renderLine(line: string, width: number): string {
   if (line.length < width) return `${line}\x1b[K`;
   return line.length > width ? `${line.slice(0, width - 1)}…` : line;
 }

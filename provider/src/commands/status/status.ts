@@ -1,4 +1,4 @@
-/** How the cluster is at one look, as data: what `status` prints is made from it. */
+/** Builds the result of `status` as data, from which the text and the JSON output are derived. */
 import type { SmtpProbe } from "../../postfix/remote/greetings";
 import { whyIdle } from "../../diagnosis/causes/otherNodes";
 import type { Situation } from "../../diagnosis/inspectCluster";
@@ -20,68 +20,73 @@ import { failoversIn, type Failover } from "../explain/failovers";
 import type { HealthVerdict } from "../../diagnosis/smtp";
 
 export interface StatusReport {
-  /** Milliseconds since the epoch. */
+  /** When the cluster was read, in epoch milliseconds. */
   readonly at: number;
-  /** The node that told it. */
+  /** The node from which the data was read. */
   readonly from: string;
+  /** The designated controller (DC). */
   readonly controller?: string | undefined;
   readonly quorate: boolean;
   readonly nodes: readonly {
     readonly name: string;
-    /** Why it runs nothing; empty where it may run something. */
+    /** Why the node cannot run resources. Empty if it can. */
     readonly idle: readonly Diagnostic[];
   }[];
   readonly resources: readonly Row[];
   readonly failovers: readonly Failover[];
-  /** What is not as it should be, though all may run. */
+  /** Findings that are worth knowing even if every resource runs. */
   readonly remarks: readonly Diagnostic[];
-  /** What a connection to the address of each running Postfix stack has shown. */
+  /** The results of connecting to the address of each running Postfix stack. */
   readonly smtp: readonly SmtpProbe[];
   readonly healthChecks: readonly HealthVerdict[];
-  /** Where Postfix is managed: by node; undefined where its queue could not be read. */
+  /**
+   * The mail queue of each node, if the cluster manages Postfix. An entry is undefined if the queue could not be read.
+   */
   readonly queues?: Readonly<Record<string, Queue | undefined>> | undefined;
-  /** What the cluster has otherwise than the stack's state; undefined where there is no stack. */
+  /** The differences between the cluster and the stack's state. Undefined if there is no stack. */
   readonly drift?: readonly Drift[] | undefined;
 }
 
+/** One resource in the table of `status`. */
 export interface Row {
   readonly id: string;
-  /** 0: it stands by itself. */
+  /** The nesting level: 0 for a top-level resource. */
   readonly depth: number;
   readonly kind: string;
   readonly state: Answer["state"];
   readonly nodes: readonly string[];
-  /** Of a floating address. */
+  /** The IP address, if the resource is a floating IP. */
   readonly address?: string;
   readonly agent?: string;
-  /** Why it does not run. */
+  /** The most likely cause, if the resource is not running. */
   readonly why?: Diagnostic;
 }
 
+/** Builds the status report. `JSON.stringify` turns it into the output of `status --json`. */
 export function statusOf(
-  situation: Situation,
+  inspection: Situation,
   {
     smtp = [],
-    ...more
+    ...extras
   }: Partial<Pick<StatusReport, "queues" | "drift" | "smtp">> = {},
 ): StatusReport & { toJSON(): object } {
-  const { evidence, status, from } = situation;
+  const { evidence, status, from } = inspection;
   const { simulated, now } = evidence;
-  const { answers, remarks, healthChecks } = answersTo(situation, [], smtp);
-  const idle = simulated.nodes.map(({ name }) => ({
+  const { answers, remarks, healthChecks } = answersTo(inspection, [], smtp);
+  const nodes = simulated.nodes.map(({ name }) => ({
     name,
     idle: whyIdle(evidence, name),
   }));
-  const nodeKeys = new Set(idle.flatMap((node) => node.idle.map(findingKey)));
+  const nodeKeys = new Set(nodes.flatMap((node) => node.idle.map(findingKey)));
   const report: StatusReport = {
     ...{ at: now, from, controller: status.dc, quorate: status.quorate },
-    nodes: idle,
-    resources: answers.flatMap(({ id }) => rowsOf(situation, smtp, id, 0)),
-    failovers: failoversIn(situation),
+    nodes,
+    resources: answers.flatMap(({ id }) => buildRows(inspection, smtp, id, 0)),
+    failovers: failoversIn(inspection),
     remarks: remarks.filter((remark) => !nodeKeys.has(findingKey(remark))),
     smtp,
     healthChecks,
-    ...more,
+    ...extras,
   };
   return { ...report, toJSON: () => reportToJson(report) };
 }
@@ -101,19 +106,20 @@ function reportToJson(report: StatusReport): object {
   };
 }
 
-function rowsOf(
-  situation: Situation,
+/** Returns the row of a resource, followed by the rows of its descendants. */
+function buildRows(
+  inspection: Situation,
   smtp: readonly SmtpProbe[],
   id: string,
   depth: number,
 ): Row[] {
-  const found = situation.evidence.placement.objects.get(id)!;
+  const resource = inspection.evidence.placement.objects.get(id)!;
   const { state, nodes, kind, causes } = withSmtpFaults(
-    situation,
-    answerTo(situation, id, false),
+    inspection,
+    answerTo(inspection, id, false),
     smtp,
   );
-  const primitive = situation.cib.primitives.get(id);
+  const primitive = inspection.cib.primitives.get(id);
   const address = primitive?.options.ip ?? primitive?.options.ipv6addr;
   return [
     {
@@ -122,6 +128,8 @@ function rowsOf(
       ...(primitive ? { agent: primitive.agent } : {}),
       ...(causes[0] ? { why: causes[0] } : {}),
     },
-    ...found.children.flatMap((one) => rowsOf(situation, smtp, one, depth + 1)),
+    ...resource.children.flatMap((child) =>
+      buildRows(inspection, smtp, child, depth + 1),
+    ),
   ];
 }

@@ -1,3 +1,4 @@
+/** Formats the result of `status` for a terminal. */
 import { table } from "../format/table";
 import { describeAge, sizeOf } from "../../postfix/queues";
 import type { Drift } from "./drift";
@@ -6,8 +7,8 @@ import type { Row, StatusReport } from "./status";
 import { atTime } from "../format/time";
 import { formatSummary } from "../../diagnosis/diagnostic";
 
-/** How many of the last moves are shown. */
-const shownFailovers = 5;
+/** The number of recent failovers that are shown. */
+const maxFailoversShown = 5;
 
 export function statusAsText(report: StatusReport): string {
   const { nodes, resources, remarks, queues, drift } = report;
@@ -15,7 +16,7 @@ export function statusAsText(report: StatusReport): string {
     .filter(({ idle }) => idle.length === 0)
     .map(({ name }) => name);
   return [
-    ...heading(report),
+    ...formatHeading(report),
     "",
     ...formatRows(
       nodes.map(({ name, idle }) => [
@@ -28,18 +29,18 @@ export function statusAsText(report: StatusReport): string {
     ),
     "",
     ...(resources.length > 0
-      ? formatRows(resources.map((row) => cellsOf(row, ready)))
+      ? formatRows(resources.map((row) => resourceCells(row, ready)))
       : ["  The cluster has no resources."]),
-    ...section("Last failovers", failoverLines(report)),
-    ...section(
+    ...formatSection("Last failovers", formatFailovers(report)),
+    ...formatSection(
       "Worth knowing",
-      remarks.map((remark) => fit(`  - ${formatSummary(remark)}`)),
+      remarks.map((remark) => truncateLine(`  - ${formatSummary(remark)}`)),
     ),
-    ...section("Differs from the stack", driftLines(drift)),
+    ...formatSection("Differs from the stack", formatDrift(drift)),
     ...(drift?.length === 0
       ? ["", "The cluster matches the stack's state."]
       : []),
-    ...(queues ? ["", ...wrap(queueLine(queues), "Mail queues: ")] : []),
+    ...(queues ? ["", ...wrap(formatQueues(queues), "Mail queues: ")] : []),
     ...(resources.some(({ state }) => state !== "runs") || remarks.length > 0
       ? ["", "For the cause and the fix: npx pulumi-pacemaker explain"]
       : []),
@@ -48,75 +49,93 @@ export function statusAsText(report: StatusReport): string {
     .join("");
 }
 
-function heading({ at, quorate, controller, nodes }: StatusReport): string[] {
-  const online = nodes.filter(({ idle }) => idle.length === 0).length;
-  const left = [
-    `${online} of ${nodes.length} nodes ready`,
+/** Formats the summary of the cluster, with the time aligned to the right. */
+function formatHeading({
+  at,
+  quorate,
+  controller,
+  nodes,
+}: StatusReport): string[] {
+  const readyCount = nodes.filter(({ idle }) => idle.length === 0).length;
+  const summary = [
+    `${readyCount} of ${nodes.length} nodes ready`,
     quorate ? "quorate" : "NO QUORUM",
     ...(controller === undefined ? [] : [`controller ${controller}`]),
   ].join(", ");
   const time = atTime(at, at);
-  return left.length + 1 + time.length > columns
-    ? [...wrap(left, ""), time.padStart(columns)]
-    : [left + time.padStart(columns - left.length)];
+  return summary.length + 1 + time.length > columns
+    ? [...wrap(summary, ""), time.padStart(columns)]
+    : [summary + time.padStart(columns - summary.length)];
 }
 
-/** A line for each; where long names leave no room for the time and the cause, the nodes have a line of their own. */
-function failoverLines({ failovers, at: now }: StatusReport): string[] {
-  const last = failovers.slice(0, shownFailovers);
-  const rows = last.map(({ at, id, from, to, took, cause = "" }) => ({
-    what: [" ", atTime(at, now), middleCut(id, 32)],
-    way: `${from} > ${to}`,
+/**
+ * Formats one line for each recent failover. If any line would be too long, the node names move to lines of their own.
+ */
+function formatFailovers({ failovers, at: now }: StatusReport): string[] {
+  const recent = failovers.slice(0, maxFailoversShown);
+  const rows = recent.map(({ at, id, from, to, took, cause = "" }) => ({
+    timeAndId: [" ", atTime(at, now), truncateMiddle(id, 32)],
+    route: `${from} > ${to}`,
     outcome: [took === undefined ? "" : `${Math.round(took / 1000)} s`, cause],
   }));
   const lines = alignRows(
-    rows.map(({ what, way, outcome }) => [...what, way, ...outcome]),
+    rows.map(({ timeAndId, route, outcome }) => [
+      ...timeAndId,
+      route,
+      ...outcome,
+    ]),
   );
   if (lines.every((line) => line.length <= columns)) return lines;
   return formatRows(
-    rows.map(({ what, outcome }) => [...what, ...outcome]),
-  ).flatMap((line, at) => [line, ...wrap(rows[at]!.way, "     ")]);
+    rows.map(({ timeAndId, outcome }) => [...timeAndId, ...outcome]),
+  ).flatMap((line, index) => [line, ...wrap(rows[index]!.route, "     ")]);
 }
 
-function cellsOf(
+/**
+ * Returns the table cells of a resource: a problem marker, the ID, the nodes, and either its address or agent or its
+ * problem.
+ */
+function resourceCells(
   { id, depth, state, nodes, address, agent, why }: Row,
   ready: readonly string[],
 ): string[] {
-  const about = address ?? agent?.replace(/^ocf:\w+:/, "") ?? "";
+  const description = address ?? agent?.replace(/^ocf:\w+:/, "") ?? "";
   const isEverywhere =
     nodes.length > 1 &&
     nodes.length === ready.length &&
     ready.every((node) => nodes.includes(node));
   return [
     state === "runs" ? " " : "!",
-    "  ".repeat(depth) + middleCut(id, 32),
-    isEverywhere ? "all ready nodes" : placesIn(nodes),
+    "  ".repeat(depth) + truncateMiddle(id, 32),
+    isEverywhere ? "all ready nodes" : formatNodes(nodes),
     state === "runs"
-      ? about
+      ? description
       : `${state}${why === undefined ? "" : `: ${formatSummary(why, id)}`}`,
   ];
 }
 
-/** Longer words would leave no room for what follows in any row. */
-const longest = 24;
+/** The width limit of the nodes column. A wider column would leave no room for the last column in any row. */
+const maxNodesWidth = 24;
 
-function placesIn(nodes: readonly string[]): string {
+/** Lists the nodes, or only counts them if the list would be too long. */
+function formatNodes(nodes: readonly string[]): string {
   const all = nodes.join(", ");
-  if (nodes.length > 1 && all.length > longest) return `${nodes.length} nodes`;
-  return middleCut(all, longest) || "-";
+  if (nodes.length > 1 && all.length > maxNodesWidth)
+    return `${nodes.length} nodes`;
+  return truncateMiddle(all, maxNodesWidth) || "-";
 }
 
-/** Names differ at their beginning or at their end: both are kept. */
-function middleCut(name: string, most: number): string {
-  const half = Math.floor((most - 1) / 2);
-  return name.length > most
-    ? `${name.slice(0, most - 1 - half)}…${name.slice(-half)}`
+/** Shortens a name in the middle, because names usually differ at their beginning or at their end. */
+function truncateMiddle(name: string, maxLength: number): string {
+  const half = Math.floor((maxLength - 1) / 2);
+  return name.length > maxLength
+    ? `${name.slice(0, maxLength - 1 - half)}…${name.slice(-half)}`
     : name;
 }
 
 /** Aligns rows in columns, and truncates each line to the width of the terminal. */
 function formatRows(rows: readonly (readonly string[])[]): string[] {
-  return alignRows(rows).map(fit);
+  return alignRows(rows).map(truncateLine);
 }
 
 /** Aligns rows in columns, without a header. */
@@ -130,15 +149,15 @@ function alignRows(rows: readonly (readonly string[])[]): string[] {
     .slice(1, -1);
 }
 
-function section(title: string, lines: readonly string[]): string[] {
+function formatSection(title: string, lines: readonly string[]): string[] {
   return lines.length > 0 ? ["", title, ...lines] : [];
 }
 
-function driftLines(drift: readonly Drift[] = []): string[] {
-  return drift.flatMap(sentencesOf).flatMap((line) => wrap(line, "  - "));
+function formatDrift(drift: readonly Drift[] = []): string[] {
+  return drift.flatMap(describeDrift).flatMap((line) => wrap(line, "  - "));
 }
 
-function sentencesOf({
+function describeDrift({
   resourceId,
   problem,
   isGone,
@@ -151,10 +170,10 @@ function sentencesOf({
       ? []
       : [`${resourceId} could not be compared: ${problem}`]),
     ...(isGone ? [`${resourceId} is not in the cluster`] : []),
-    ...inputs.map((one) =>
-      "found" in one || "declared" in one
-        ? `${resourceId}: ${one.input} is ${shown(one.found)}, declared ${shown(one.declared)}`
-        : `${resourceId}: ${one.input} is another one (a secret)`,
+    ...inputs.map((difference) =>
+      "found" in difference || "declared" in difference
+        ? `${resourceId}: ${difference.input} is ${formatValue(difference.found)}, declared ${formatValue(difference.declared)}`
+        : `${resourceId}: ${difference.input} is another one (a secret)`,
     ),
     ...(unfinishedOn
       ? [`${resourceId}: not done yet${nodes}: run "pulumi up"`]
@@ -162,10 +181,10 @@ function sentencesOf({
   ];
 }
 
-const shown = (value: unknown): string =>
+const formatValue = (value: unknown): string =>
   value === undefined ? "not set" : JSON.stringify(value);
 
-function queueLine(queues: NonNullable<StatusReport["queues"]>): string {
+function formatQueues(queues: NonNullable<StatusReport["queues"]>): string {
   return Object.entries(queues)
     .map(([node, queue]) => {
       if (!queue) return `${node} unknown`;
@@ -177,7 +196,7 @@ function queueLine(queues: NonNullable<StatusReport["queues"]>): string {
     .join(", ");
 }
 
-/** What is longer than a line is cut: `explain` has all of it. */
-function fit(line: string): string {
+/** Truncates a line to the width of the terminal. `explain` shows the full text. */
+function truncateLine(line: string): string {
   return line.length > columns ? `${line.slice(0, columns - 1)}…` : line;
 }

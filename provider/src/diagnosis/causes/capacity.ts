@@ -1,3 +1,4 @@
+/** Finds the nodes that cannot take a resource because of node health, failures or utilization. */
 import { failCount } from "../../model/failures";
 import { metaOf } from "../../model/inherited";
 import { isTrue, primitivesIn } from "../../model/placement";
@@ -17,7 +18,7 @@ import {
   type Diagnostic,
 } from "../diagnostic";
 
-/** The nodes whose health attributes are too bad, by the cluster's strategy. */
+/** Returns the nodes whose `#health` attributes add up to a negative score under the `node-health-strategy`. */
 export function healthCauses(evidence: Evidence, id: string): NodeCause[] {
   const { placement, now } = evidence;
   const { properties } = placement;
@@ -25,25 +26,30 @@ export function healthCauses(evidence: Evidence, id: string): NodeCause[] {
   if (isTrue(metaOf(placement, id, "allow-unhealthy-nodes", now)?.value))
     return [];
   const scoreOf = (value: string): number => {
-    const word = value.toLowerCase();
-    if (!["red", "yellow", "green"].includes(word)) return parseScore(value);
-    if (strategy === "only-green") return word === "green" ? 0 : -infinity;
-    if (strategy === "migrate-on-red") return word === "red" ? -infinity : 0;
-    const standard = word === "red" ? "-INFINITY" : "0";
-    return parseScore(properties[`node-health-${word}`] ?? standard);
+    const color = value.toLowerCase();
+    if (!["red", "yellow", "green"].includes(color)) return parseScore(value);
+    if (strategy === "only-green") return color === "green" ? 0 : -infinity;
+    if (strategy === "migrate-on-red") return color === "red" ? -infinity : 0;
+    const defaultScore = color === "red" ? "-INFINITY" : "0";
+    return parseScore(properties[`node-health-${color}`] ?? defaultScore);
   };
   if (!["only-green", "migrate-on-red", "progressive"].includes(strategy))
     return [];
   const base =
     strategy === "progressive" ? parseScore(properties["node-health-base"]) : 0;
   return placement.nodes.flatMap((node) => {
-    const said = [...node.attributes].filter(([name]) =>
+    const healthAttributes = [...node.attributes].filter(([name]) =>
       name.startsWith("#health"),
     );
-    const bad = said.filter(([, { value }]) => scoreOf(value) < 0);
-    const sum = said.reduce((sum, [, { value }]) => sum + scoreOf(value), base);
+    const negative = healthAttributes.filter(
+      ([, { value }]) => scoreOf(value) < 0,
+    );
+    const sum = healthAttributes.reduce(
+      (sum, [, { value }]) => sum + scoreOf(value),
+      base,
+    );
     if (sum >= 0) return [];
-    return bad.map(([name, { value, isTransient }]) => ({
+    return negative.map(([name, { value, isTransient }]) => ({
       key: `health ${node.name} ${name}`,
       nodes: [node.name],
       diagnose: (): Diagnostic => ({
@@ -84,7 +90,7 @@ export function misconfiguration(
   };
 }
 
-/** The nodes on which it has failed too often. */
+/** Returns the nodes on which the fail count of a subject has reached its `migration-threshold`. */
 export function failureCauses(
   { placement, now }: Evidence,
   subjects: readonly string[],
@@ -92,8 +98,14 @@ export function failureCauses(
   return subjects
     .filter((id) => placement.objects.get(id)?.kind === "primitive")
     .flatMap((id) => {
-      const set = metaOf(placement, id, "migration-threshold", now)?.value;
-      const threshold = set === undefined ? infinity : parseScore(set);
+      const configured = metaOf(
+        placement,
+        id,
+        "migration-threshold",
+        now,
+      )?.value;
+      const threshold =
+        configured === undefined ? infinity : parseScore(configured);
       if (threshold <= 0) return [];
       return placement.nodes.flatMap((node) => {
         const count = failCount(placement, node, id);
@@ -119,32 +131,37 @@ export function failureCauses(
     });
 }
 
-/** The nodes that have too little left of something that it needs, where the cluster reckons with that. */
+/**
+ * Returns the nodes with too little free capacity for the resource and its group, if the `placement-strategy` considers
+ * utilization.
+ */
 export function utilizationCauses(evidence: Evidence, id: string): NodeCause[] {
   const { placement } = evidence;
   const strategy = placement.properties["placement-strategy"] ?? "default";
   if (strategy === "default") return [];
-  const unit = unitOf(evidence, id);
-  const own = primitivesIn(placement, unit);
-  const needed = sumOf(own.map((one) => needOf(evidence, one)));
+  const topLevelId = unitOf(evidence, id);
+  const primitives = primitivesIn(placement, topLevelId);
+  const needed = sumUtilization(
+    primitives.map((primitive) => utilizationOf(evidence, primitive)),
+  );
   return [...needed].flatMap(([name, need]) =>
     placement.nodes.flatMap((node) => {
       const used = placement.memo(usageByNode, evidence).get(node.name);
-      const usedByItself = usageOn(evidence, node.name, own);
+      const usedByItself = usageOn(evidence, node.name, primitives);
       const capacity = Number(node.utilization[name] ?? "0");
-      const left =
+      const free =
         capacity - (used?.get(name) ?? 0) + (usedByItself.get(name) ?? 0);
-      if (left >= need) return [];
+      if (free >= need) return [];
       return {
-        key: `utilization ${name} ${left} ${capacity}`,
+        key: `utilization ${name} ${free} ${capacity}`,
         nodes: [node.name],
         lacksCapacity: true,
         diagnose: (nodes: readonly string[]): Diagnostic => ({
           code: "utilization",
-          subject: unit,
+          subject: topLevelId,
           nodes,
           details: [name],
-          text: `${unit} needs ${name}=${need}, and ${left} of ${capacity} is left on ${listed(nodes)} (placement-strategy=${strategy})`,
+          text: `${topLevelId} needs ${name}=${need}, and ${free} of ${capacity} is left on ${listed(nodes)} (placement-strategy=${strategy})`,
           remedy: {
             ...inlineRemedy(
               [
@@ -162,7 +179,7 @@ export function utilizationCauses(evidence: Evidence, id: string): NodeCause[] {
   );
 }
 
-/** By node: the utilization of all resources that are active there. */
+/** Returns, for each node, the total utilization of the resources that are active on it. */
 function usageByNode(evidence: Evidence): Map<string, Map<string, number>> {
   const { nodes, objects } = evidence.placement;
   return new Map(
@@ -173,7 +190,7 @@ function usageByNode(evidence: Evidence): Map<string, Map<string, number>> {
   );
 }
 
-/** The utilization of those of the resources that are active on the node. */
+/** Returns the total utilization of those of the given resources that are active on the node. */
 function usageOn(
   evidence: Evidence,
   node: string,
@@ -184,16 +201,19 @@ function usageOn(
       .get(id)
       ?.some(({ nodes }) => nodes.includes(node)),
   );
-  return sumOf(active.map((id) => needOf(evidence, id)));
+  return sumUtilization(active.map((id) => utilizationOf(evidence, id)));
 }
 
-function needOf(
+/** Returns the utilization attributes of a primitive. Its own values take precedence over those of its template. */
+function utilizationOf(
   { placement }: Evidence,
   id: string,
 ): readonly (readonly [string, number])[] {
-  const found = placement.objects.get(id);
-  const template = placement.byId.get(found?.element.attributes.template ?? "");
-  const pairs = [found?.element, template].flatMap((element) =>
+  const resource = placement.objects.get(id);
+  const template = placement.byId.get(
+    resource?.element.attributes.template ?? "",
+  );
+  const pairs = [resource?.element, template].flatMap((element) =>
     children(element, "utilization").flatMap((set) => children(set, "nvpair")),
   );
   const values = new Map<string, number>();
@@ -203,7 +223,8 @@ function needOf(
   return [...values];
 }
 
-function sumOf(
+/** Adds up the utilization of several resources, by attribute name. */
+function sumUtilization(
   needs: readonly (readonly (readonly [string, number])[])[],
 ): Map<string, number> {
   const sum = new Map<string, number>();

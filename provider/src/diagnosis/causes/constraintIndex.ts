@@ -1,4 +1,4 @@
-/** Finds the constraints that name a resource, without a scan of all constraints. */
+/** Finds the location and ticket constraints on a resource through an index, without scanning all constraints. */
 import { indexBy, type Lookup } from "../../model/lookup";
 import { resolve, type Placement } from "../../model/placement";
 import { children, type XmlElement } from "../../model/xml";
@@ -8,7 +8,7 @@ export interface SetMember {
   readonly role?: string;
 }
 
-/** The resource sets of a constraint, with `id-ref` resolved. */
+/** Returns the resource sets of a constraint, with `id-ref` resolved. */
 export function setsOf(
   { byId }: Placement,
   constraint: XmlElement,
@@ -19,6 +19,7 @@ export function setsOf(
   });
 }
 
+/** Returns the references in a resource set, each with the role of the set. */
 export function membersOf(set: XmlElement): SetMember[] {
   const { role } = set.attributes;
   return children(set, "resource_ref").map(({ attributes }) => ({
@@ -30,14 +31,17 @@ export function membersOf(set: XmlElement): SetMember[] {
 /** A location or ticket constraint. */
 export interface IndexedConstraint {
   readonly constraint: XmlElement;
-  /** Finds the members of its sets by the resources that they stand for. */
+  /** Looks up the members of the constraint's sets by resource ID, with tags and templates resolved. */
   readonly members: Lookup<SetMember>;
 }
 
-/** No resource has this id. */
+/** The index key for constraints with an `rsc-pattern`. It is not a valid resource ID. */
 const anyResource = "*";
 
-/** The constraints that name a subject directly, by a tag, by a template or in a set, and all that have a pattern. */
+/**
+ * Returns the constraints that refer to a subject directly, by tag, by template or in a set, and all constraints with
+ * an `rsc-pattern`.
+ */
 export function constraintsOn(
   placement: Placement,
   name: "rsc_location" | "rsc_ticket",

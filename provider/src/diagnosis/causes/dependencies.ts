@@ -1,3 +1,4 @@
+/** Finds the colocation, order and ticket constraints that keep a resource from starting or from being promoted. */
 import type { XmlElement } from "../../model/xml";
 import { indexBy, type Lookup } from "../../model/lookup";
 import { infinity, parseScore } from "../../model/score";
@@ -27,7 +28,7 @@ import {
   type Remedy,
 } from "../diagnostic";
 
-/** What a constraint holds up: that something runs at all, or only that an instance of it is promoted. */
+/** The action of the dependent resource that a constraint restricts. */
 export type Aim = "start" | "promote";
 
 /** A resource that must run, or be promoted, before another resource can. */
@@ -38,7 +39,7 @@ export interface Dependency {
   readonly diagnostic?: Diagnostic;
 }
 
-/** That one thing runs where another does; or, with a score below 0, where it does not. */
+/** One pair of a colocation constraint: `dependent` runs with `primary`, or apart from it if the score is negative. */
 export interface Colocation {
   readonly id: string;
   readonly dependent: string;
@@ -47,18 +48,19 @@ export interface Colocation {
   readonly score: number;
 }
 
-/** Finds colocations and orders by the resource that depends on the other one. */
+/** Looks up colocations and orders by the ID of the dependent resource. */
 interface DependencyIndex {
   readonly colocations: Lookup<Colocation>;
   readonly orders: Lookup<Order>;
 }
 
 function indexDependencies(placement: Placement): Record<Aim, DependencyIndex> {
-  const indexFor = (aim: Aim): DependencyIndex => ({
-    colocations: indexBy(colocations(placement, aim), ({ dependent }) =>
-      resolve(placement, dependent),
+  const indexFor = (targetAction: Aim): DependencyIndex => ({
+    colocations: indexBy(
+      colocations(placement, targetAction),
+      ({ dependent }) => resolve(placement, dependent),
     ),
-    orders: indexBy(orders(placement, aim), ({ then }) =>
+    orders: indexBy(orders(placement, targetAction), ({ then }) =>
       resolve(placement, then),
     ),
   });
@@ -69,10 +71,10 @@ function indexDependencies(placement: Placement): Record<Aim, DependencyIndex> {
 export function dependencies(
   evidence: Evidence,
   subjects: readonly string[],
-  aim: Aim = "start",
+  targetAction: Aim = "start",
 ): Dependency[] {
   const { placement } = evidence;
-  const index = placement.memo(indexDependencies, placement)[aim];
+  const index = placement.memo(indexDependencies, placement)[targetAction];
   const links = [
     ...index
       .colocations(subjects)
@@ -94,13 +96,13 @@ export function dependencies(
   ];
   return links.flatMap(({ code, id, dependent, required, role }) =>
     meant(evidence, dependent, subjects).flatMap((subject) =>
-      outside(placement, required, subjects).flatMap((requiredId) => {
-        const state = lacking(evidence, requiredId, role);
+      resolveExcluding(placement, required, subjects).flatMap((requiredId) => {
+        const state = describeUnavailable(evidence, requiredId, role);
         if (state === undefined) return [];
         const isOrder = code === "ordered-after-stopped";
         const rest = `, and ${state} (constraint ${id})`;
         const wording =
-          aim === "promote"
+          targetAction === "promote"
             ? subjectIs(
                 subject,
                 `promoted only ${isOrder ? `after ${requiredId}` : `where ${requiredId} runs`}${rest}`,
@@ -112,7 +114,7 @@ export function dependencies(
           code,
           subject,
           constraint: id,
-          details: [aim, requiredId],
+          details: [targetAction, requiredId],
           ...wording,
           remedy: separationRemedy(id),
         };
@@ -130,47 +132,52 @@ function separationRemedy(constraint: string): Remedy {
   };
 }
 
-/** The nodes without what it must run beside, and those with what it must not run beside. */
+/**
+ * Returns the nodes that colocations exclude: those without a mandatory primary, and those that run a resource with
+ * which the subject has a negative colocation.
+ */
 export function colocationCauses(
   evidence: Evidence,
   subjects: readonly string[],
-  aim: Aim = "start",
+  targetAction: Aim = "start",
 ): NodeCause[] {
   const { placement } = evidence;
-  const [kept, runs, run] =
-    aim === "start"
+  const [excludedPhrase, onlyWherePhrase, actionPhrase] =
+    targetAction === "start"
       ? ["kept from", "runs only where", "run"]
       : ["not promoted on", "is promoted only where", "be promoted"];
-  const index = placement.memo(indexDependencies, placement)[aim];
+  const index = placement.memo(indexDependencies, placement)[targetAction];
   return index
     .colocations(subjects)
     .flatMap(({ id, dependent, primary, primaryRole, score }) =>
       meant(evidence, dependent, subjects).flatMap((subject) =>
-        outside(placement, primary, subjects).flatMap((other) => {
-          const nodes = nodesOf(evidence, other, primaryRole);
-          const isMust = score >= infinity;
-          if (nodes.length === 0 || (score >= 0 && !isMust)) return [];
-          const all = placement.nodes.map(({ name }) => name);
-          const reason = isMust
-            ? `it ${runs} ${other} does, on ${listed(nodes)}`
-            : `${other} runs there`;
-          const remedy = isMust
+        resolveExcluding(placement, primary, subjects).flatMap((primaryId) => {
+          const nodes = nodesOf(evidence, primaryId, primaryRole);
+          const isMandatory = score >= infinity;
+          if (nodes.length === 0 || (score >= 0 && !isMandatory)) return [];
+          const allNodes = placement.nodes.map(({ name }) => name);
+          const reason = isMandatory
+            ? `it ${onlyWherePhrase} ${primaryId} does, on ${listed(nodes)}`
+            : `${primaryId} runs there`;
+          const remedy = isMandatory
             ? separationRemedy(id)
             : commandRemedy(
                 `pcs constraint delete ${id}`,
-                `lets it ${run} beside it`,
+                `lets it ${actionPhrase} beside it`,
               );
           return {
-            key: `${subject} ${id} ${other}`,
-            nodes: isMust ? all.filter((name) => !nodes.includes(name)) : nodes,
+            key: `${subject} ${id} ${primaryId}`,
+            nodes: isMandatory
+              ? allNodes.filter((name) => !nodes.includes(name))
+              : nodes,
             diagnose: (excluded: readonly string[]): Diagnostic => ({
               code: "colocation",
               nodes: excluded,
               constraint: id,
-              details: [aim, other, ...(isMust ? nodes : [])],
+              details: [targetAction, primaryId, ...(isMandatory ? nodes : [])],
               ...subjectIs(
                 subject,
-                `${kept} ${listed(excluded)}, because ${reason} (constraint ${id})`,
+                `${excludedPhrase} ${listed(excluded)}, because ${reason} (constraint ${id})`,
               ),
               remedy: { ...remedy, overridesPlacement: !isCliConstraint(id) },
             }),
@@ -184,15 +191,15 @@ export function colocationCauses(
 export function ticketCauses(
   evidence: Evidence,
   subjects: readonly string[],
-  aim: Aim = "start",
+  targetAction: Aim = "start",
 ): Diagnostic[] {
-  return missingTickets(evidence, subjects, aim).map(
+  return findMissingTickets(evidence, subjects, targetAction).map(
     ({ subject, constraint, ticket, clause, remedy }) => ({
       code: "ticket-missing",
       subject,
       constraint,
-      details: [aim],
-      text: `${subject} needs the ticket ${ticket}${aim === "start" ? "" : " to be promoted"} (constraint ${constraint}), ${clause}`,
+      details: [targetAction],
+      text: `${subject} needs the ticket ${ticket}${targetAction === "start" ? "" : " to be promoted"} (constraint ${constraint}), ${clause}`,
       remedy,
     }),
   );
@@ -203,7 +210,7 @@ export function diagnoseFreezingTickets(
   evidence: Configured,
   subjects: readonly string[],
 ): Diagnostic[] {
-  return missingTickets(evidence, subjects)
+  return findMissingTickets(evidence, subjects)
     .filter(
       ({ isGranted, lossPolicy }) => !isGranted && lossPolicy === "freeze",
     )
@@ -238,24 +245,26 @@ interface MissingTicket {
   readonly remedy: Remedy;
 }
 
-function missingTickets(
+/** Returns the subjects' ticket constraints whose ticket is not granted or is in standby. */
+function findMissingTickets(
   { placement }: Pick<Configured, "placement">,
   subjects: readonly string[],
-  aim: Aim = "start",
+  targetAction: Aim = "start",
 ): MissingTicket[] {
   return constraintsOn(placement, "rsc_ticket", subjects).flatMap(
     ({ constraint, members }) => {
       const { id = "", ticket = "", rsc } = constraint.attributes;
       const lossPolicy = constraint.attributes["loss-policy"];
-      // Without a ticket that only promotion needs, Pacemaker starts nothing either where the policy is to stop.
-      const isHeld = (role: string | undefined): boolean =>
-        isAbout(aim, role) || (aim === "start" && lossPolicy === "stop");
-      const named = [
-        ...(isHeld(constraint.attributes["rsc-role"]) ? [rsc] : []),
+      // With loss-policy=stop, a ticket that is needed only for promotion also keeps the resource from starting.
+      const isRestricted = (role: string | undefined): boolean =>
+        restrictsAction(targetAction, role) ||
+        (targetAction === "start" && lossPolicy === "stop");
+      const restricted = [
+        ...(isRestricted(constraint.attributes["rsc-role"]) ? [rsc] : []),
         ...members(subjects)
-          .filter(({ role }) => isHeld(role))
-          .map((one) => one.id),
-      ].flatMap((one) => meant({ placement }, one, subjects));
+          .filter(({ role }) => isRestricted(role))
+          .map((member) => member.id),
+      ].flatMap((reference) => meant({ placement }, reference, subjects));
       const state = placement.tickets.get(ticket);
       const isGranted = state?.granted === true;
       if (isGranted && !state.standby) return [];
@@ -280,13 +289,16 @@ function missingTickets(
         clause,
         remedy,
       };
-      return [...new Set(named)].map((subject) => ({ subject, ...missing }));
+      return [...new Set(restricted)].map((subject) => ({
+        subject,
+        ...missing,
+      }));
     },
   );
 }
 
-/** How it is not there, in words; undefined where it is. */
-function lacking(
+/** Describes how a required resource is unavailable: stopped, or not promoted. Returns undefined if it is available. */
+function describeUnavailable(
   evidence: Evidence,
   id: string,
   role: string | undefined,
@@ -305,12 +317,13 @@ function isPromotion(role: string | undefined): boolean {
   return /^(promoted?|master)$/i.test(role ?? "");
 }
 
-function isAbout(aim: Aim, role: string | undefined): boolean {
-  return isPromotion(role) === (aim === "promote");
+/** Whether a constraint on the given role restricts the action. The promoted role restricts only promotion. */
+function restrictsAction(targetAction: Aim, role: string | undefined): boolean {
+  return isPromotion(role) === (targetAction === "promote");
 }
 
-/** What an id means, without the subjects themselves: a group is no reason for its own members. */
-function outside(
+/** Resolves a reference to resource IDs and omits the subjects, so that a group is not a cause for its own members. */
+function resolveExcluding(
   placement: Placement,
   reference: string,
   subjects: readonly string[],
@@ -318,10 +331,10 @@ function outside(
   return resolve(placement, reference).filter((id) => !subjects.includes(id));
 }
 
-/** The colocation constraints that bear on a start, or on a promotion; sets taken apart. */
+/** Returns the colocations that restrict a start or a promotion, with resource sets expanded to pairs. */
 export function colocations(
   placement: Placement,
-  aim: Aim = "start",
+  targetAction: Aim = "start",
 ): Colocation[] {
   return placement.constraints
     .filter(({ name }) => name === "rsc_colocation")
@@ -330,7 +343,7 @@ export function colocations(
       const role = constraint.attributes["with-rsc-role"];
       const score = parseScore(constraint.attributes.score ?? "INFINITY");
       if (rsc !== undefined && primary !== undefined)
-        return isAbout(aim, constraint.attributes["rsc-role"])
+        return restrictsAction(targetAction, constraint.attributes["rsc-role"])
           ? [
               {
                 id,
@@ -341,21 +354,24 @@ export function colocations(
               },
             ]
           : [];
-      return colocationsInSets(placement, constraint, id, score, aim);
+      return colocationsInSets(placement, constraint, id, score, targetAction);
     });
 }
 
-/** In a set, each goes with the one before it; a set goes with the set after it. */
+/**
+ * Expands the sets of a colocation constraint to pairs. In a sequential set, each member depends on the previous
+ * member. Each set depends on the next set.
+ */
 function colocationsInSets(
   placement: Placement,
   constraint: XmlElement,
   id: string,
   score: number,
-  aim: Aim,
+  targetAction: Aim,
 ): Colocation[] {
   const sets = setsOf(placement, constraint);
   const pair = (dependent: SetMember, primary: SetMember): Colocation[] =>
-    isAbout(aim, dependent.role)
+    restrictsAction(targetAction, dependent.role)
       ? [
           {
             id,
@@ -372,15 +388,22 @@ function colocationsInSets(
     .filter(isSequential)
     .map(membersOf)
     .flatMap((members) =>
-      members.slice(1).flatMap((one, at) => pair(one, members[at]!)),
+      members
+        .slice(1)
+        .flatMap((member, index) => pair(member, members[index]!)),
     );
-  const between = sets.slice(1).flatMap((next, at) => {
-    const before = sets[at]!;
-    const [first, last] = [membersOf(before), membersOf(next)];
-    const dependents = isSequential(before) ? first.slice(0, 1) : first;
-    const primaries = isSequential(next) ? last.slice(-1) : last;
-    return dependents.flatMap((one) =>
-      primaries.flatMap((other) => pair(one, other)),
+  const between = sets.slice(1).flatMap((next, index) => {
+    const previous = sets[index]!;
+    const [previousMembers, nextMembers] = [
+      membersOf(previous),
+      membersOf(next),
+    ];
+    const dependents = isSequential(previous)
+      ? previousMembers.slice(0, 1)
+      : previousMembers;
+    const primaries = isSequential(next) ? nextMembers.slice(-1) : nextMembers;
+    return dependents.flatMap((dependent) =>
+      primaries.flatMap((primary) => pair(dependent, primary)),
     );
   });
   return [...within, ...between];
@@ -390,73 +413,81 @@ function isSequential({ attributes }: XmlElement): boolean {
   return !isFalse(attributes.sequential);
 }
 
+/** One pair of a mandatory order constraint. */
 export interface Order {
   readonly id: string;
   readonly first: string;
   readonly then: string;
-  /** "promote", where it must be promoted first. */
+  /** "promote" if `first` must be promoted, and not only started. */
   readonly role?: string;
 }
 
-/** The orders that a start, or a promotion, has to wait for. */
-export function orders(placement: Placement, aim: Aim = "start"): Order[] {
+/** Returns the mandatory orders that a start or a promotion waits for, with resource sets expanded to pairs. */
+export function orders(
+  placement: Placement,
+  targetAction: Aim = "start",
+): Order[] {
   return placement.constraints
     .filter(({ name }) => name === "rsc_order")
     .flatMap((constraint) => {
       const { id = "", kind, score, first, then } = constraint.attributes;
-      const action = constraint.attributes["first-action"] ?? "start";
-      const next = constraint.attributes["then-action"] ?? action;
+      const firstAction = constraint.attributes["first-action"] ?? "start";
+      const thenAction = constraint.attributes["then-action"] ?? firstAction;
       const isMandatory =
         kind === undefined
           ? score === undefined || parseScore(score) > 0
           : kind === "Mandatory";
       if (!isMandatory) return [];
       if (first !== undefined && then !== undefined)
-        return /^(start|promote)$/.test(action) && next === aim
-          ? [{ id, first, then, ...roleOf(action) }]
+        return /^(start|promote)$/.test(firstAction) &&
+          thenAction === targetAction
+          ? [{ id, first, then, ...requiredRoleOf(firstAction) }]
           : [];
-      return ordersInSets(placement, constraint, id, aim);
+      return ordersInSets(placement, constraint, id, targetAction);
     });
 }
 
+/** Expands the sets of an order constraint to pairs, within each sequential set and between consecutive sets. */
 function ordersInSets(
   placement: Placement,
   constraint: XmlElement,
   id: string,
-  aim: Aim,
+  targetAction: Aim,
 ): Order[] {
   const sets = setsOf(placement, constraint).filter(({ attributes }) =>
     /^(start|promote)$/.test(attributes.action ?? "start"),
   );
-  const isAimed = ({ attributes }: XmlElement): boolean =>
-    (attributes.action ?? "start") === aim;
+  const hasTargetAction = ({ attributes }: XmlElement): boolean =>
+    (attributes.action ?? "start") === targetAction;
   const within = sets.filter(isSequential).flatMap((set) => {
-    const members = isAimed(set) ? membersOf(set) : [];
-    return members.slice(1).map((one, at) => ({
+    const members = hasTargetAction(set) ? membersOf(set) : [];
+    return members.slice(1).map((member, index) => ({
       id,
-      first: members[at]!.id,
-      then: one.id,
-      ...roleOf(set.attributes.action),
+      first: members[index]!.id,
+      then: member.id,
+      ...requiredRoleOf(set.attributes.action),
     }));
   });
-  const between = sets.slice(1).flatMap((set, at) => {
-    const before = sets[at]!;
-    // One of a set that does not require all may do.
-    if (isFalse(before.attributes["require-all"]) || !isAimed(set)) return [];
-    const firsts = membersOf(before);
+  const between = sets.slice(1).flatMap((set, index) => {
+    const previous = sets[index]!;
+    // With require-all=false any one member of the previous set suffices, so no single member is required.
+    if (isFalse(previous.attributes["require-all"]) || !hasTargetAction(set))
+      return [];
+    const firsts = membersOf(previous);
     const thens = membersOf(set);
-    return (isSequential(before) ? firsts.slice(-1) : firsts).flatMap((one) =>
-      (isSequential(set) ? thens.slice(0, 1) : thens).map((other) => ({
-        id,
-        first: one.id,
-        then: other.id,
-        ...roleOf(before.attributes.action),
-      })),
+    return (isSequential(previous) ? firsts.slice(-1) : firsts).flatMap(
+      (first) =>
+        (isSequential(set) ? thens.slice(0, 1) : thens).map((then) => ({
+          id,
+          first: first.id,
+          then: then.id,
+          ...requiredRoleOf(previous.attributes.action),
+        })),
     );
   });
   return [...within, ...between];
 }
 
-function roleOf(action: string | undefined): { role?: string } {
+function requiredRoleOf(action: string | undefined): { role?: string } {
   return action === "promote" ? { role: action } : {};
 }

@@ -1,3 +1,4 @@
+/** The data from which causes are derived, and basic queries about resources, groups, bundles and nodes. */
 import { isClone } from "../../model/inherited";
 import { indexBy, type Lookup } from "../../model/lookup";
 import {
@@ -10,14 +11,14 @@ import {
 import type { Simulated } from "../../model/simulatedStatus";
 import type { Diagnostic } from "../diagnostic";
 
-/** What the configuration alone tells. */
+/** The parsed CIB, and the time at which its rules are evaluated. */
 export interface Configured {
   readonly placement: Placement;
-  /** In milliseconds. */
+  /** In epoch milliseconds. */
   readonly now: number;
 }
 
-/** What causes are read from, all of one moment. */
+/** The parsed CIB and the scheduler's output for it, both from the same moment. */
 export interface Evidence extends Configured {
   readonly simulated: Simulated;
 }
@@ -33,7 +34,7 @@ export interface NodeCause {
   readonly diagnose: (nodes: readonly string[]) => Diagnostic;
 }
 
-/** The nodes on which something could be started now. */
+/** Returns the nodes on which Pacemaker could start a resource now. */
 export function usableNodes({ simulated }: Evidence): string[] {
   return simulated.nodes
     .filter(
@@ -49,7 +50,10 @@ export function usableNodes({ simulated }: Evidence): string[] {
     .map(({ name }) => name);
 }
 
-/** Whether a node is in standby until its next start, as a drill has it: "pcs node unstandby" knows nothing of that. */
+/**
+ * Whether a node's standby attribute is transient, as a drill sets it. It lasts until the node restarts, and "pcs node
+ * unstandby" does not remove it.
+ */
 export function isInPassingStandby(
   { placement }: Pick<Configured, "placement">,
   name: string,
@@ -61,7 +65,7 @@ export function isInPassingStandby(
   );
 }
 
-/** The command that ends a node's standby. */
+/** Returns the command that takes a node out of standby. */
 export const unstandby = (
   evidence: Pick<Configured, "placement">,
   name: string,
@@ -70,12 +74,19 @@ export const unstandby = (
     ? `crm_attribute --node ${name} --name standby --lifetime reboot --delete`
     : `pcs node unstandby ${name}`;
 
-/** The resource, the members before it in its group, and all that holds it: what forbids these a place forbids it to it. */
+/**
+ * Returns the "subjects" of a resource: its earlier group members, itself and its ancestors. A constraint that excludes
+ * any of them from a node also excludes the resource.
+ */
 export function subjectsOf({ placement }: Evidence, id: string): string[] {
   const chain = chainOf(placement, id);
-  return [...membersBefore(placement, id), ...chain.map((one) => one.id)];
+  return [
+    ...membersBefore(placement, id),
+    ...chain.map((resource) => resource.id),
+  ];
 }
 
+/** Returns the members that precede the resource in its group. Empty if it is not in a group. */
 export function membersBefore(placement: Placement, id: string): string[] {
   const parent = placement.objects.get(placement.objects.get(id)?.parent ?? "");
   return parent?.kind === "group"
@@ -83,38 +94,38 @@ export function membersBefore(placement: Placement, id: string): string[] {
     : [];
 }
 
-/** What a person would call it: the outermost group around a primitive, or itself. */
+/** Returns the ID of the outermost group, clone or bundle around a resource, or its own ID if it has no parent. */
 export function unitOf({ placement }: Evidence, id: string): string {
   return chainOf(placement, id).at(-1)?.id ?? id;
 }
 
-/** Those of the subjects that an id in a constraint means: directly, by a tag or by a template. */
+/** Returns the subjects that a reference in a constraint refers to: directly, by tag or by template. */
 export function meant(
   { placement }: Pick<Configured, "placement">,
   reference: string | undefined,
   subjects: readonly string[],
 ): string[] {
   if (reference === undefined) return [];
-  const resolved = placement.memo(cachedResolver, placement)(reference);
+  const resolved = placement.memo(createCachedResolver, placement)(reference);
   return subjects.filter((id) => resolved.has(id));
 }
 
-/** Resolves each id once: a tag or a template may stand for most resources of the cluster. */
-function cachedResolver(
+/** Returns a resolver that caches its results, because a tag or a template may cover most resources of the cluster. */
+function createCachedResolver(
   placement: Placement,
 ): (reference: string) => ReadonlySet<string> {
-  const known = new Map<string, ReadonlySet<string>>();
+  const cache = new Map<string, ReadonlySet<string>>();
   return (reference) => {
     const resolved =
-      known.get(reference) ?? new Set(resolve(placement, reference));
-    known.set(reference, resolved);
+      cache.get(reference) ?? new Set(resolve(placement, reference));
+    cache.set(reference, resolved);
     return resolved;
   };
 }
 
 /**
- * The nodes that a name in a status stands for: the name of a bundle's container, for the node on which its connection runs,
- * which is a resource of that name.
+ * Maps a node name from the status to cluster nodes. A bundle's container appears in the status as a node; it maps to
+ * the node that runs the connection resource of the same name.
  */
 export function hostsOf(
   { simulated }: Pick<Evidence, "simulated">,
@@ -125,7 +136,7 @@ export function hostsOf(
   return connection ? connection.flatMap(({ nodes }) => nodes) : [name];
 }
 
-/** What of it runs: the primitives in it, or the containers of a bundle that holds none. */
+/** Returns the primitives in a resource, or the containers of a bundle that has no primitive. */
 export function partsOf(
   { placement, simulated }: Pick<Evidence, "placement" | "simulated">,
   id: string,
@@ -133,12 +144,12 @@ export function partsOf(
   const primitives = primitivesIn(placement, id);
   if (primitives.length > 0 || placement.objects.get(id)?.kind !== "bundle")
     return primitives;
-  return madeFor({ placement, simulated }, id).filter((one) =>
-    isContainer(id, one),
+  return madeFor({ placement, simulated }, id).filter((resource) =>
+    isContainer(id, resource),
   );
 }
 
-/** The resources that Pacemaker makes for a bundle. */
+/** Returns the resources that Pacemaker creates implicitly for a bundle. */
 export function madeFor(
   { placement, simulated }: Pick<Evidence, "placement" | "simulated">,
   bundle: string,
@@ -155,7 +166,7 @@ function indexByPrefix(instances: Simulated["instances"]): Lookup<string> {
   return indexBy([...instances.keys()], prefixesOf);
 }
 
-/** The parts of an id that end before a hyphen. One of them is the id of the bundle, if the resource is made for one. */
+/** Returns each prefix of an ID that ends before a hyphen. For an implicit resource, one of them is the bundle's ID. */
 function prefixesOf(id: string): string[] {
   return [...id.matchAll(/-/g)].map(({ index }) => id.slice(0, index));
 }
@@ -167,7 +178,9 @@ function isContainer(bundle: string, id: string): boolean {
   );
 }
 
-/** Whether Pacemaker makes it for a bundle: a container, its address, or the connection to what is in it. */
+/**
+ * Whether the ID is that of an implicit resource of the bundle: a container, its IP address or its remote connection.
+ */
 export function isMadeFor(bundle: string, id: string): boolean {
   return (
     isContainer(bundle, id) ||
@@ -176,7 +189,7 @@ export function isMadeFor(bundle: string, id: string): boolean {
   );
 }
 
-/** The object of the configuration that an id of the status belongs to: of a container, its bundle. */
+/** Maps an ID from the status to the configured resource. A container maps to its bundle, any other ID to itself. */
 export function declaredAs({ objects }: Placement, id: string): string {
   if (objects.has(id)) return id;
   const bundle = prefixesOf(id).find(
@@ -186,38 +199,47 @@ export function declaredAs({ objects }: Placement, id: string): string {
   return bundle ?? id;
 }
 
-/** Where it is active: of a group, where all its members are; of a clone, wherever an instance is. */
+/**
+ * Returns the nodes on which a resource is active: for a group, those that run all its members; for a clone or a
+ * bundle, those that run an instance.
+ *
+ * @param role If it is the promoted role, only promoted instances count.
+ */
 export function nodesOf(
   evidence: Evidence,
   id: string,
   role?: string,
 ): string[] {
   const { placement, simulated } = evidence;
-  const found = placement.objects.get(id);
-  const isPromoted = (one: string) => /^(promoted|master)$/i.test(one);
-  const places = partsOf(evidence, id).map((primitive) =>
+  const resource = placement.objects.get(id);
+  const isPromoted = (roleName: string) =>
+    /^(promoted|master)$/i.test(roleName);
+  const nodesByPart = partsOf(evidence, id).map((primitive) =>
     (simulated.instances.get(primitive) ?? [])
-      .filter((one) =>
+      .filter((instance) =>
         role !== undefined && isPromoted(role)
-          ? isPromoted(one.role)
-          : one.role !== "Stopped",
+          ? isPromoted(instance.role)
+          : instance.role !== "Stopped",
       )
       .flatMap(({ nodes }) => nodes)
       .flatMap((node) => hostsOf(evidence, node)),
   );
-  const [first = [], ...others] = places;
-  return found && isBundle(found)
-    ? [...new Set(places.flat())]
+  const [first = [], ...others] = nodesByPart;
+  return resource && isBundle(resource)
+    ? [...new Set(nodesByPart.flat())]
     : [...new Set(first)].filter((node) =>
         others.every((nodes) => nodes.includes(node)),
       );
 }
 
-function isBundle(found: PlacedObject): boolean {
-  return isClone(found) && found.kind === "bundle";
+function isBundle(resource: PlacedObject): boolean {
+  return isClone(resource) && resource.kind === "bundle";
 }
 
-/** The primitive of it that is active nowhere, and its role; or itself, where it is a bundle of containers alone. */
+/**
+ * Returns the first primitive in a resource that is active on no node, with its role. A bundle without a primitive is
+ * returned itself if none of its containers is active.
+ */
 export function stoppedPart(
   evidence: Pick<Evidence, "placement" | "simulated">,
   id: string,
@@ -226,20 +248,20 @@ export function stoppedPart(
   const primitives = primitivesIn(placement, id);
   const containers = primitives.length > 0 ? [] : partsOf(evidence, id);
   const parts = [
-    ...primitives.map((one) => ({ one, names: [one] })),
+    ...primitives.map((primitive) => ({ one: primitive, names: [primitive] })),
     ...(containers.length > 0 ? [{ one: id, names: containers }] : []),
   ];
-  for (const { one, names } of parts) {
+  for (const { one: partId, names } of parts) {
     const instances = names.flatMap(
       (name) => simulated.instances.get(name) ?? [],
     );
     if (instances.every(({ nodes }) => nodes.length === 0))
-      return { id: one, role: instances[0]?.role ?? "Stopped" };
+      return { id: partId, role: instances[0]?.role ?? "Stopped" };
   }
   return undefined;
 }
 
-/** What pcs calls it in its commands: from 0.12 on, "pcs resource" refuses a fencing device. */
+/** Returns the pcs command group for a resource. Since pcs 0.12, "pcs resource" rejects fencing devices. */
 export function pcsFor(
   { objects }: Pick<Placement, "objects">,
   id: string,
@@ -248,7 +270,7 @@ export function pcsFor(
   return standard === "stonith" ? "pcs stonith" : "pcs resource";
 }
 
-/** "a", "a and b", "a, b and c". */
+/** Joins names as in "a", "a and b", and "a, b and c". */
 export function listed(names: readonly string[]): string {
   return names.length < 2
     ? (names[0] ?? "")

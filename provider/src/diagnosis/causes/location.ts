@@ -1,3 +1,4 @@
+/** Evaluates location constraints: which nodes they exclude for a resource, and which they prefer. */
 import { isOfDrbd } from "../../model/constraints";
 import { banConstraint } from "../../model/healthCheck";
 import { holds } from "../../model/rule";
@@ -25,28 +26,28 @@ import {
   type Remedy,
 } from "../diagnostic";
 
-/** The location constraints that keep the subjects from nodes: plain, by a pattern, in sets, under rules. */
+/** Returns the nodes that location constraints exclude for the subjects, including by patterns, sets and rules. */
 export function locationCauses(
   evidence: Evidence,
   subjects: readonly string[],
 ): NodeCause[] {
   return constraintsOn(evidence.placement, "rsc_location", subjects).flatMap(
-    (found) =>
-      concerned(evidence, found, subjects).flatMap((subject) => [
-        ...bansOf(evidence, found.constraint, subject),
-        ...exclusion(evidence, found.constraint, subject),
+    (indexed) =>
+      affectedSubjects(evidence, indexed, subjects).flatMap((subject) => [
+        ...banCauses(evidence, indexed.constraint, subject),
+        ...exclusiveDiscoveryCauses(evidence, indexed.constraint, subject),
       ]),
   );
 }
 
-/** The nodes on which a location constraint forbids the subjects altogether. */
+/** Returns the nodes on which a location constraint gives any of the subjects a score of -INFINITY. */
 export function bannedNodes(
   evidence: Configured,
   subjects: readonly string[],
 ): Set<string> {
-  const named = locationsOf(evidence, subjects);
+  const constraints = findLocationConstraints(evidence, subjects);
   const isBanned = (node: string): boolean =>
-    named.some((constraint) =>
+    constraints.some((constraint) =>
       scoresOn(evidence, constraint, node).some(
         ({ score }) => score <= -infinity,
       ),
@@ -55,20 +56,20 @@ export function bannedNodes(
   return new Set(nodes.filter(isBanned));
 }
 
-/** A location constraint that draws something to a node. */
+/** A location constraint with a positive score for a node. */
 export interface Preference {
-  /** The constraint's. */
+  /** The ID of the constraint. */
   readonly id: string;
   readonly score: number;
 }
 
-/** The location constraints that draw the subjects to a node. */
+/** Returns the location constraints that give any of the subjects a positive score on the node. */
 export function preferencesFor(
   evidence: Configured,
   subjects: readonly string[],
   node: string,
 ): Preference[] {
-  return locationsOf(evidence, subjects)
+  return findLocationConstraints(evidence, subjects)
     .flatMap((constraint) =>
       scoresOn(evidence, constraint, node).map(({ score }) => ({
         id: constraint.attributes.id ?? "",
@@ -120,18 +121,18 @@ export function promotionBans(
   });
 }
 
-/** In a cluster that allows nothing by itself, the nodes that no constraint allows. */
+/** Returns the nodes that no location constraint allows, if the cluster is opt-in (`symmetric-cluster=false`). */
 export function optInCauses(
   evidence: Evidence,
   subjects: readonly string[],
-  unit: string,
+  topLevelId: string,
 ): NodeCause[] {
   const { placement } = evidence;
   if (!isFalse(placement.properties["symmetric-cluster"])) return [];
-  const own = locationsOf(evidence, subjects);
+  const constraints = findLocationConstraints(evidence, subjects);
   const nodes = placement.nodes.filter(
     ({ name }) =>
-      !own.some(
+      !constraints.some(
         (constraint) => scoresOn(evidence, constraint, name).length > 0,
       ),
   );
@@ -143,10 +144,10 @@ export function optInCauses(
         code: "opt-in-cluster",
         nodes: excluded,
         ...subjectIs(
-          unit,
+          topLevelId,
           `kept from ${listed(excluded)} because symmetric-cluster is false and no location constraint lets it run there`,
         ),
-        remedy: optInRemedy(unit),
+        remedy: optInRemedy(topLevelId),
       }),
     },
   ];
@@ -175,18 +176,22 @@ export function deleteLocationsRemedy(ids: readonly string[]): Remedy {
   };
 }
 
-/** The location constraints that apply to the start of any of the subjects. */
-function locationsOf(
+/** Returns the location constraints that apply to the start of any of the subjects. */
+function findLocationConstraints(
   evidence: Configured,
   subjects: readonly string[],
 ): XmlElement[] {
   return constraintsOn(evidence.placement, "rsc_location", subjects)
-    .filter((found) => concerned(evidence, found, subjects).length > 0)
+    .filter(
+      (indexed) => affectedSubjects(evidence, indexed, subjects).length > 0,
+    )
     .map(({ constraint }) => constraint);
 }
 
-/** Those of the subjects that it names. A constraint on a role of a promotable clone forbids no start. */
-function concerned(
+/**
+ * Returns the subjects whose start a location constraint applies to. A constraint on the promoted role applies to none.
+ */
+function affectedSubjects(
   evidence: Configured,
   { constraint, members }: IndexedConstraint,
   subjects: readonly string[],
@@ -201,7 +206,9 @@ function concerned(
     ...meant(evidence, rsc, subjects),
     ...(pattern === undefined
       ? []
-      : subjects.filter((id) => matches(evidence.placement, pattern, id))),
+      : subjects.filter((id) =>
+          matchesPattern(evidence.placement, pattern, id),
+        )),
     ...new Set(referenced),
   ];
 }
@@ -210,8 +217,12 @@ function isPromoted(role: string | undefined): boolean {
   return /^(promoted|master)$/i.test(role ?? "");
 }
 
-/** Pacemaker compares a pattern with what stands by itself only, not with the members of a group or clone. */
-function matches({ objects }: Placement, pattern: string, id: string): boolean {
+/** Whether an `rsc-pattern` matches a resource. Pacemaker matches only top-level resources, not their children. */
+function matchesPattern(
+  { objects }: Placement,
+  pattern: string,
+  id: string,
+): boolean {
   if (objects.get(id)?.parent !== undefined) return false;
   const isInverted = pattern.startsWith("!");
   try {
@@ -224,22 +235,27 @@ function matches({ objects }: Placement, pattern: string, id: string): boolean {
   }
 }
 
-/** What it says of a node: a score, and by which rule. */
-interface Said {
+/** A score that a location constraint gives to a node, and the rule that gives it, if any. */
+interface NodeScore {
   readonly score: number;
   readonly rule?: XmlElement;
 }
 
+/**
+ * Returns the scores that a location constraint gives to a node. A rule that cannot be evaluated counts as true.
+ *
+ * @param forPromotion Whether to evaluate the rules for the promoted role instead of the other rules.
+ */
 function scoresOn(
   { placement, now }: Configured,
   constraint: XmlElement,
   name: string,
-  ofPromotion = false,
-): Said[] {
+  forPromotion = false,
+): NodeScore[] {
   const { node, score, role } = constraint.attributes;
-  const facts = placement.nodes.find((one) => one.name === name);
+  const facts = placement.nodes.find((candidate) => candidate.name === name);
   const context = { now, ...(facts ? { node: facts } : {}) };
-  // Rules for how long a constraint holds.
+  // A constraint applies only while its lifetime rules hold.
   const lifetime = children(child(constraint, "lifetime"), "rule");
   if (lifetime.some((rule) => holds(rule, context) === false)) return [];
   if (node !== undefined)
@@ -253,19 +269,20 @@ function scoresOn(
         ? [rule]
         : (placement.byId.get(reference) ?? []);
     })
-    .filter((rule) => isPromoted(rule.attributes.role ?? role) === ofPromotion)
+    .filter((rule) => isPromoted(rule.attributes.role ?? role) === forPromotion)
     .filter((rule) => holds(rule, context) !== false)
     .map((rule) => {
       const attribute = rule.attributes["score-attribute"];
-      const text =
+      const scoreText =
         attribute === undefined
           ? rule.attributes.score
           : facts?.attributes.get(attribute)?.value;
-      return { score: parseScore(text), rule };
+      return { score: parseScore(scoreText), rule };
     });
 }
 
-function bansOf(
+/** Returns a cause for each node to which the constraint gives a negative score. */
+function banCauses(
   evidence: Evidence,
   constraint: XmlElement,
   subject: string,
@@ -275,7 +292,7 @@ function bansOf(
     scoresOn(evidence, constraint, name)
       .filter(({ score }) => score < 0)
       .map(({ score, rule }) => {
-        const check = rule && checkBanningBy(evidence, id, rule);
+        const check = rule && findBanningHealthCheck(evidence, id, rule);
         if (check !== undefined)
           return {
             key: `${subject} ${id} ${name}`,
@@ -287,14 +304,15 @@ function bansOf(
                 name,
               ),
           };
-        const details = [
+        const qualifiers = [
           ...(pattern === undefined ? [] : [`rsc-pattern ${pattern}`]),
           ...(rule ? [spellRule(rule)] : []),
           ...(score > -infinity ? [`score ${formatScore(score)}`] : []),
         ];
-        const how = score > -infinity ? "kept" : "banned";
-        const by = rule ? "the rule of the constraint" : "the constraint";
-        const more = details.length > 0 ? ` (${details.join("; ")})` : "";
+        const verb = score > -infinity ? "kept" : "banned";
+        const source = rule ? "the rule of the constraint" : "the constraint";
+        const suffix =
+          qualifiers.length > 0 ? ` (${qualifiers.join("; ")})` : "";
         return {
           key: `${subject} ${id} ${rule?.attributes.id ?? ""} ${score}`,
           nodes: [name],
@@ -305,7 +323,7 @@ function bansOf(
             details: [Math.max(score, -infinity), rule ? spellRule(rule) : ""],
             ...subjectIs(
               subject,
-              `${how} from ${listed(nodes)} by ${by} ${id}${more}`,
+              `${verb} from ${listed(nodes)} by ${source} ${id}${suffix}`,
             ),
             remedy: deleteLocationsRemedy([id]),
           }),
@@ -314,8 +332,8 @@ function bansOf(
   );
 }
 
-/** The health check whose bans this rule enforces, if it is one of these. */
-function checkBanningBy(
+/** Returns the ID of the health check whose bans the rule enforces, or undefined for any other rule. */
+function findBanningHealthCheck(
   { placement }: Evidence,
   constraint: string,
   rule: XmlElement,
@@ -326,7 +344,9 @@ function checkBanningBy(
     : undefined;
 }
 
-/** Builds the diagnostic for a ban by a health check. The remedy deletes the node attribute and keeps the constraint. */
+/**
+ * Builds the diagnostic for a ban by a health check. The remedy deletes the node attribute and keeps the constraint.
+ */
 export function healthBanDiagnostic(
   address: string,
   check: string,
@@ -344,24 +364,28 @@ export function healthBanDiagnostic(
   };
 }
 
-/** Where one constraint looks for a resource exclusively, all other nodes are forbidden. */
-function exclusion(
+/** Returns the nodes that `resource-discovery=exclusive` excludes: all that none of the exclusive constraints names. */
+function exclusiveDiscoveryCauses(
   evidence: Evidence,
   constraint: XmlElement,
   subject: string,
 ): NodeCause[] {
-  const isExclusive = (one: XmlElement) =>
-    one.attributes["resource-discovery"] === "exclusive";
+  const isExclusive = (location: XmlElement) =>
+    location.attributes["resource-discovery"] === "exclusive";
   if (!isExclusive(constraint)) return [];
-  const allowed = locationsOf(evidence, [subject]).filter(isExclusive);
-  // All of them say it together: told once.
-  if (allowed[0] !== constraint) return [];
-  const ids = allowed.map(({ attributes }) => attributes.id ?? "");
+  const exclusive = findLocationConstraints(evidence, [subject]).filter(
+    isExclusive,
+  );
+  // The exclusive constraints act together, so report them once, for the first of them.
+  if (exclusive[0] !== constraint) return [];
+  const ids = exclusive.map(({ attributes }) => attributes.id ?? "");
   const nodes = evidence.placement.nodes
     .map(({ name }) => name)
     .filter(
       (name) =>
-        !allowed.some((one) => scoresOn(evidence, one, name).length > 0),
+        !exclusive.some(
+          (location) => scoresOn(evidence, location, name).length > 0,
+        ),
     );
   return [
     {

@@ -1,3 +1,4 @@
+/** Combines all kinds of cause into the reasons why a resource is not started or not promoted. */
 import { findProperty } from "../../model/propertyNames";
 import { metaOf, metaWayOut } from "../../model/inherited";
 import { isFalse, isTrue, primitivesIn } from "../../model/placement";
@@ -166,7 +167,7 @@ function findStoppedPredecessor(
   return [{ requiredId, diagnostic }];
 }
 
-/** All that keeps it from single nodes, whether or not others are left. */
+/** Returns every cause that excludes a node for the resource, whether or not other nodes remain. */
 export function nodeCauses(
   evidence: Evidence,
   id: string,
@@ -229,7 +230,10 @@ function diagnoseNoNodeLeft(
   );
 }
 
-/** Diagnoses excluded nodes for which no cause was found. Either the group runs on another node, or the cause is unknown. */
+/**
+ * Diagnoses excluded nodes for which no cause was found. Either the group runs on another node, or the cause is
+ * unknown.
+ */
 function diagnoseUnexplainedNodes(
   evidence: Evidence,
   id: string,
@@ -302,7 +306,8 @@ export function unusable({ placement, simulated }: Evidence): Diagnostic[] {
         code: "node-unclean",
         subject: name,
         text: `${name} has to be fenced first (UNCLEAN), and nothing that may run there starts before`,
-        // Without a terminal, "pcs stonith confirm" needs --force or --yes depending on its version, so use stonith_admin.
+        // Without a terminal, "pcs stonith confirm" needs --force or --yes depending on its version, so use
+        // stonith_admin.
         remedy: inlineRemedy(
           ["pcs stonith history", `stonith_admin --confirm ${name}`],
           (history, confirm) =>

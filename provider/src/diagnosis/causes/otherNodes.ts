@@ -1,4 +1,4 @@
-/** Why something that runs does not run on another node. */
+/** Diagnoses why a running resource does not run on the other nodes. */
 import { isClone, metaOf } from "../../model/inherited";
 import { chainOf, primitivesIn } from "../../model/placement";
 import { formatScore, infinity, parseScore } from "../../model/score";
@@ -20,22 +20,22 @@ import {
   type Diagnostic,
 } from "../diagnostic";
 
-/** A node where it does not run, and why: sentences, each with the next step. */
+/** A node on which a resource does not run, and the reasons. */
 export interface Elsewhere {
   readonly node: string;
   readonly why: readonly Diagnostic[];
 }
 
-/** The nodes where a resource, a group or a clone does not run while it runs on others. */
+/** Diagnoses each node on which a running resource, group or clone is not active. */
 export function whyNotOn(evidence: Evidence, id: string): Elsewhere[] {
-  const here = nodesOf(evidence, id);
+  const activeNodes = nodesOf(evidence, id);
   const usable = usableNodes(evidence);
   return evidence.simulated.nodes
-    .filter(({ name }) => !here.includes(name))
+    .filter(({ name }) => !activeNodes.includes(name))
     .map(({ name: node }) => ({
       node,
       why: usable.includes(node)
-        ? diagnoseAvoidedNode(evidence, id, here, node)
+        ? diagnoseAvoidedNode(evidence, id, activeNodes, node)
         : whyIdle(evidence, node),
     }));
 }
@@ -107,34 +107,35 @@ function diagnoseAvoidedNode(
   if (limits.length > 0) return limits;
   const text = isCloned
     ? `${node} may run an instance of ${id}, and runs none now`
-    : whyRather(evidence, id, activeNodes, node);
+    : describePreference(evidence, id, activeNodes, node);
   return [{ code: "node-allowed", subject: id, nodes: [node], text }];
 }
 
-/** Nothing forbids the other node: what speaks for this one. */
-function whyRather(
+/** Explains why a resource stays on its nodes although `node` may run it too: a location preference, or stickiness. */
+function describePreference(
   evidence: Evidence,
   id: string,
-  here: readonly string[],
+  activeNodes: readonly string[],
   node: string,
 ): string {
   const { placement, now } = evidence;
   const [first = id] = primitivesIn(placement, id);
   const subjects = subjectsOf(evidence, first);
-  const liked = here.flatMap((name) =>
+  const preferences = activeNodes.flatMap((name) =>
     preferencesFor(evidence, subjects, name).map(
-      (one) => `${one.id} prefers ${name} by ${formatScore(one.score)}`,
+      (preference) =>
+        `${preference.id} prefers ${name} by ${formatScore(preference.score)}`,
     ),
   );
   const stickiness = metaOf(placement, first, "resource-stickiness", now);
   const isSticky = parseScore(stickiness?.value ?? "0") > 0;
-  const why = [
-    ...liked,
+  const reasons = [
+    ...preferences,
     ...(isSticky
       ? [`it stays where it is (resource-stickiness=${stickiness!.value})`]
       : []),
   ];
-  return why.length > 0
-    ? `${node} may run ${id} too, but ${why.join(", and ")}`
+  return reasons.length > 0
+    ? `${node} may run ${id} too, but ${reasons.join(", and ")}`
     : `${node} may run ${id} too, and nothing prefers one of them`;
 }

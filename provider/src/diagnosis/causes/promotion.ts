@@ -1,4 +1,4 @@
-/** Why a clone that runs is promoted nowhere. */
+/** Diagnoses why a running promotable clone has no promoted instance. */
 import { metaOf, metaWayOut } from "../../model/inherited";
 import { isTrue, primitivesIn, type NodeFacts } from "../../model/placement";
 import { parseScore } from "../../model/score";
@@ -7,30 +7,34 @@ import { listed, nodesOf, subjectsOf, type Evidence } from "./evidence";
 import { promotionBans } from "./location";
 import { commandRemedy, subjectIs, type Diagnostic } from "../diagnostic";
 
-/** Where its instances are that can be asked for something: what a lost node ran is still listed there. */
-function livingOn(evidence: Evidence, id: string, role?: string): string[] {
+/** Returns the online nodes that run an instance. The status still lists the instances of a lost node. */
+function onlineInstanceNodes(
+  evidence: Evidence,
+  id: string,
+  role?: string,
+): string[] {
   const { nodes } = evidence.simulated;
   return nodesOf(evidence, id, role).filter((name) =>
     nodes.some((node) => node.name === name && node.online),
   );
 }
 
-/** Whether it is a clone of which an instance is to be promoted, and none is. */
+/** Whether the resource is a promotable clone that runs on an online node but is promoted on none. */
 export function lacksPromotion(evidence: Evidence, id: string): boolean {
   const { placement, now } = evidence;
-  const found = placement.objects.get(id);
+  const resource = placement.objects.get(id);
   const isPromotable =
-    found?.kind === "master" ||
-    (found?.kind === "clone" &&
+    resource?.kind === "master" ||
+    (resource?.kind === "clone" &&
       isTrue(metaOf(placement, id, "promotable", now)?.value));
   return (
     isPromotable &&
-    livingOn(evidence, id).length > 0 &&
-    livingOn(evidence, id, "Promoted").length === 0
+    onlineInstanceNodes(evidence, id).length > 0 &&
+    onlineInstanceNodes(evidence, id, "Promoted").length === 0
   );
 }
 
-/** The primitives whose promotion score on the node is above 0. */
+/** Returns the primitives whose promotion score (the node attribute `master-<id>`) is above 0 on the node. */
 function promotionCandidates({ attributes }: NodeFacts): Set<string> {
   return new Set(
     [...attributes]
@@ -42,7 +46,7 @@ function promotionCandidates({ attributes }: NodeFacts): Set<string> {
 /** Diagnoses why no instance of a clone is promoted. The caller adds the dependencies that are not running. */
 export function whyNotPromoted(evidence: Evidence, id: string): Diagnostic[] {
   const { placement } = evidence;
-  const nodes = livingOn(evidence, id).sort();
+  const nodes = onlineInstanceNodes(evidence, id).sort();
   const [primitive = id] = primitivesIn(placement, id);
   const subjects = subjectsOf(evidence, primitive);
   // A promotion score counts only on an online node that runs an instance.

@@ -1,3 +1,4 @@
+/** Diagnoses the meta attributes and cluster settings that keep a resource stopped or unmanaged. */
 import { isClone, metaHolder, metaOf, metaWayOut } from "../../model/inherited";
 import { chainOf, isFalse, isTrue } from "../../model/placement";
 import { stagedMark } from "../../model/staging";
@@ -10,7 +11,7 @@ import {
   type Diagnostic,
 } from "../diagnostic";
 
-/** Who has it stopped: an operator, a default, a limit of its clone; or that it still waits for a change of ours. */
+/** Diagnoses the settings that keep a resource stopped: `target-role`, a limit of its clone, or a shutdown lock. */
 export function stoppedBy(evidence: Evidence, id: string): Diagnostic[] {
   const { properties } = evidence.placement;
   return [
@@ -177,7 +178,7 @@ export function blockedBy(
 export function unmanaged(evidence: Evidence, id: string): Diagnostic[] {
   const { placement, now } = evidence;
   const source = unmanagedBy(evidence, id);
-  if (source) return [unmanagedDiagnostic([id], source.wayOut, source.holder)];
+  if (source) return [unmanagedDiagnostic([id], source.command, source.holder)];
   const isManaged = metaOf(placement, id, "is-managed", now);
   return isManaged && isFalse(isManaged.value)
     ? [unmanagedDiagnostic([id], `pcs resource manage ${id}`)]
@@ -216,29 +217,30 @@ export function nodeMaintenanceDiagnostic(
 }
 
 /**
- * Who keeps Pacemaker from acting on one resource, where that is neither the resource itself nor what holds it.
- * Maintenance of the cluster and of nodes is told elsewhere.
+ * Returns the source of a setting that makes a resource unmanaged and that "pcs resource manage" cannot remove, such as
+ * `maintenance=true`, a default or a rule, with the command that removes it. Maintenance mode of the cluster or of a
+ * node is not considered.
  */
 export function unmanagedBy(
   { placement, now }: Pick<Evidence, "placement" | "now">,
   id: string,
-): { holder: string; wayOut: string } | undefined {
-  for (const [name, keeps] of [
+): { holder: string; command: string } | undefined {
+  for (const [name, makesUnmanaged] of [
     ["maintenance", isTrue],
     ["is-managed", isFalse],
   ] as const) {
-    const found = metaOf(placement, id, name, now);
-    if (!found || !keeps(found.value)) continue;
-    const isByHand =
+    const setting = metaOf(placement, id, name, now);
+    if (!setting || !makesUnmanaged(setting.value)) continue;
+    const isSetDirectly =
       name === "is-managed" &&
-      !found.isRuled &&
-      !found.isBehind &&
-      (found.by === "itself" || found.by === "parent");
-    return isByHand
+      !setting.isRuled &&
+      !setting.isBehind &&
+      (setting.by === "itself" || setting.by === "parent");
+    return isSetDirectly
       ? undefined
       : {
-          holder: `${metaHolder(found)} (${name}=${found.value})`,
-          wayOut: metaWayOut(found, name),
+          holder: `${metaHolder(setting)} (${name}=${setting.value})`,
+          command: metaWayOut(setting, name),
         };
   }
   return undefined;
