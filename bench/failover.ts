@@ -1,7 +1,7 @@
 /** Failovers of an SmtpStack, as `npx pulumi-pacemaker drill` makes and measures them. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { labReset, type Lab } from "../lab";
-import type { Kind } from "../provider/src/commands/drill/report";
+import type { DrillKind } from "../provider/src/commands/drill/report";
 import { ours } from "../tests/cluster/postfix/command";
 import { inTurns, type Figures, type Way } from "./measure";
 import {
@@ -18,10 +18,16 @@ interface Setup {
   readonly stack: Stack;
   readonly standby: "cold" | "hot";
   readonly healthCheck?: object;
-  readonly kinds: readonly Kind[];
+  readonly kinds: readonly DrillKind[];
 }
 
-const kinds: readonly Kind[] = ["standby", "stop-node", "kill", "hang", "cut"];
+const kinds: readonly DrillKind[] = [
+  "standby",
+  "stop-node",
+  "kill",
+  "hang",
+  "cut",
+];
 
 /** One `pulumi up` leads from each to the next. Those without a check come first, so that nothing of a check can affect them. */
 const setups: readonly Setup[] = [
@@ -133,7 +139,7 @@ function outageWay(
   { lab, figures, picture }: OutageRun,
   labStack: LabStack,
   setup: Setup,
-  kind: Kind,
+  kind: DrillKind,
 ): Way {
   const { stack, standby, healthCheck } = setup;
   const isDrawn = stack === "cold" && kind === "standby";
@@ -163,7 +169,7 @@ function outageWay(
 }
 
 /** How long a drill waits for the failover. */
-function secondsFor({ healthCheck }: Setup, kind: Kind): number {
+function secondsFor({ healthCheck }: Setup, kind: DrillKind): number {
   if (!healthCheck && kind === "hang") return 40;
   // On Debian 12, an smtpd can keep the unit active for two minutes after its master was killed.
   if (!healthCheck && kind === "kill") return 240;
@@ -172,7 +178,7 @@ function secondsFor({ healthCheck }: Setup, kind: Kind): number {
 
 function figuresOf(
   stack: Stack,
-  kind: Kind,
+  kind: DrillKind,
   report: Report,
 ): Record<string, number> {
   const { outageMs, outageBeganMs = 0, phases, bounds } = report;
@@ -189,7 +195,7 @@ function figuresOf(
 
 async function drill(
   lab: Lab,
-  kind: Kind,
+  kind: DrillKind,
   options: readonly string[],
 ): Promise<Report> {
   const { stdout, stderr } = await ours(lab, [

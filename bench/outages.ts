@@ -1,5 +1,5 @@
 /** The outages that the part "drill" measures: the names of their figures, and their table. */
-import type { Kind } from "../provider/src/commands/drill/report";
+import type { DrillKind } from "../provider/src/commands/drill/report";
 import { shown, type Figures } from "./measure";
 
 /** The stacks, by the name that their figures have. */
@@ -10,7 +10,7 @@ export type Stack =
   | "hot with healthCheck"
   | "hot with the shortest healthCheck";
 
-export const outageFigure = (stack: Stack, kind: Kind): string =>
+export const outageFigure = (stack: Stack, kind: DrillKind): string =>
   `outage: ${stack}, ${kind}`;
 
 /** The part of a killed Postfix's outage after Pacemaker has learned of it. */
@@ -39,7 +39,7 @@ export function outageRows(figures: Figures): string[][] {
     const value = figures.median(name);
     return value === undefined ? missing : shown(value);
   };
-  const outage = (kind: Kind) => (stack: Stack) =>
+  const outage = (kind: DrillKind) => (stack: Stack) =>
     median(outageFigure(stack, kind));
   const hang = (stack: Stack): string => {
     const watched = figures.median(noFailoverFigure(stack));

@@ -1,5 +1,5 @@
 /** What the picture shows. */
-import { kinds } from "../provider/src/commands/drill/report";
+import { drillKinds } from "../provider/src/commands/drill/report";
 import type { Panel } from "./chart";
 import type { Figures } from "./measure";
 import { columns, outageFigure } from "./outages";
@@ -38,7 +38,7 @@ const scale = (size: number): Wanted => ({
 const drills: Wanted = {
   title:
     "Each kind of failover, as a drill's client sees it, seconds without a banner",
-  bars: kinds.flatMap((kind) =>
+  bars: drillKinds.flatMap((kind) =>
     columns.map(
       (stack) =>
         [

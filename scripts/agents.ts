@@ -8,7 +8,7 @@ import { format } from "prettier";
 import { ensureBase } from "../lab/base";
 import { capture } from "../lab/command";
 import type { Suite } from "../lab/plan";
-import { parseMetadata } from "../provider/src/model/metadata";
+import { parseAgentMetadata } from "../provider/src/model/metadata";
 import { child, children, parseXml } from "../provider/src/model/xml";
 
 const path = join(__dirname, "../provider/src/sdk/agentOptions.ts");
@@ -77,7 +77,7 @@ async function installed(suite: Suite): Promise<Installed> {
 
 function parametersIn(printed: string): Map<string, Described> | undefined {
   const text = /<resource-agent[\s>][^]*<\/resource-agent>/.exec(printed)?.[0];
-  const metadata = text === undefined ? undefined : parseMetadata(text);
+  const metadata = text === undefined ? undefined : parseAgentMetadata(text);
   if (text === undefined || !metadata) return undefined;
   const elements = children(child(parseXml(text), "parameters"), "parameter");
   return new Map(

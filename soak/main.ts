@@ -14,7 +14,7 @@ import {
   type Suite,
 } from "../lab";
 import { endRunning } from "../tests/cluster/harness/pulumi";
-import { table } from "../provider/src/commands/format/table";
+import { formatTable } from "../provider/src/commands/format/table";
 import { parseArguments, usage, type SoakOptions } from "./arguments";
 import { chaos } from "./chaos/run";
 import {
@@ -128,7 +128,7 @@ async function previewRounds(lab: Lab, options: SoakOptions): Promise<number> {
     await previews(lab, options, say, report);
   } finally {
     const count = all.filter(({ verdict }) => verdict === "agrees").length;
-    console.log(table(["kind of change", "foreseen"], tally(all)));
+    console.log(formatTable(["kind of change", "foreseen"], tally(all)));
     console.log(
       `${count} of ${all.length} were foreseen (seed ${seed}, ${suite})`,
     );
@@ -165,7 +165,7 @@ async function mailRuns(lab: Lab, options: SoakOptions): Promise<number> {
       say,
     );
     mailRows.push(row(lab.suite, run));
-    console.log(table(columns, mailRows));
+    console.log(formatTable(columns, mailRows));
     for (const line of run.verdict.wrong) console.log(line);
     if (run.verdict.wrong.length > 0) code = 1;
   }

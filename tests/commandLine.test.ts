@@ -2,22 +2,22 @@ import test from "node:test";
 import assert from "node:assert/strict";
 import {
   isPreviewCommand,
-  includesGroup,
+  targetsIncludeGroup,
   targetsOnlyClones,
   targetsOnlyConstraints,
-  namesOthers,
+  mayExcludeResource,
   mayBePreview,
-  namesPart,
-  withOptionsOf,
+  hasTargetingOptions,
+  withEnvironmentOptions,
   isUpdateWithPreview,
-  namesReplacement,
+  requestsReplacement,
 } from "../provider/src/pulumi/cliArgs";
 
 const urn =
   "urn:pulumi:test::infra::pacemaker:index:SmtpStack$pulumi-nodejs:dynamic/pacemaker:FloatingIp::smtp_ip";
 
 const names = (...words: string[]): boolean =>
-  namesReplacement(
+  requestsReplacement(
     ["/usr/bin/pulumi", "up", "--yes", ...words],
     "floatingIp",
     urn,
@@ -45,7 +45,7 @@ test("and what it does not name", () => {
 
 test("of a resource whose name is not known yet, its type decides", () => {
   const ofType = (type: string, ...words: string[]): boolean =>
-    namesReplacement(["pulumi", "up", ...words], type, undefined);
+    requestsReplacement(["pulumi", "up", ...words], type, undefined);
   assert.equal(ofType("floatingIp", "--replace", urn), true);
   assert.equal(ofType("systemdResource", "--replace", urn), false);
   assert.equal(ofType("systemdResource", "--replace", "**"), true);
@@ -54,7 +54,8 @@ test("of a resource whose name is not known yet, its type decides", () => {
 
 test("runs that leave out the group of a member", () => {
   const isLeftOut = (...words: string[]) =>
-    includesGroup(["pulumi", "up", ...words], "smtp-stack", urn) === false;
+    targetsIncludeGroup(["pulumi", "up", ...words], "smtp-stack", urn) ===
+    false;
   const group = urn.replace("FloatingIp::smtp_ip", "ResourceGroup::smtp-stack");
   assert.equal(isLeftOut("--target", urn), true);
   assert.equal(isLeftOut(`-t=${urn}`), true);
@@ -72,7 +73,7 @@ test("runs that leave out the group of a member", () => {
 
 test("--target-replace is a target, and a group that may be left out does not count as included", () => {
   const includes = (member: string | undefined, ...words: string[]) =>
-    includesGroup(["up", ...words], "smtp-stack", member);
+    targetsIncludeGroup(["up", ...words], "smtp-stack", member);
   const plain = urn.replace("pacemaker:index:SmtpStack$", "");
   const other = urn.replace("FloatingIp::smtp_ip", "ResourceGroup::other");
   assert.equal(includes(urn, "--target-replace", urn), false);
@@ -106,7 +107,7 @@ test("a clone's resource is known to stay only if no target can be that resource
 
 test("runs that are about a part of the resources", () => {
   const isPart = (...words: string[]) =>
-    namesPart(["pulumi", "destroy", ...words]);
+    hasTargetingOptions(["pulumi", "destroy", ...words]);
   assert.equal(isPart("--yes"), false);
   for (const option of ["-t", "--target", "-x", "--exclude"])
     assert.equal(isPart(option, urn), true, option);
@@ -115,18 +116,20 @@ test("runs that are about a part of the resources", () => {
 
 test("the environment chooses among the resources too, and so does a value right behind its letter", () => {
   const isPart = (env: NodeJS.ProcessEnv, ...words: string[]): boolean =>
-    namesPart(withOptionsOf(env, ["pulumi", "preview", ...words]));
+    hasTargetingOptions(
+      withEnvironmentOptions(env, ["pulumi", "preview", ...words]),
+    );
   assert.equal(isPart({ PULUMI_OPTION_EXCLUDE_PROTECTED: "0" }, "-v9"), false);
   assert.equal(isPart({}, "-t**::db"), true);
   assert.equal(isPart({}, "-yt", "**::db"), true);
   assert.equal(isPart({ PULUMI_OPTION_EXCLUDE_PROTECTED: "1" }), true);
   const env = { PULUMI_OPTION_TARGET: "a,b" };
-  assert.deepEqual(withOptionsOf(env, ["up"]), [
+  assert.deepEqual(withEnvironmentOptions(env, ["up"]), [
     "up",
     "--target=a",
     "--target=b",
   ]);
-  assert.deepEqual(withOptionsOf(env, ["up", "-tc"]), ["up", "-tc"]);
+  assert.deepEqual(withEnvironmentOptions(env, ["up", "-tc"]), ["up", "-tc"]);
 });
 
 test("a preview is not taken for the update after it, in Node.js or in Python", () => {
@@ -152,7 +155,7 @@ test("a stack may be called as a command", () => {
 
 test("what is left as it is: what others are named for, or what is excluded by its name", () => {
   const isLeft = (...words: string[]): boolean =>
-    namesOthers(["pulumi", "destroy", ...words], "db");
+    mayExcludeResource(["pulumi", "destroy", ...words], "db");
   const urn = "urn:pulumi:s::p::pulumi-nodejs:dynamic/pacemaker";
   assert.equal(isLeft(), false);
   assert.equal(isLeft("--target", `${urn}:Clone::db-clone`), true);

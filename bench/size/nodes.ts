@@ -1,7 +1,7 @@
 /** The nodes of a generated cluster. They answer from memory, and refuse every command that they do not know. */
-import type { Answers } from "../../provider/src/lint/collect/probe";
+import type { JobResults } from "../../provider/src/lint/collect/probe";
 import type { OpenHost } from "../../provider/src/cluster/nodes/nodeSet";
-import type { Setup } from "../../provider/src/postfix/sync";
+import type { PostfixSetup } from "../../provider/src/postfix/sync";
 import type { GeneratedCluster } from "./cluster";
 import { nodeNames } from "./services";
 
@@ -108,7 +108,7 @@ function lintAnswers(
   shown: string,
   addresses: string,
 ): string {
-  const setup: Setup = {
+  const setup: PostfixSetup = {
     version: "3.7.11",
     names: [],
     main: { relayhost: `relay-${node.at(-1)}` },
@@ -127,7 +127,7 @@ function lintAnswers(
         [`settings ${instance}`, postfixSettings],
       ]),
   ];
-  const answers: Answers = Object.fromEntries(
+  const answers: JobResults = Object.fromEntries(
     outputs.map(([job, stdout]) => [job, { code: 0, stdout, stderr: "" }]),
   );
   return JSON.stringify(answers);

@@ -1,6 +1,6 @@
 /** The resources and constraints of a generated cluster: one set of services, repeated. */
-import { bindingsOf } from "../../provider/src/model/hotStandby";
-import { hotMeta } from "../../provider/src/postfix/hotStandby";
+import { desiredStandbyConstraints } from "../../provider/src/model/hotStandby";
+import { hotStandbyMeta } from "../../provider/src/postfix/hotStandby";
 import { tag, type Values } from "./xml";
 
 export const nodeNames = ["node-01", "node-02", "node-03"] as const;
@@ -141,12 +141,12 @@ function mailServices({ set, primitive, address }: Context): Services {
         members: [
           primitive(`${hot}_service`, `systemd:postfix@${hot}`, {
             nodes: nodeNames,
-            meta: hotMeta,
+            meta: hotStandbyMeta,
           }),
         ],
       },
     ],
-    constraints: bindingsOf([`${hot}_ip`], clone).map(
+    constraints: desiredStandbyConstraints([`${hot}_ip`], clone).map(
       ({ name, id, attributes }) => tag(name, { id, ...attributes }),
     ),
   };

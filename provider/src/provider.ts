@@ -1,34 +1,33 @@
-import { reportBy } from "./common/reporter";
-import { connectEngine } from "./pulumi/engine";
-import { endWithEngine } from "./pulumi/shutdown";
-import { closeAll } from "./ssh";
-
 /**
- * What the dynamic provider process requires, by the name `pulumi-pacemaker/provider`, for as long as any state names
- * it: a permanent contract. The handlers accept state that any earlier version wrote.
+ * The entry point of the dynamic provider. Every state loads it as `pulumi-pacemaker/provider`, so its exports are
+ * permanent. The handlers accept the state of every earlier release.
  */
-export { floatingIp } from "./resources/primitives/floatingIp";
-export { primitive } from "./resources/primitives/primitive";
-export { systemdResource } from "./resources/primitives/systemdResource";
-export { resourceGroup } from "./resources/group/resourceGroup";
-export { postfixConfiguration } from "./resources/files/postfixConfiguration";
-export { clusterProperties } from "./resources/settings/clusterProperties";
-export {
-  operationDefaults,
-  resourceDefaults,
-} from "./resources/settings/defaults";
-export { nodeAttributes } from "./resources/settings/nodeAttributes";
-export { clone } from "./resources/clone";
-export { locationConstraint } from "./resources/constraints/location";
-export { colocationConstraint } from "./resources/constraints/colocation";
-export { orderConstraint } from "./resources/constraints/order";
-export { ticketConstraint } from "./resources/constraints/ticket";
-export { stonithDevice } from "./resources/primitives/stonithDevice";
-export { stonithLevel } from "./resources/settings/stonithLevel";
-export { aclRole } from "./resources/settings/aclRole";
-export { alert } from "./resources/settings/alert";
-export { tag } from "./resources/settings/tag";
-export { synchronizedFiles } from "./resources/files/synchronizedFiles";
+import { createHandlers, type Handlers } from "./lifecycle/handlers";
+import { resourceTypes } from "./resources/registry";
+import { startProviderDeployment } from "./session/providerProcess";
 
-reportBy(connectEngine());
-endWithEngine(closeAll);
+const deployment = startProviderDeployment(resourceTypes);
+
+const handlersOf = (name: string): Handlers =>
+  createHandlers(deployment, resourceTypes.get(name)!);
+
+export const floatingIp = handlersOf("floatingIp");
+export const primitive = handlersOf("primitive");
+export const systemdResource = handlersOf("systemdResource");
+export const resourceGroup = handlersOf("resourceGroup");
+export const postfixConfiguration = handlersOf("postfixConfiguration");
+export const clusterProperties = handlersOf("clusterProperties");
+export const operationDefaults = handlersOf("operationDefaults");
+export const resourceDefaults = handlersOf("resourceDefaults");
+export const nodeAttributes = handlersOf("nodeAttributes");
+export const clone = handlersOf("clone");
+export const locationConstraint = handlersOf("locationConstraint");
+export const colocationConstraint = handlersOf("colocationConstraint");
+export const orderConstraint = handlersOf("orderConstraint");
+export const ticketConstraint = handlersOf("ticketConstraint");
+export const stonithDevice = handlersOf("stonithDevice");
+export const stonithLevel = handlersOf("stonithLevel");
+export const aclRole = handlersOf("aclRole");
+export const alert = handlersOf("alert");
+export const tag = handlersOf("tag");
+export const synchronizedFiles = handlersOf("synchronizedFiles");

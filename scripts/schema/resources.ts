@@ -1,8 +1,4 @@
-import { z } from "zod";
-import "../../provider/src/index";
-import * as providers from "../../provider/src/provider";
 import { classFacts } from "../../provider/src/sdk/resource";
-import { kindNamed } from "../../provider/src/lifecycle/registry";
 import type { ComponentDeclaration, ResourceDeclaration } from "./classes";
 import { withMonitorsInput } from "./monitors";
 import {
@@ -12,6 +8,7 @@ import {
   type PropertySpec,
   type Types,
 } from "./types";
+import { resourceTypeFor } from "../../provider/src/plugin/typeTokens";
 
 export interface ResourceSpec {
   readonly description: string;
@@ -25,11 +22,7 @@ export interface ResourceSpec {
 
 /** The schemas of a kind's inputs, by name. */
 function inputsOf(type: string): Readonly<Record<string, unknown>> {
-  const name = type.charAt(0).toLowerCase() + type.slice(1);
-  const schema = kindNamed(name)?.schema;
-  if (!(name in providers) || !(schema instanceof z.ZodObject))
-    throw new Error(`${type} has no handlers with a schema`);
-  return schema.shape;
+  return resourceTypeFor(type).type.schema.shape;
 }
 
 /** A resource: the names of its inputs are its schema's, their types and words those of its interface. */
@@ -39,7 +32,7 @@ export function resourceSpec(
 ): ResourceSpec {
   const { checker } = types;
   const schemas = inputsOf(type);
-  const { secrets } = classFacts(type)!;
+  const { secrets } = resourceTypeFor(type);
   const declared = checker
     .getPropertiesOfType(inputs)
     .filter((one) => one.name in schemas)

@@ -12,14 +12,17 @@ import {
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { after, before, test } from "node:test";
-import { headOf, type Told } from "../../provider/src/adopt/header";
+import {
+  programHeader,
+  type HeaderOptions,
+} from "../../provider/src/adopt/header";
 import type { Connection } from "../../provider/src/common/connection";
 
 const secret = { key: "key", id: "power", name: "passwd", isOption: true };
 
 /** The one that sets the secret. */
-const commandFor = (connection: Connection, told?: Told): string =>
-  headOf(connection, [secret], () => ({}), told)
+const commandFor = (connection: Connection, told?: HeaderOptions): string =>
+  programHeader(connection, [secret], () => ({}), told)
     .split("\n")
     .at(-1)!
     .trim();
@@ -34,7 +37,7 @@ after(() => rmSync(folder, { recursive: true, force: true }));
  * @param ssh what the shell does in its place
  * @returns what ssh was given, a line each, and the secret that is set then; undefined: none
  */
-function run(connection: Connection, ssh: string, told?: Told) {
+function run(connection: Connection, ssh: string, told?: HeaderOptions) {
   const set = join(folder, "set");
   const given = join(folder, "given");
   for (const file of [set, given]) rmSync(file, { force: true });
@@ -107,7 +110,7 @@ test("it is asked by way of each jump host, and as root where that is needed", (
 
 test("it is asked with the files that adopt itself was given", () => {
   const connection = { hosts: ["192.0.2.11"] };
-  const words = (told: Told) => run(connection, "echo x", told).words;
+  const words = (told: HeaderOptions) => run(connection, "echo x", told).words;
   assert.deepEqual(
     words({ identity: "~/my keys/one", knownHosts: "~/.ssh/lab" }),
     [
@@ -123,8 +126,8 @@ test("it is asked with the files that adopt itself was given", () => {
 });
 
 test("it promises that nothing changes only where adopt has found that", () => {
-  const head = (told?: Told) =>
-    headOf({ hosts: ["192.0.2.11"] }, [], () => ({}), told);
+  const head = (told?: HeaderOptions) =>
+    programHeader({ hosts: ["192.0.2.11"] }, [], () => ({}), told);
   assert.match(head(), /takes all of it over, and changes nothing/);
   const warned = head({ hasChanges: true });
   assert.doesNotMatch(warned, /changes nothing/);
@@ -137,7 +140,7 @@ test("pasted as one block, each command that asks for a value is given its own",
     proxy: { hosts: ["192.0.2.1"], user: "jump", privateKeyPassword: "b" },
   };
   const pager = { key: "pager", id: "night", name: "value", isOption: false };
-  const head = headOf(connection, [pager, secret], () => ({}));
+  const head = programHeader(connection, [pager, secret], () => ({}));
   const pasted = head.split("\n").filter((line) => line.startsWith("    "));
   writeFileSync(join(folder, "ssh"), "#!/bin/sh\necho four\n");
   // As Pulumi does: a value that is not given is read.

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { format } from "prettier";
-import { adopted } from "../../provider/src/adopt";
+import { adoptCib } from "../../provider/src/adopt";
 import type { AgentActions } from "../../provider/src/adopt/operations";
-import { programText } from "../../provider/src/adopt/program";
-import { selected, unknownIn } from "../../provider/src/adopt/select";
+import { printProgram } from "../../provider/src/adopt/program";
+import { selectObjects, findUnknownIds } from "../../provider/src/adopt/select";
 import { parseCib } from "../../provider/src/model/cib";
 import { cibWith, fixture, suites } from "../model/fixtures";
 import { dummy, primitive } from "./primitives";
@@ -14,11 +14,11 @@ const noAgents: AgentActions = new Map();
 /** What stands below the head, the imports and the settings that each cluster has. */
 function programOf(text: string, ids: readonly string[] = []): string {
   const cib = parseCib(text);
-  const all = adopted(cib, noAgents);
-  assert.deepEqual(unknownIn(all, ids), []);
+  const all = adoptCib(cib, noAgents);
+  assert.deepEqual(findUnknownIds(all, ids), []);
   const { sections, undeclared } =
-    ids.length > 0 ? selected(cib, all, ids) : all;
-  const whole = programText(sections, undeclared, () => "head");
+    ids.length > 0 ? selectObjects(cib, all, ids) : all;
+  const whole = printProgram(sections, undeclared, () => "head");
   return whole
     .split("\n\n")
     .filter((part) => !/^(\/\/ head|import|\/\/ Settings)/.test(part))

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { adopted } from "../../provider/src/adopt";
+import { adoptCib } from "../../provider/src/adopt";
 import { parseCib } from "../../provider/src/model/cib";
-import { parseActions } from "../../provider/src/model/metadata";
+import { parseAgentActions } from "../../provider/src/model/metadata";
 import { parseXml, renderXml } from "../../provider/src/model/xml";
 
 const read = (name: string) =>
@@ -13,14 +13,14 @@ const read = (name: string) =>
 const agents = new Map(
   parseXml(read("whole/agents.xml")).children.map((one) => [
     one.attributes.name!,
-    parseActions(renderXml(one)),
+    parseAgentActions(renderXml(one)),
   ]),
 );
 
 const cib = read("promotable/cib.xml");
 
 function inputsOf(id: string, text = cib) {
-  const { sections, undeclared } = adopted(parseCib(text), agents);
+  const { sections, undeclared } = adoptCib(parseCib(text), agents);
   assert.deepEqual(undeclared, []);
   const found = sections
     .flatMap(({ declarations }) => declarations)

@@ -1,12 +1,16 @@
 /** The cluster's own settings and those of its nodes: what of them is a program's to say. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { adopted } from "../../provider/src/adopt";
+import { adoptCib } from "../../provider/src/adopt";
 import {
   isDeclaration,
-  type Found,
+  type ConvertedObject,
 } from "../../provider/src/adopt/declaration";
-import { isThere, selected, unknownIn } from "../../provider/src/adopt/select";
+import {
+  existsInCluster,
+  selectObjects,
+  findUnknownIds,
+} from "../../provider/src/adopt/select";
 import { parseCib } from "../../provider/src/model/cib";
 import { cibWith } from "../model/fixtures";
 import { primitive } from "./primitives";
@@ -63,9 +67,9 @@ function cibOf({
 
 /** What is declared, with what is left of it, and what is not. */
 function foundIn(parts: Parts): unknown[] {
-  const { sections, undeclared } = adopted(cibOf(parts), new Map());
+  const { sections, undeclared } = adoptCib(cibOf(parts), new Map());
   const declared = sections.flatMap(({ declarations }) => declarations);
-  return [...declared, ...undeclared].map((one: Found) =>
+  return [...declared, ...undeclared].map((one: ConvertedObject) =>
     isDeclaration(one)
       ? [one.id, one.inputs, ...one.left]
       : `${one.id} ${one.why}`,
@@ -159,7 +163,7 @@ test("a node whose name begins with a digit", () => {
   const rack = { rack: "a" };
   const nodes = { "2nd": rack, "node-2nd": rack, other: rack };
   const cib = cibOf({ nodes });
-  const all = adopted(cib, new Map());
+  const all = adoptCib(cib, new Map());
   const named = ({ sections }: typeof all) =>
     sections.flatMap(({ declarations }) =>
       declarations.map(({ id, inputs }) => [id, inputs.node]),
@@ -171,15 +175,17 @@ test("a node whose name begins with a digit", () => {
     ["other", "other"],
   ]);
   // A person knows it by its own name.
-  assert.deepEqual(unknownIn(all, ["2nd"]), []);
-  assert.deepEqual(named(selected(cib, all, ["2nd"])), [["node-2nd-", "2nd"]]);
+  assert.deepEqual(findUnknownIds(all, ["2nd"]), []);
+  assert.deepEqual(named(selectObjects(cib, all, ["2nd"])), [
+    ["node-2nd-", "2nd"],
+  ]);
 });
 
 test("a node without attributes is there, though there is nothing to declare of it", () => {
   const cib = parseCib(cibWith(""));
   const ids = [...cib.nodes, "properties", "nothing"];
   assert.deepEqual(
-    ids.filter((id) => isThere(cib, id)),
+    ids.filter((id) => existsInCluster(cib, id)),
     ids.slice(0, -1),
   );
 });

@@ -3,12 +3,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import ts from "typescript";
-import { adopted } from "../../provider/src/adopt";
-import { programText } from "../../provider/src/adopt/program";
+import { adoptCib } from "../../provider/src/adopt";
+import { printProgram } from "../../provider/src/adopt/program";
 import { parseCib, type Cib } from "../../provider/src/model/cib";
 import { configurationOf } from "../../provider/src/model/settings";
 import { child, descendants } from "../../provider/src/model/xml";
-import { levelsIn } from "../../provider/src/plan/stonithLevel";
+import { readFencingLevels } from "../../provider/src/plan/stonithLevel";
 import { furnished, shapes, type Piece } from "../../soak/properties/shapes";
 import { fixture } from "../model/fixtures";
 
@@ -45,7 +45,7 @@ test("every object is declared, or named with the reason why not", () => {
   fc.assert(
     fc.property(pieces, (chosen) => {
       const cib = parseCib(furnished(empty, Object.values(chosen) as Piece[]));
-      const { sections, undeclared } = adopted(cib, new Map());
+      const { sections, undeclared } = adoptCib(cib, new Map());
       const declared = sections.flatMap(({ declarations }) => declarations);
       const named = [...declared, ...undeclared].map(({ id }) => id);
       assert.deepEqual(
@@ -57,9 +57,9 @@ test("every object is declared, or named with the reason why not", () => {
         [],
       );
       const levels = declared.filter(({ kind }) => kind === "stonithLevel");
-      assert.equal(levels.length, levelsIn(cib).length);
+      assert.equal(levels.length, readFencingLevels(cib).length);
 
-      const text = programText(sections, undeclared, () => "head");
+      const text = printProgram(sections, undeclared, () => "head");
       assert.deepEqual(
         ruledIn(cib).filter((id) => !text.includes(` ${id} `)),
         [],

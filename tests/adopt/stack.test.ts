@@ -2,15 +2,15 @@
 import assert from "node:assert/strict";
 import { before, test } from "node:test";
 import * as pulumi from "@pulumi/pulumi";
-import { programText } from "../../provider/src/adopt/program";
+import { printProgram } from "../../provider/src/adopt/program";
 import { SmtpStack, type SmtpStackArgs } from "pulumi-pacemaker";
-import { adopted, changing } from "../../provider/src/adopt";
-import { selected, unknownIn } from "../../provider/src/adopt/select";
-import { statementsOf } from "../../provider/src/adopt/statements";
+import { adoptCib, mapDeclarations } from "../../provider/src/adopt";
+import { selectObjects, findUnknownIds } from "../../provider/src/adopt/select";
+import { buildStatements } from "../../provider/src/adopt/statements";
 import { parseCib } from "../../provider/src/model/cib";
-import { kindNamed } from "../../provider/src/lifecycle/registry";
 import { cibWith, suites } from "../model/fixtures";
 import { dummy, primitive } from "./primitives";
+import { resourceTypes } from "../../provider/src/resources/registry";
 
 const address = (id: string, ip: string, monitor = "30s") =>
   primitive(id, "ocf:heartbeat:IPaddr2", {
@@ -236,10 +236,10 @@ for (const [what, { resources, constraints, args }] of Object.entries(cases))
     const cib = parseCib(
       cibWith(resources, { constraints: constraints ?? "" }),
     );
-    const declarations = adopted(cib, new Map()).sections.flatMap(
+    const declarations = adoptCib(cib, new Map()).sections.flatMap(
       (section) => section.declarations,
     );
-    const stack = statementsOf(declarations).find(
+    const stack = buildStatements(declarations).find(
       ({ className }) => className === "SmtpStack",
     );
     if (args === undefined) return assert.equal(stack, undefined);
@@ -258,7 +258,7 @@ for (const [what, { resources, constraints, args }] of Object.entries(cases))
       const given = Object.entries(registered.get(id)!).filter(
         ([name]) => name !== "connection" && !name.startsWith("__"),
       );
-      const { normalise } = kindNamed(kind)!;
+      const { normalise } = resourceTypes.get(kind)!;
       assert.deepEqual(
         normalise(Object.fromEntries(given)),
         normalise({ ...inputs, resourceId: id }),
@@ -267,16 +267,16 @@ for (const [what, { resources, constraints, args }] of Object.entries(cases))
   });
 
 test("a stack whose ports are silent is one that nobody looks at", () => {
-  const all = adopted(
+  const all = adoptCib(
     parseCib(cibWith(group(ip, service("systemd:postfix")))),
     new Map(),
   );
-  const silent = changing(all, (one) =>
+  const silent = mapDeclarations(all, (one) =>
     one.kind === "resourceGroup"
       ? { ...one, inputs: { ...one.inputs, listeningPorts: [] } }
       : one,
   );
-  const stack = statementsOf(
+  const stack = buildStatements(
     silent.sections.flatMap((one) => one.declarations),
   ).find(({ className }) => className === "SmtpStack");
   assert.deepEqual(stack?.inputs.listeningPorts, []);
@@ -290,8 +290,8 @@ test("two stacks have different names, whatever their groups are called", () => 
       stack("mail", 25, "postfix@-") + stack("mail-stack", 26, "postfix@mx"),
     ),
   );
-  const { sections } = adopted(cib, new Map());
-  const all = statementsOf(sections.flatMap((one) => one.declarations));
+  const { sections } = adoptCib(cib, new Map());
+  const all = buildStatements(sections.flatMap((one) => one.declarations));
   assert.deepEqual(
     all
       .filter(({ className }) => className === "SmtpStack")
@@ -315,32 +315,34 @@ const hotCib = (more = "") =>
 
 test("each part of what stands by hot stands for all of it, also by the clone's id", () => {
   const cib = hotCib();
-  const all = adopted(cib, new Map());
+  const all = adoptCib(cib, new Map());
   for (const id of [
     "smtp_ip",
     "smtp_service",
     "smtp_service-clone",
     "smtp-stack",
   ]) {
-    assert.deepEqual(unknownIn(all, [id]), []);
-    const { sections } = selected(cib, all, [id]);
-    const [first] = statementsOf(sections.flatMap((one) => one.declarations));
+    assert.deepEqual(findUnknownIds(all, [id]), []);
+    const { sections } = selectObjects(cib, all, [id]);
+    const [first] = buildStatements(
+      sections.flatMap((one) => one.declarations),
+    );
     assert.equal(first?.className, "SmtpStack", id);
   }
 });
 
 test("a constraint on the clone of a hot stack comes after the stack", () => {
-  const { sections } = adopted(hotCib(), new Map());
-  const all = statementsOf(sections.flatMap((one) => one.declarations));
+  const { sections } = adoptCib(hotCib(), new Map());
+  const all = buildStatements(sections.flatMap((one) => one.declarations));
   const { dependsOn } = all.find(({ name }) => name === "l")!;
   assert.deepEqual(dependsOn, ["smtp-stack"]);
 });
 
 function written({ resources, constraints }: typeof cold, ids: string[] = []) {
   const cib = parseCib(cibWith(resources + dummy("other"), { constraints }));
-  const all = adopted(cib, new Map());
-  const { sections } = ids.length > 0 ? selected(cib, all, ids) : all;
-  return statementsOf(sections.flatMap((one) => one.declarations));
+  const all = adoptCib(cib, new Map());
+  const { sections } = ids.length > 0 ? selectObjects(cib, all, ids) : all;
+  return buildStatements(sections.flatMap((one) => one.declarations));
 }
 
 test("a stack and its health check are chosen together, by the id of either", () => {
@@ -385,9 +387,9 @@ test("the health check of a group that is no SmtpStack is declared by its object
 
 test("the program text has the primitive of a check that is declared by its objects", () => {
   const { resources } = joined(cold, check());
-  const { sections } = adopted(parseCib(cibWith(resources)), new Map());
+  const { sections } = adoptCib(parseCib(cibWith(resources)), new Map());
   assert.match(
-    programText(sections, [], () => "head"),
+    printProgram(sections, [], () => "head"),
     /agent: "ocf:pulumi-pacemaker:smtp_check"/,
   );
 });

@@ -4,16 +4,16 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { before, describe, test } from "node:test";
 import ts from "typescript";
-import { adopted, type Adopted } from "../../provider/src/adopt";
-import { headOf } from "../../provider/src/adopt/header";
-import { programText } from "../../provider/src/adopt/program";
+import { adoptCib, type AdoptedProgram } from "../../provider/src/adopt";
+import { programHeader } from "../../provider/src/adopt/header";
+import { printProgram } from "../../provider/src/adopt/program";
 import { parseCib } from "../../provider/src/model/cib";
-import { parseActions } from "../../provider/src/model/metadata";
+import { parseAgentActions } from "../../provider/src/model/metadata";
 import { parseXml, renderXml } from "../../provider/src/model/xml";
-import { kindNamed } from "../../provider/src/lifecycle/registry";
 import { ownInputs, runExample } from "../examples/mocked";
 import { cibWith } from "../model/fixtures";
 import { dummy, primitive } from "./primitives";
+import { resourceTypes } from "../../provider/src/resources/registry";
 
 const folder = join(__dirname, "fixtures/whole");
 const read = (name: string) => readFileSync(join(folder, name), "utf8");
@@ -27,17 +27,18 @@ const connection = {
 };
 
 describe("the program for a whole cluster", () => {
-  let all: Adopted;
+  let all: AdoptedProgram;
   before(() => {
     const agents = parseXml(read("agents.xml")).children.map(
-      (one) => [one.attributes.name!, parseActions(renderXml(one))] as const,
+      (one) =>
+        [one.attributes.name!, parseAgentActions(renderXml(one))] as const,
     );
-    all = adopted(parseCib(read("cib.xml")), new Map(agents));
+    all = adoptCib(parseCib(read("cib.xml")), new Map(agents));
   });
 
   test("is what a person would write, and holds no secret", () => {
-    const text = programText(all.sections, all.undeclared, (secrets) =>
-      headOf(connection, secrets, ({ hosts }) =>
+    const text = printProgram(all.sections, all.undeclared, (secrets) =>
+      programHeader(connection, secrets, ({ hosts }) =>
         Object.fromEntries(hosts.map((host) => [host, `SHA256:${host}`])),
       ),
     );
@@ -60,7 +61,7 @@ describe("the program for a whole cluster", () => {
       moduleResolution: ts.ModuleResolutionKind.Node16,
     };
     const unknown = { later: "1" };
-    const { sections, undeclared } = adopted(
+    const { sections, undeclared } = adoptCib(
       parseCib(
         cibWith(
           dummy("all", { options: unknown }) +
@@ -75,7 +76,7 @@ describe("the program for a whole cluster", () => {
     const readFile = host.readFile.bind(host);
     host.readFile = (name) =>
       name === untyped
-        ? programText(sections, undeclared, () => "")
+        ? printProgram(sections, undeclared, () => "")
         : readFile(name);
     const program = ts.createProgram(
       [join(folder, "index.ts"), untyped],
@@ -105,7 +106,9 @@ describe("the program for a whole cluster", () => {
       .flatMap(({ declarations }) => declarations)
       .map(({ kind, id, inputs }) => [
         kind.charAt(0).toUpperCase() + kind.slice(1),
-        plain(kindNamed(kind)!.normalise({ ...inputs, resourceId: id })),
+        plain(
+          resourceTypes.get(kind)!.normalise({ ...inputs, resourceId: id }),
+        ),
       ]);
     assert.ok(found.length >= 40);
     assert.deepEqual(sorted(found), sorted(wanted));

@@ -8,9 +8,9 @@ import { findConnection } from "../../provider/src/commands/connection";
 import { run } from "../../provider/src/commands/run";
 import { looker } from "../../provider/src/commands/status/command";
 import { readState } from "../../provider/src/commands/stackState";
-import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 import type { Connection } from "../../provider/src/common/connection";
 import { FakeCluster } from "../transaction/fakeCluster";
+import { sessionFor } from "../support/deployment";
 
 const connection = { hosts: ["192.0.2.11"], user: "pulumi" };
 
@@ -203,7 +203,7 @@ test("the same private addresses behind another jump host are another cluster's"
   assert.equal(count(behind("a", "b"), behind("b")), 1);
   assert.equal(count(behind("a"), behind("b")), 0);
   assert.equal(count(connection, behind("b")), 1);
-  const key = (one: Connection) => clusterOf(one).key;
+  const key = (one: Connection) => sessionFor(one).key;
   assert.notEqual(key(behind("a")), key(behind("b")));
   assert.equal(key(behind("a", "b")), key(behind("b", "a")));
 });
@@ -216,7 +216,7 @@ test("status --watch compares with the stack as it is now", async (t) => {
   });
   const gone = { connection: fake.connection, resourceId: "gone" };
   pulumiSays(t, stack(resource("pacemaker:index:Tag", gone)));
-  const look = looker(clusterOf(fake.connection, fake.open), {});
+  const look = looker(sessionFor(fake.connection, fake.open), {});
   assert.equal((await look()).drift?.length, 1);
   pulumiSays(t, stack());
   t.mock.timers.tick(11_000);

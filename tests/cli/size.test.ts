@@ -6,7 +6,7 @@ import { generatedNodes } from "../../bench/size/nodes";
 import { runOnGenerated } from "../../bench/size/run";
 import { findConnection } from "../../provider/src/commands/connection";
 import { run } from "../../provider/src/commands/run";
-import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
+import { sessionFor } from "../support/deployment";
 
 /** Counts the elements that the array methods which take a function visit from now on. */
 function countVisits(t: TestContext): () => number {
@@ -69,7 +69,7 @@ test("adopt simulates the cleanup of all failed resources together", async () =>
     const hosts = [1, 2, 3].map((node) => `cleanup-${size}-${node}.invalid`);
     const open = generatedNodes(generateCluster(size), hosts);
     const scripts: string[] = [];
-    clusterOf(await findConnection({ host: hosts }), async (...given) => {
+    sessionFor(await findConnection({ host: hosts }), async (...given) => {
       const host = await open(...given);
       return {
         ...host,
@@ -100,7 +100,7 @@ test("each command refuses a CIB that is nested 5000 deep, and names the element
     `<rsc_location id="deep" rsc="dns0">${rule}</rsc_location></constraints>`,
   );
   const host = "deep.invalid";
-  clusterOf(
+  sessionFor(
     await findConnection({ host: [host] }),
     generatedNodes({ ...cluster, cib }, [host]),
   );

@@ -6,7 +6,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { userInfo } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, test, type TestContext } from "node:test";
-import { headOf } from "../../provider/src/adopt/header";
+import { programHeader } from "../../provider/src/adopt/header";
 import { command } from "../../provider/src/commands/command";
 import {
   connectionOptions,
@@ -18,7 +18,7 @@ import { sshConfigFile } from "../../provider/src/commands/sshConfig/option";
 import { resolveHost } from "../../provider/src/commands/sshConfig/resolve";
 import type { Connection } from "../../provider/src/common/connection";
 import { closeAll, openHost } from "../../provider/src/ssh";
-import { knownKeys } from "../../provider/src/ssh/knownKeys";
+import { trustedHostKeys } from "../../provider/src/ssh/knownKeys";
 import { makeKey, scratch } from "../ssh/keys";
 import { startSshd, type Sshd } from "../ssh/sshd";
 import { start } from "./process";
@@ -339,7 +339,7 @@ describe("connecting", () => {
       ),
     );
     await assertLogsIn(connection);
-    const head = headOf(connection, [], knownKeys, { sshConfig });
+    const head = programHeader(connection, [], trustedHostKeys, { sshConfig });
     assert.ok(head.includes(`.privateKey '${lockedKey.public}'\n`), head);
     assert.match(head, /ssh agent at ".*agent", set SSH_AUTH_SOCK/);
   });
@@ -374,7 +374,9 @@ describe("connecting", () => {
     await assertLogsIn(connection);
     assert.match(bastion.log(), /Accepted publickey/);
     const secret = { key: "key", id: "power", name: "passwd", isOption: true };
-    const head = headOf(connection, [secret], knownKeys, { sshConfig });
+    const head = programHeader(connection, [secret], trustedHostKeys, {
+      sshConfig,
+    });
     const stored = [...head.matchAll(/pacemaker:connection\.(.*)/g)];
     assert.deepEqual(
       stored.map(([, rest]) => rest!.replaceAll("'", "")),

@@ -3,12 +3,10 @@
  * provider process runs it, on a cluster in memory.
  */
 import { createRequire } from "node:module";
-import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import type { Connection } from "../../provider/src/common/connection";
-import type { Host } from "../../provider/src/ssh/exec";
+import { startRun } from "../support/deployment";
+import * as handlers from "../support/provider";
 import { FakeCluster } from "../transaction/fakeCluster";
-import { distribution } from "../resources/installed";
 
 type Properties = Record<string, unknown>;
 
@@ -48,15 +46,6 @@ function plain(value: unknown): unknown {
   );
 }
 
-let current = new FakeCluster();
-const ssh = join(distribution, "ssh", "index.js");
-const transport = createRequire(__filename)(ssh) as object;
-require.cache[ssh]!.exports = {
-  ...transport,
-  openHost: (connection: Connection, address: string): Promise<Host> =>
-    current.open(connection, address),
-};
-
 let count = 0;
 
 /** Starts a program anew. Its resources are found in the result, in the order in which they were registered. */
@@ -65,7 +54,7 @@ export function startProgram({
   config = {} as Record<string, unknown>,
 } = {}) {
   const cluster = new FakeCluster();
-  current = cluster;
+  startRun((connection, address) => cluster.open(connection, address));
   count += 1;
   for (const node of cluster.nodes)
     for (const unit of ["postfix", "exim4"])

@@ -74,7 +74,7 @@ describe("docs/commands.md", () => {
 
   test("each function that makes a command is used by a row", () => {
     // These change no configuration.
-    const others = ["shown", "withSecrets"];
+    const others = ["formatCommand", "withSecrets"];
     const missing = makers.filter(
       ([name, value]) =>
         typeof value === "function" &&

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { createServer, type AddressInfo, type Socket } from "node:net";
 import test from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { startClient } from "../../provider/src/commands/drill/client";
+import { startDrillClient } from "../../provider/src/commands/drill/client";
 
 /** Sends one message to a mail service that says this once it has all of it, and "221" to QUIT as Postfix does. */
 async function send(t: test.TestContext, verdict: string) {
@@ -25,7 +25,7 @@ async function send(t: test.TestContext, verdict: string) {
   const { port } = server.address() as AddressInfo;
   const address = "root@mail.example.org";
   const mail = { to: address, from: address, count: 1, every: 1 };
-  const client = startClient(
+  const client = startDrillClient(
     { ip: "127.0.0.1", port, greets: true, mail },
     "run",
   );
@@ -54,7 +54,10 @@ test("a service that hangs fails the attempts and the held session, and none of 
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   const { port } = server.address() as AddressInfo;
-  const client = startClient({ ip: "127.0.0.1", port, greets: true }, "run");
+  const client = startDrillClient(
+    { ip: "127.0.0.1", port, greets: true },
+    "run",
+  );
   t.after(async () => {
     await client.stop();
     for (const socket of sockets) socket.destroy();

@@ -1,22 +1,22 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
-import { parseToken } from "../../provider/src/commands/drill/target";
+import { parseCorosyncTimeouts } from "../../provider/src/commands/drill/target";
 import {
-  longestPause,
-  servedPieces,
-  type Probe,
+  findLongestOutage,
+  findServedIntervals,
+  type ClientProbe,
 } from "../../provider/src/commands/drill/outage";
 import {
-  parseJournal,
-  phasesOf,
+  parseFailoverLog,
+  computeFailoverPhases,
 } from "../../provider/src/commands/drill/phases";
 import {
-  asJson,
-  asText,
+  drillReportToJson,
+  formatDrillReport,
   type DrillReport,
 } from "../../provider/src/commands/drill/report";
-import { asSvg } from "../../provider/src/commands/drill/svg";
-import { parseOutcome } from "../../provider/src/model/simulatedStatus";
+import { formatDrillSvg } from "../../provider/src/commands/drill/svg";
+import { parseSimulatedOutcome } from "../../provider/src/model/simulatedStatus";
 
 /** As two nodes of Pacemaker 2.1.5 have logged a standby. */
 const journal = `1795713115.361405 node-03 pacemaker-controld[65]:  notice: State transition S_IDLE -> S_POLICY_ENGINE
@@ -35,10 +35,10 @@ const journal = `1795713115.361405 node-03 pacemaker-controld[65]:  notice: Stat
 const failover = {
   ...{ fault: 1795713115.1, served: 1795713120.9 },
   ...{ address: "smtp_ip", service: "smtp_service" },
-  history: parseJournal(journal),
+  history: parseFailoverLog(journal),
 };
 
-const rounded = (phases: ReturnType<typeof phasesOf>) =>
+const rounded = (phases: ReturnType<typeof computeFailoverPhases>) =>
   phases.map(
     ({ name, from, to }) =>
       [name, Math.round((to - from) * 100) / 100] as const,
@@ -46,7 +46,7 @@ const rounded = (phases: ReturnType<typeof phasesOf>) =>
 
 describe("the phases of a failover", () => {
   test("are those of Pacemaker's log, and what Postfix and the client say at the end", () => {
-    assert.deepEqual(rounded(phasesOf(failover)), [
+    assert.deepEqual(rounded(computeFailoverPhases(failover)), [
       ["detect", 0.29],
       ["stop", 2.49],
       ["address", 0.27],
@@ -59,8 +59,8 @@ describe("the phases of a failover", () => {
     const milter = `1795713115.200000 node-01 pacemaker-controld[65]:  notice: Requesting local execution of stop operation for milter on node-01
 1795713115.380000 node-01 pacemaker-controld[65]:  notice: Result of stop operation for milter on node-01: ok
 `;
-    const found = phasesOf({
-      ...{ ...failover, history: parseJournal(milter + journal) },
+    const found = computeFailoverPhases({
+      ...{ ...failover, history: parseFailoverLog(milter + journal) },
       members: ["smtp_ip", "smtp_service", "milter"],
     });
     assert.deepEqual(rounded(found)[0], ["detect", 0.1]);
@@ -71,14 +71,17 @@ describe("the phases of a failover", () => {
       ({ resource }) => resource !== "smtp_ip",
     );
     const daemons: never[] = [];
-    const alone = phasesOf({ ...failover, history: { operations, daemons } });
+    const alone = computeFailoverPhases({
+      ...failover,
+      history: { operations, daemons },
+    });
     assert.deepEqual(
       alone.map(({ name }) => name),
       ["detect", "stop", "banner"],
     );
     const other = { ...failover, address: "web_ip", service: "web" };
     assert.deepEqual(
-      phasesOf(other).map(({ name }) => name),
+      computeFailoverPhases(other).map(({ name }) => name),
       ["start", "banner"],
     );
   });
@@ -86,13 +89,13 @@ describe("the phases of a failover", () => {
   test("are no part of what came before the fault", () => {
     const later = { ...failover, fault: 1795713117.9, served: 1795713121 };
     assert.deepEqual(
-      phasesOf(later).map(({ name }) => name),
+      computeFailoverPhases(later).map(({ name }) => name),
       ["detect", "address", "start", "banner"],
     );
   });
 });
 
-const probe = (ended: number, ok = true): Probe => ({
+const probe = (ended: number, ok = true): ClientProbe => ({
   began: ended - 5,
   ended,
   ok,
@@ -103,13 +106,13 @@ const probes = [
 ];
 
 test("an outage is the longest pause between two answers, whenever the attempts ended", () => {
-  assert.deepEqual(longestPause(probes, 130), { from: 140, to: 1200 });
-  assert.deepEqual(longestPause([...probes].reverse(), 130), {
+  assert.deepEqual(findLongestOutage(probes, 130), { from: 140, to: 1200 });
+  assert.deepEqual(findLongestOutage([...probes].reverse(), 130), {
     from: 140,
     to: 1200,
   });
-  assert.equal(longestPause([probe(1), probe(2, false)], 0), undefined);
-  assert.deepEqual(servedPieces(probes, 250), [
+  assert.equal(findLongestOutage([probe(1), probe(2, false)], 0), undefined);
+  assert.deepEqual(findServedIntervals(probes, 250), [
     { from: 100, to: 140 },
     { from: 1200, to: 1220 },
   ]);
@@ -120,7 +123,7 @@ const report: DrillReport = {
   ...{ from: "node-01", to: "node-02", fault: 1795713115100 },
   outage: { from: 1795713115500, to: 1795713120900 },
   onReturn: { from: 1795713125000, to: 1795713125040 },
-  phases: phasesOf(failover),
+  phases: computeFailoverPhases(failover),
   ...{ probes: 400, failedProbes: 200, sessionsReset: 1 },
   mail: {
     ...{
@@ -138,7 +141,7 @@ const report: DrillReport = {
 
 test("a report is a table for a person, and milliseconds for a program", () => {
   assert.equal(
-    asText(report),
+    formatDrillReport(report),
     `standby: smtp-stack (192.0.2.25:25) from node-01 to node-02
 outage, as a client saw it  5.40 s
   detect                    0.29 s
@@ -154,30 +157,34 @@ mail                        20 sent, 9 accepted, 1 refused, 10 without an answer
 detected                    at once: the cluster itself is told
 `,
   );
-  const json = asJson(report) as Record<string, unknown>;
+  const json = drillReportToJson(report) as Record<string, unknown>;
   assert.equal(json.outageMs, 5400);
   assert.equal(json.outageBeganMs, 400);
   assert.deepEqual(json.phases, {
     ...{ detect: 286, stop: 2488, address: 270, start: 2559, banner: 198 },
   });
   assert.match(
-    asText({ ...report, kind: "cut" }),
+    formatDrillReport({ ...report, kind: "cut" }),
     /detected within +8.03 s: corosync's token and consensus/,
   );
   assert.match(
-    asText({ ...report, kind: "kill" }),
+    formatDrillReport({ ...report, kind: "kill" }),
     /detected within +30.00 s: the monitor's interval \(monitorInterval\)\n$/,
   );
   const bounds = { ...report.bounds, hasMainProcess: false };
   assert.match(
-    asText({ ...report, kind: "kill", bounds }),
+    formatDrillReport({ ...report, kind: "kill", bounds }),
     /detected within .*\n {2}once systemd sees it +when the last of its processes has ended: the unit knows no main process/,
   );
 });
 
 test("a report names what limits the detection of a hang, and of a crash that systemd reports", () => {
   const lastLine = (kind: DrillReport["kind"], bounds: object) =>
-    asText({ ...report, kind, bounds: { ...report.bounds, ...bounds } })
+    formatDrillReport({
+      ...report,
+      kind,
+      bounds: { ...report.bounds, ...bounds },
+    })
       .trimEnd()
       .split("\n")
       .at(-1)!
@@ -209,11 +216,11 @@ test("a hang that nothing has ended is reported as no failover, in each form", (
     noFailoverWithinMs: 40_000,
   };
   assert.equal(
-    asText(hung).split("\n")[0],
+    formatDrillReport(hung).split("\n")[0],
     "hang: smtp-stack (192.0.2.25:25) on node-01: no failover within 40 s",
   );
-  assert.match(asSvg(hung, []), /on node-01: no failover within 40 s/);
-  const json = asJson(hung) as Record<string, unknown>;
+  assert.match(formatDrillSvg(hung, []), /on node-01: no failover within 40 s/);
+  const json = drillReportToJson(hung) as Record<string, unknown>;
   assert.equal(json.noFailoverWithinMs, 40_000);
 });
 
@@ -222,7 +229,7 @@ test("a picture has a bar for each phase, in one line of time, and what the clie
     ...[115_000, 115_200, 115_500].map((one) => probe(1795713e6 + one)),
     probe(1795713120900),
   ];
-  const svg = asSvg({ ...report, target: 'a<b&"c' }, seen);
+  const svg = formatDrillSvg({ ...report, target: 'a<b&"c' }, seen);
   for (const name of ["detect", "stop", "address", "start", "banner"])
     assert.match(svg, new RegExp(`<title>${name}: \\d\\.\\d\\d s</title>`));
   assert.match(svg, /a&lt;b&amp;&quot;c from node-01/);
@@ -237,7 +244,7 @@ test("a picture has a bar for each phase, in one line of time, and what the clie
 test("a picture of a long outage has times, one of a short one shows it, and names end inside", () => {
   const { fault } = report;
   const ending = (ms: number) =>
-    asSvg(
+    formatDrillSvg(
       {
         ...report,
         outage: { from: fault, to: fault + ms },
@@ -259,20 +266,20 @@ test("a picture of a long outage has times, one of a short one shows it, and nam
 
 test("corosync's own times are read, where it says them", () => {
   assert.deepEqual(
-    parseToken(
+    parseCorosyncTimeouts(
       "runtime.config.totem.token (u32) = 3650\nruntime.config.totem.token_warning (u32) = 75\nruntime.config.totem.consensus (u32) = 4380\n",
     ),
     { tokenMs: 3650, consensusMs: 4380 },
   );
-  assert.deepEqual(parseToken(""), {});
+  assert.deepEqual(parseCorosyncTimeouts(""), {});
 });
 
 test("what would run where in the end is read from a simulation, and nothing else is", () => {
   const resource = (node: string) =>
     `<resources><group id="g"><resource id="smtp_ip" role="Started"><node name="${node}"/></resource></group></resources>`;
   const text = `<pacemaker-result><cluster_status>${resource("node-01")}</cluster_status><actions/><revised_cluster_status>${resource("node-02")}</revised_cluster_status></pacemaker-result>`;
-  assert.deepEqual(parseOutcome(text).get("smtp_ip"), [
+  assert.deepEqual(parseSimulatedOutcome(text).get("smtp_ip"), [
     { role: "Started", nodes: ["node-02"] },
   ]);
-  assert.throws(() => parseOutcome("<pacemaker-result/>"), /outcome/);
+  assert.throws(() => parseSimulatedOutcome("<pacemaker-result/>"), /outcome/);
 });

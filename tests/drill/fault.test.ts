@@ -5,9 +5,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "node:test";
 import {
-  endFault,
-  makeFault,
-  takeBack,
+  endFaultScript,
+  injectFaultScript,
+  revertFaultCommand,
 } from "../../provider/src/commands/drill/fault";
 
 /** A folder with tools that stand in for a node's. */
@@ -28,7 +28,7 @@ function started(t: test.TestContext, settings: string): string[] {
     systemctl: `echo "$*"`,
     "corosync-cmapctl": `echo '${settings}'`,
   });
-  const text = takeBack("stop-node", { node: "node-01" });
+  const text = revertFaultCommand("stop-node", { node: "node-01" });
   const { stdout, status } = spawnSync("/bin/sh", ["-ec", text], {
     env: { PATH: `${bin}:${process.env.PATH ?? ""}` },
     encoding: "utf8",
@@ -54,7 +54,7 @@ test("a stopped node gets its quorum device back, where it had one", (t) => {
 test("of a killed service, the node forgets the failure by itself, and those of no other member", () => {
   const place = { node: "node-01", service: "web", isMember: true };
   assert.equal(
-    takeBack("kill", place),
+    revertFaultCommand("kill", place),
     "crm_resource --cleanup --resource web --node node-01 --force",
   );
 });
@@ -67,7 +67,7 @@ test("a hang is taken back by SIGCONT, and its ban and failure go even if the un
   });
   const commands = (more: object): string[] => {
     const place = { node: "node-01", unit: "postfix@-", service: "smtp" };
-    const text = takeBack("hang", { ...place, ...more });
+    const text = revertFaultCommand("hang", { ...place, ...more });
     const { stdout, status } = spawnSync("/bin/sh", ["-ec", text], {
       env: { PATH: bin },
       encoding: "utf8",
@@ -95,9 +95,9 @@ test("no fault outlives its drill, whenever the script that makes it gets its tu
   });
   const place = { node: "node-01" };
   const scripts = {
-    make: makeFault("standby", place, "drill-1", 60),
-    end: endFault("standby", place, "drill-1"),
-    next: makeFault("standby", place, "drill-2", 60),
+    make: injectFaultScript("standby", place, "drill-1", 60),
+    end: endFaultScript("standby", place, "drill-1"),
+    next: injectFaultScript("standby", place, "drill-2", 60),
   };
   for (const [name, text] of Object.entries(scripts))
     writeFileSync(

@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { createServer, type AddressInfo, type Socket } from "node:net";
 import test from "node:test";
 import { run as runCommand } from "../../provider/src/commands/run";
-import { drill } from "../../provider/src/commands/drill/run";
-import { findTarget } from "../../provider/src/commands/drill/target";
-import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
-import type { Kind } from "../../provider/src/commands/drill/report";
+import { performDrill } from "../../provider/src/commands/drill/run";
+import { findDrillTarget } from "../../provider/src/commands/drill/target";
+import type { DrillKind } from "../../provider/src/commands/drill/report";
+import { sessionFor } from "../support/deployment";
 
 /** A mail service that greets, on loopback. */
 async function greeting(t: test.TestContext): Promise<number> {
@@ -100,8 +100,8 @@ async function setting(
       return stdout === undefined ? undefined : { code: 0, stdout, stderr: "" };
     };
   const port = await greeting(t);
-  const run = (kind: Kind, options: object = {}) =>
-    drill(clusterOf(connection), {
+  const run = (kind: DrillKind, options: object = {}) =>
+    performDrill(sessionFor(connection), {
       ...{ kind, port, greets: true, seconds: 10, ...options },
       ...{ tell: () => undefined, signal: AbortSignal.abort() },
     });
@@ -255,7 +255,7 @@ test("the service of a drill is Postfix, also where a milter starts after it", a
     "resource create milter systemd:opendkim",
     "resource group add smtp-stack smtp_ip smtp_service milter",
   );
-  const { target } = await findTarget(clusterOf(connection), undefined);
+  const { target } = await findDrillTarget(sessionFor(connection), undefined);
   assert.equal(target.service, "smtp_service");
   assert.equal(target.instance, "-");
 });

@@ -18,9 +18,9 @@ import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { scriptFor } from "../../provider/src/cluster/files/script";
 import {
-  differences,
-  digestOf,
-  type SeenFile,
+  fileDifferences,
+  contentDigest,
+  type ObservedFile,
 } from "../../provider/src/model/files";
 
 const owner = String(userInfo().uid);
@@ -30,7 +30,7 @@ interface Answer {
   problems?: { kind: string; path: string; detail: string }[];
   failed?: { code: number; words: string }[];
   reports?: { code: number; words: string }[];
-  files?: Record<string, SeenFile>;
+  files?: Record<string, ObservedFile>;
 }
 
 function run(request: Record<string, unknown>): Answer {
@@ -237,7 +237,7 @@ test("a file that has changed since the look is not replaced, nor is any other",
   const paths = [one, other];
   writeFileSync(one, "one\n");
   const files = paths.map((path) => wanted(path, "ours\n"));
-  const seen = { [one]: digestOf("one\n"), [other]: null };
+  const seen = { [one]: contentDigest("one\n"), [other]: null };
   run({ do: "stage", files, paths });
   writeFileSync(other, "theirs\n");
   assert.deepEqual(run({ do: "commit", paths, seen }).problems, [
@@ -257,7 +257,7 @@ test("a byte that is no UTF-8 stays as it is", (t) => {
   const look = () =>
     run({ do: "look", paths: [path], texts: [path] }).files![path]!;
   const { text = "", sha256 } = look();
-  assert.equal(digestOf(text), sha256);
+  assert.equal(contentDigest(text), sha256);
   const file = wanted(path, text.replace("yes", "no"));
   run({ do: "stage", files: [file], paths: [path] });
   run({ do: "commit", paths: [path] });
@@ -265,14 +265,14 @@ test("a byte that is no UTF-8 stays as it is", (t) => {
     readFileSync(path, "latin1"),
     Buffer.concat([euro, before]).toString("latin1").replace("yes", "no"),
   );
-  assert.equal(digestOf(file.content), look().sha256);
+  assert.equal(contentDigest(file.content), look().sha256);
 });
 
 test("an owner and a group that are declared by their numbers are those of the file", (t) => {
   const path = join(newFolder(t), "a.conf");
   writeFileSync(path, "text\n", { mode: 0o600 });
   const seen = run({ do: "look", paths: [path] }).files![path];
-  assert.deepEqual(differences(wanted(path, "text\n"), seen), []);
+  assert.deepEqual(fileDifferences(wanted(path, "text\n"), seen), []);
 });
 
 test("what only its folder hides is hidden while it is checked", (t) => {

@@ -16,10 +16,6 @@ import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { NodeRollout } from "../../provider/src/cluster/files/rollout";
 import { lookEverywhere } from "../../provider/src/cluster/files/inspect";
-import {
-  clusterOf,
-  type Cluster,
-} from "../../provider/src/cluster/nodes/nodeSet";
 import { PacemakerError } from "../../provider/src/common/errors";
 import {
   filesLife,
@@ -28,6 +24,8 @@ import {
 } from "../../provider/src/resources/files/lifecycle";
 import type { Connection } from "../../provider/src/common/connection";
 import type { Exec } from "../../provider/src/ssh";
+import { sessionFor } from "../support/deployment";
+import type { ClusterSession } from "../../provider/src/session/clusterSession";
 
 const owner = String(userInfo().uid);
 const group = String(userInfo().gid);
@@ -49,7 +47,7 @@ let clusters = 0;
 
 function newCluster(nodes: Record<string, Exec>): Cluster {
   const user = `files-${++clusters}`;
-  return clusterOf({ hosts: Object.keys(nodes), user }, (_, address) =>
+  return sessionFor({ hosts: Object.keys(nodes), user }, (_, address) =>
     Promise.resolve({ address, label: address, exec: nodes[address]! }),
   );
 }
@@ -64,7 +62,7 @@ function newFile(t: { after(done: () => void): void }, content: string) {
 
 /** What makes of a file's text another one. */
 function edited(
-  cluster: Cluster,
+  cluster: ClusterSession,
   resource: string,
   path: string,
   edit: (text: string) => string,

@@ -1,10 +1,10 @@
 /** Clusters on paper, for the rules: each is healthy but for what a case says. */
 import {
-  evidenceOf,
-  type Evidence,
-  type NodeLook,
-  type PostfixLook,
-  type UnitLook,
+  createLintEvidence,
+  type LintEvidence,
+  type NodeSnapshot,
+  type PostfixSnapshot,
+  type UnitSnapshot,
 } from "../../provider/src/lint/evidence";
 import type { ClusterStatus } from "../../provider/src/model/status";
 import { parseUnit } from "../../provider/src/model/unit";
@@ -21,7 +21,7 @@ export interface Given {
   readonly failures?: Readonly<Record<string, Record<string, string>>>;
   /** By resource: where it is active. */
   readonly active?: Readonly<Record<string, readonly string[]>>;
-  readonly nodes?: Readonly<Record<string, Partial<NodeLook>>>;
+  readonly nodes?: Readonly<Record<string, Partial<NodeSnapshot>>>;
   readonly quorumFlags?: readonly string[];
   readonly longestOutage?: number;
   /** How many nodes. Default: 3. */
@@ -79,7 +79,7 @@ export const address = (
 export const device = (options: Record<string, string> = {}): string =>
   primitive("power", "stonith:fence_lab", { options });
 
-export function evidence(given: Given): Evidence {
+export function evidence(given: Given): LintEvidence {
   const { active = {}, nodes = {}, count = 3, quorumFlags } = given;
   const names = ["node-01", "node-02", "node-03"].slice(0, count);
   const properties = { "stonith-enabled": "true", ...given.properties };
@@ -116,7 +116,7 @@ export function evidence(given: Given): Evidence {
           )
           .join("")}</status>`,
     );
-  return evidenceOf(text, statusOf(active), {
+  return createLintEvidence(text, statusOf(active), {
     now: Date.parse("2026-06-01T00:00:00Z"),
     nodes: new Map(
       Object.entries(nodes).map(([name, look]) => [
@@ -129,7 +129,7 @@ export function evidence(given: Given): Evidence {
   });
 }
 
-const silent: NodeLook = {
+const silent: NodeSnapshot = {
   units: [],
   addresses: [],
   routed: new Set(),
@@ -153,15 +153,18 @@ const statusOf = (active: NonNullable<Given["active"]>): ClusterStatus => ({
 });
 
 /** What systemd says of a unit, in its own words. */
-export const unit = (text: string, stopMilliseconds = 90_000): UnitLook => ({
+export const unit = (
+  text: string,
+  stopMilliseconds = 90_000,
+): UnitSnapshot => ({
   ...parseUnit("", text.trim().replace(/^\s+/gm, "")),
-  stopMilliseconds,
+  stopTimeoutMs: stopMilliseconds,
 });
 
 /** A Postfix with these parameters. */
 export const postfix = (
   parameters: Record<string, string>,
-): ReadonlyMap<string, PostfixLook> =>
+): ReadonlyMap<string, PostfixSnapshot> =>
   new Map([
     [
       "-",

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
 import {
-  lookFrom,
-  parseSpan,
-  subjectsIn,
-  type Answers,
+  parseNodeSnapshot,
+  parseSystemdTimeSpan,
+  findInspectionTargets,
+  type JobResults,
 } from "../../provider/src/lint/collect/probe";
 import { fixture, unitFixture } from "../model/fixtures";
 import { address, device, evidence, primitive } from "./given";
@@ -13,7 +13,7 @@ const said = (stdout: string, code = 0, stderr = "") => ({
   ...{ code, stdout, stderr },
 });
 
-const subjects = subjectsIn(
+const subjects = findInspectionTargets(
   evidence({
     resources:
       device() +
@@ -26,7 +26,7 @@ const subjects = subjectsIn(
   }),
 );
 
-const look = (answers: Answers) => lookFrom(subjects, answers);
+const look = (answers: JobResults) => parseNodeSnapshot(subjects, answers);
 
 describe("what lint asks the nodes", () => {
   test("is about what the cluster runs", () => {
@@ -67,10 +67,10 @@ describe("what lint asks the nodes", () => {
       ),
     }).units;
     assert.equal(unit?.name, "postfix");
-    assert.equal(unit?.stopMilliseconds, 90_000);
-    assert.equal(parseSpan("infinity"), Infinity);
-    assert.equal(parseSpan("2h 500ms"), 7_200_500);
-    assert.ok(Number.isNaN(parseSpan("")));
+    assert.equal(unit?.stopTimeoutMs, 90_000);
+    assert.equal(parseSystemdTimeSpan("infinity"), Infinity);
+    assert.equal(parseSystemdTimeSpan("2h 500ms"), 7_200_500);
+    assert.ok(Number.isNaN(parseSystemdTimeSpan("")));
   });
 
   test("reads addresses, and the routes that are no address's own", () => {

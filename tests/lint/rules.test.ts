@@ -2,21 +2,25 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { describe } from "node:test";
-import { findingsIn, recommendationsIn, rules } from "../../provider/src/lint";
+import {
+  runLintRules,
+  runRecommendationRules,
+  lintRules,
+} from "../../provider/src/lint";
 import { cases, checkedStack } from "./cases";
 import { evidence, type Given } from "./given";
 
 const only = (name: string, given: Given) =>
-  [findingsIn, recommendationsIn].flatMap((find) =>
+  [runLintRules, runRecommendationRules].flatMap((find) =>
     find(
       evidence(given),
-      Object.keys(rules).filter((one) => one !== name),
+      Object.keys(lintRules).filter((one) => one !== name),
     ),
   );
 
 describe("what lint finds", () => {
   test("has a case for each rule, and no other", () => {
-    assert.deepEqual(Object.keys(cases).sort(), Object.keys(rules).sort());
+    assert.deepEqual(Object.keys(cases).sort(), Object.keys(lintRules).sort());
   });
 
   for (const [name, { has, hasNot }] of Object.entries(cases)) {
@@ -41,16 +45,16 @@ describe("what lint finds", () => {
   }
 
   test("a healthy cluster has none", () => {
-    assert.deepEqual(findingsIn(evidence({})), []);
+    assert.deepEqual(runLintRules(evidence({})), []);
   });
 
   test("a missing health check is no finding, and a health check causes none", () => {
     const [[, , unchecked]] = cases["no-health-check"]!.has as [
       [string, undefined, Given],
     ];
-    assert.deepEqual(findingsIn(evidence(unchecked)), []);
+    assert.deepEqual(runLintRules(evidence(unchecked)), []);
     assert.deepEqual(
-      findingsIn(evidence({ ...checkedStack(), longestOutage: 30_000 })),
+      runLintRules(evidence({ ...checkedStack(), longestOutage: 30_000 })),
       [],
     );
   });
@@ -61,7 +65,7 @@ describe("docs/lint.md", () => {
 
   test("has a part for each name, in the code's order, and no other", () => {
     const parts = [...page.matchAll(/^### (.+)$/gm)].map(([, name]) => name);
-    assert.deepEqual(parts, Object.keys(rules));
+    assert.deepEqual(parts, Object.keys(lintRules));
   });
 
   test("says of each what it is, why, and how to end it", () => {

@@ -1,8 +1,8 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import {
-  isMadeByCluster,
-  refuseSecondHolder,
+  isClusterManagedInterface,
+  assertAddressNotInUse,
 } from "../../provider/src/model/addresses";
 import { parseCib } from "../../provider/src/model/cib";
 import { cibWith } from "./fixtures";
@@ -10,7 +10,7 @@ import { cibWith } from "./fixtures";
 const holder = (id: string, ip: string, type = "IPaddr2") =>
   `<primitive id="${id}" class="ocf" provider="heartbeat" type="${type}"><instance_attributes id="${id}-i"><nvpair id="${id}-ip" name="ip" value="${ip}"/></instance_attributes></primitive>`;
 const look = (resources: string, ip: string) => () =>
-  refuseSecondHolder(parseCib(cibWith(resources)), "mine", ip);
+  assertAddressNotInUse(parseCib(cibWith(resources)), "mine", ip);
 
 describe("an address that another resource holds", () => {
   test("is refused with its id, and with the way to take it over", () => {
@@ -61,7 +61,7 @@ test("a link-local address is one on each interface, and one on a loopback distu
       ),
     );
   const refused = (ip: string, nic: string) => () =>
-    refuseSecondHolder(held(ip), "mine", ip, nic);
+    assertAddressNotInUse(held(ip), "mine", ip, nic);
   refused("fe80::1", "eth2")();
   assert.throws(refused("fe80::1", "eth1"), /a holds/);
   assert.throws(refused("192.0.2.80", "eth2"), /a holds/);
@@ -77,7 +77,7 @@ test("an interface that the cluster makes is known by its resource", () => {
       ),
     ),
   );
-  assert.ok(isMadeByCluster(vlan.primitives, "eth0.10"));
-  assert.ok(!isMadeByCluster(vlan.primitives, "eth0"));
-  assert.ok(!isMadeByCluster(vlan.primitives, undefined));
+  assert.ok(isClusterManagedInterface(vlan.primitives, "eth0.10"));
+  assert.ok(!isClusterManagedInterface(vlan.primitives, "eth0"));
+  assert.ok(!isClusterManagedInterface(vlan.primitives, undefined));
 });

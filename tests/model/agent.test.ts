@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { parseValidation } from "../../provider/src/model/agent";
+import { parseAgentValidation } from "../../provider/src/model/agent";
 
 /** As Pacemaker 2.1.5 and 3.0.0 print it for IPaddr2. */
 const printed = (code: number, reason: string, stderr: string): string =>
@@ -14,7 +14,7 @@ const printed = (code: number, reason: string, stderr: string): string =>
 </pacemaker-result>`;
 
 test("options that an agent takes", () => {
-  assert.deepEqual(parseValidation(printed(0, "", "")), {
+  assert.deepEqual(parseAgentValidation(printed(0, "", "")), {
     isValid: true,
     reason: "",
     isMissing: false,
@@ -27,7 +27,7 @@ test("an agent's sentence, without the date and what IPaddr2 calls its own funct
     ' reason="[findif] failed"',
     'Nov 26 16:13:01 ERROR: Invalid interface name [eth9]: Device "eth9" does not exist.\nocf-exit-reason:[findif] failed\n',
   );
-  assert.deepEqual(parseValidation(text), {
+  assert.deepEqual(parseAgentValidation(text), {
     isValid: false,
     reason: 'Invalid interface name [eth9]: Device "eth9" does not exist.',
     isMissing: false,
@@ -41,7 +41,7 @@ test("a reason that stands in the status and in what was printed is told once", 
     "ocf-exit-reason:Invalid OCF_RESKEY_arp_count [abc]\n",
   );
   assert.equal(
-    parseValidation(text)?.reason,
+    parseAgentValidation(text)?.reason,
     "Invalid OCF_RESKEY_arp_count [abc]",
   );
 });
@@ -50,15 +50,15 @@ test("an agent that is not installed, or lacks a program", () => {
   const unknown =
     '<pacemaker-result><status code="64" message="Incorrect usage"><errors>' +
     "<error>crm_resource: ocf:heartbeat:NoSuch is not a known resource</error></errors></status></pacemaker-result>";
-  assert.equal(parseValidation(unknown)?.isMissing, true);
-  assert.equal(parseValidation(printed(5, "", ""))?.isMissing, true);
+  assert.equal(parseAgentValidation(unknown)?.isMissing, true);
+  assert.equal(parseAgentValidation(printed(5, "", ""))?.isMissing, true);
 });
 
 test("what is no agent's verdict tells nothing", () => {
-  assert.equal(parseValidation(""), undefined);
-  assert.equal(parseValidation("crm_resource: unknown option"), undefined);
+  assert.equal(parseAgentValidation(""), undefined);
+  assert.equal(parseAgentValidation("crm_resource: unknown option"), undefined);
   assert.equal(
-    parseValidation(
+    parseAgentValidation(
       '<pacemaker-result><status code="102" message="Not connected"/></pacemaker-result>',
     ),
     undefined,

@@ -1,8 +1,11 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { parseCib, type Cib } from "../../provider/src/model/cib";
-import { stopCommand } from "../../provider/src/model/staging";
-import { isPlain, setAttributes } from "../../provider/src/model/cibEdits";
+import { holdStoppedCommands } from "../../provider/src/model/staging";
+import {
+  canEditWithPcs,
+  setAttributes,
+} from "../../provider/src/model/cibEdits";
 import { cibWith } from "./fixtures";
 
 const dummy = `class="ocf" provider="pacemaker" type="Dummy"`;
@@ -144,7 +147,7 @@ describe("what holds", () => {
 describe("writing", () => {
   const stop = (sets: string): string => {
     const cib = cibOf(`<primitive id="a" ${dummy}>${sets}</primitive>`);
-    return stopCommand(cib, "a")
+    return holdStoppedCommands(cib, "a")
       .map((one) => one.join(" "))
       .join("\n");
   };
@@ -169,7 +172,7 @@ describe("writing", () => {
       `<primitive id="a" ${dummy}>${set("p", { x: "1" })}</primitive>` +
         `<primitive id="b" ${dummy}><meta_attributes id-ref="p"/></primitive>`,
     );
-    assert.equal(stopCommand(shared, "a")[0]!.join(" "), marks);
+    assert.equal(holdStoppedCommands(shared, "a")[0]!.join(" "), marks);
   });
 
   test("a value goes into the set of its own that counts, else into a new one that does", () => {
@@ -209,7 +212,7 @@ describe("writing", () => {
     const cib = cibOf(
       `<primitive id="a" ${dummy}>${set("a-meta_attributes", { x: "1" })}</primitive>`,
     );
-    assert.ok(isPlain(cib.primitives.get("a")!, "meta_attributes"));
-    assert.ok(isPlain(cib.primitives.get("a")!, "instance_attributes"));
+    assert.ok(canEditWithPcs(cib.primitives.get("a")!, "meta_attributes"));
+    assert.ok(canEditWithPcs(cib.primitives.get("a")!, "instance_attributes"));
   });
 });

@@ -1,15 +1,15 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import {
-  objectsIn,
+  sectionsRelevantToDiff,
   type Cib,
   compareVersions,
   formatVersion,
-  mayBeNamed,
+  mayBeReferenced,
   parseCib,
   parseCibHeader,
 } from "../../provider/src/model/cib";
-import { isDisabled, isStaged } from "../../provider/src/model/staging";
+import { isDisabled, hasStagedMark } from "../../provider/src/model/staging";
 import { cibWith, fixture, suites } from "./fixtures";
 
 /** What a resource is written down as, its meaning aside. */
@@ -146,7 +146,7 @@ for (const suite of suites)
       });
       assert.equal(staged.group, undefined);
       assert.equal("group" in staged, false);
-      assert.equal(isStaged(staged), true);
+      assert.equal(hasStagedMark(staged), true);
       assert.equal(isDisabled(staged), false);
     });
 
@@ -196,7 +196,7 @@ test("whatever names a primitive counts, wherever it stands", () => {
     ),
   );
   assert.deepEqual(
-    ["a", "ab", "b", "c", "d"].filter((id) => mayBeNamed(cib, id)),
+    ["a", "ab", "b", "c", "d"].filter((id) => mayBeReferenced(cib, id)),
     ["b", "c", "d"],
   );
 });
@@ -266,7 +266,7 @@ test("target-role in any case is an operator's, unless the mark stands beside it
     ];
   for (const [meta, disabled, staged] of table) {
     assert.equal(isDisabled({ meta }), disabled, JSON.stringify(meta));
-    assert.equal(isStaged({ meta }), staged, JSON.stringify(meta));
+    assert.equal(hasStagedMark({ meta }), staged, JSON.stringify(meta));
   }
 });
 
@@ -316,7 +316,7 @@ test("the order of versions, and how they are written", () => {
 test("a section that a difference makes is one that it is about", () => {
   const diff = `<diff format="2"><change operation="create" path="/cib/configuration" position="4"><alerts><alert id="a" path="/a"/></alerts></change></diff>`;
   const about = (more: string) =>
-    objectsIn(
+    sectionsRelevantToDiff(
       { text: `<configuration><resources/>${more}</configuration>` } as Cib,
       diff,
     );

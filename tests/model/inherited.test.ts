@@ -1,6 +1,9 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
-import { metaOf, metaWayOut } from "../../provider/src/model/inherited";
+import {
+  resolveMeta,
+  commandToRemoveMeta,
+} from "../../provider/src/model/inherited";
 import { parseCib } from "../../provider/src/model/cib";
 import { parsePlacement } from "../../provider/src/model/placement";
 import { cibWith } from "./fixtures";
@@ -28,7 +31,7 @@ describe("who says what counts", () => {
         `<primitive id="a" class="ocf" provider="pacemaker" type="Dummy">${sets}</primitive>`,
       );
       assert.equal(
-        metaOf(parsePlacement(text), "a", "target-role", 0)?.value,
+        resolveMeta(parsePlacement(text), "a", "target-role", 0)?.value,
         role,
       );
       assert.equal(
@@ -42,8 +45,8 @@ describe("who says what counts", () => {
       `<primitive id="a" class="ocf" provider="pacemaker" type="Dummy">${set("a-1", "Started") + set("a-2", "Stopped")}</primitive>`,
     );
     assert.equal(
-      metaWayOut(
-        metaOf(parsePlacement(text), "a", "target-role", 0)!,
+      commandToRemoveMeta(
+        resolveMeta(parsePlacement(text), "a", "target-role", 0)!,
         "target-role",
       ),
       `cibadmin --delete --force --xpath "//meta_attributes[@id='a-2']/nvpair[@name='target-role']"`,
@@ -58,12 +61,12 @@ describe("who says what counts", () => {
     const text = cibWith(
       `<primitive id="a" class="ocf" provider="pacemaker" type="Dummy">${set("a-1", "Started")}${ruled}</primitive>`,
     );
-    const found = metaOf(
+    const found = resolveMeta(
       parsePlacement(text),
       ...(["a", "target-role", Date.now()] as const),
     );
     assert.equal(
-      metaWayOut(found!, "target-role"),
+      commandToRemoveMeta(found!, "target-role"),
       `cibadmin --delete --force --xpath "//meta_attributes[@id='night']/nvpair[@name='target-role']"`,
     );
   });

@@ -1,7 +1,10 @@
 import test from "node:test";
 import assert from "node:assert/strict";
 import { parseCib } from "../../provider/src/model/cib";
-import { isNamedBy, managersIn } from "../../provider/src/model/managers";
+import {
+  managesAnyUnit,
+  listUnitManagers,
+} from "../../provider/src/model/managers";
 import { cibWith } from "./fixtures";
 
 const primitive = (id: string, agent: string, options = ""): string => {
@@ -16,8 +19,8 @@ const primitive = (id: string, agent: string, options = ""): string => {
 
 /** What manages a unit of that name, in words. */
 function managersOf(unit: string, resources: string): string[] {
-  return managersIn(parseCib(cibWith(resources)), "own")
-    .filter((manager) => isNamedBy(manager, new Set([unit])))
+  return listUnitManagers(parseCib(cibWith(resources)), "own")
+    .filter((manager) => managesAnyUnit(manager, new Set([unit])))
     .map(({ id, kind }) => `${id} ${kind}`);
 }
 

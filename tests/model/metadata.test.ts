@@ -1,10 +1,10 @@
 import test from "node:test";
 import assert from "node:assert/strict";
 import {
-  mistakesIn,
-  optionExpectation,
-  parseMetadata,
-  parseOptions,
+  validateAgentOptions,
+  expectedOptionValue,
+  parseAgentMetadata,
+  parseClusterOptionMetadata,
 } from "../../provider/src/model/metadata";
 
 /** As `crm_resource --show-metadata` prints it: a DOCTYPE, and what each parameter may have. */
@@ -23,7 +23,7 @@ const printed = `<?xml version="1.0"?>
 <actions><action name="start" timeout="20s" /></actions>
 </resource-agent>`;
 
-const metadata = parseMetadata(printed)!;
+const metadata = parseAgentMetadata(printed)!;
 
 test("what an agent says of its parameters", () => {
   assert.equal(metadata.get("device")?.isRequired, true);
@@ -33,7 +33,7 @@ test("what an agent says of its parameters", () => {
     ["tries"],
   );
   for (const text of ["", "no XML", "<other/>"])
-    assert.equal(parseMetadata(text), undefined);
+    assert.equal(parseAgentMetadata(text), undefined);
 });
 
 test("options that the agent takes", () => {
@@ -43,11 +43,14 @@ test("options that the agent takes", () => {
     { trace_ra: "1" },
   ];
   for (const more of taken)
-    assert.deepEqual(mistakesIn(metadata, { device: "/dev/x", ...more }), []);
+    assert.deepEqual(
+      validateAgentOptions(metadata, { device: "/dev/x", ...more }),
+      [],
+    );
 });
 
 test("a type that the agent's own default is not of says nothing", () => {
-  const ping = parseMetadata(
+  const ping = parseAgentMetadata(
     `<resource-agent name="ping"><parameters>
 <parameter name="dampen"><content type="integer" default="5s"/></parameter>
 <parameter name="force_unmount"><content type="boolean" default="true"/></parameter>
@@ -55,18 +58,18 @@ test("a type that the agent's own default is not of says nothing", () => {
 </parameters></resource-agent>`,
   )!;
   assert.deepEqual(
-    mistakesIn(ping, { dampen: "7s", force_unmount: "safe" }),
+    validateAgentOptions(ping, { dampen: "7s", force_unmount: "safe" }),
     [],
   );
   assert.deepEqual(
-    mistakesIn(ping, { force_unmount: "perhaps", deep: "safe" }),
+    validateAgentOptions(ping, { force_unmount: "perhaps", deep: "safe" }),
     ["force_unmount must be true or false", "deep must be true or false"],
   );
 });
 
 test("options that it does not take, without their values", () => {
   assert.deepEqual(
-    mistakesIn(metadata, {
+    validateAgentOptions(metadata, {
       ...{ tries: "SECRET", fast: "SECRET", kind: "SECRET" },
       ...{ devise: "SECRET", old: "SECRET", older: "SECRET" },
     }),
@@ -94,14 +97,19 @@ test("what a resource has already, or has always lacked, is no mistake; a change
       ["fats is no parameter of the agent: check the spelling"],
     ],
   ] as const)
-    assert.deepEqual(mistakesIn(metadata, options, false, present), mistakes);
-  assert.deepEqual(mistakesIn(metadata, {}, false, { device: "/dev/x" }), [
-    "device is missing: the agent requires it",
-  ]);
+    assert.deepEqual(
+      validateAgentOptions(metadata, options, false, present),
+      mistakes,
+    );
+  assert.deepEqual(
+    validateAgentOptions(metadata, {}, false, { device: "/dev/x" }),
+    ["device is missing: the agent requires it"],
+  );
 });
 
 /** As fence agents say it: which old name a new one takes the place of stands with the new one, and both are required. */
-const ofFencing = parseMetadata(`<resource-agent name="fence_some"><parameters>
+const ofFencing =
+  parseAgentMetadata(`<resource-agent name="fence_some"><parameters>
 <parameter name="ip" required="1" obsoletes="ipaddr"><content type="string"/></parameter>
 <parameter name="ipaddr" required="1" deprecated="1"><content type="string"/></parameter>
 <parameter name="password" required="0" obsoletes="passwd"><content type="string"/></parameter>
@@ -126,7 +134,10 @@ test("an old name of a fence agent's option", () => {
     [old, { ipaddr: "192.0.2.8" }, ["passwd is deprecated: use password"]],
     [{ passwd: "SECRET" }, old, ["ip is missing: the agent requires it"]],
   ] as const)
-    assert.deepEqual(mistakesIn(ofFencing, options, true, present), mistakes);
+    assert.deepEqual(
+      validateAgentOptions(ofFencing, options, true, present),
+      mistakes,
+    );
 });
 
 test("Pacemaker's own options are read from one text or from several, and their values judged", () => {
@@ -140,12 +151,15 @@ test("Pacemaker's own options are read from one text or from several, and their 
       `<parameter name="${name}-delay"><content type="time" default="60s"/></parameter></parameters></resource-agent>\n`,
   );
   assert.deepEqual(
-    [...parseOptions(one + daemons.join("")).keys()],
+    [...parseClusterOptionMetadata(one + daemons.join("")).keys()],
     ["batch-limit", "load-threshold", "schedulerd-delay", "controld-delay"],
   );
-  assert.equal(parseOptions("crm_attribute: unknown option").size, 0);
+  assert.equal(
+    parseClusterOptionMetadata("crm_attribute: unknown option").size,
+    0,
+  );
   const verdict = (type: string, value: string, name = "an-option") =>
-    optionExpectation(
+    expectedOptionValue(
       name,
       {
         ...{ isRequired: false, isReloadable: false, isDeprecated: false },

@@ -1,7 +1,7 @@
 import test from "node:test";
 import assert from "node:assert/strict";
-import { holds } from "../../provider/src/model/rule";
-import { spellRule } from "../../provider/src/model/ruleText";
+import { evaluateRule } from "../../provider/src/model/rule";
+import { formatRule } from "../../provider/src/model/ruleText";
 import type { NodeFacts } from "../../provider/src/model/placement";
 import { parseXml } from "../../provider/src/model/xml";
 
@@ -43,13 +43,13 @@ for (const [inner, verdict, text] of [
 ] as const)
   test(`the rule "${text}"`, () => {
     const rule = parseXml(`<rule>${inner}</rule>`);
-    assert.equal(holds(rule, { node, now }), verdict);
-    assert.equal(spellRule(rule), text);
+    assert.equal(evaluateRule(rule, { node, now }), verdict);
+    assert.equal(formatRule(rule), text);
   });
 
 test("a time without a zone is the node's own, which nobody here knows", () => {
   const verdict = (end: string, at: string) =>
-    holds(
+    evaluateRule(
       parseXml(`<rule><date_expression operation="lt" end="${end}"/></rule>`),
       { node, now: Date.parse(at) },
     );
@@ -72,7 +72,7 @@ test("what is not known decides only where nothing else does", () => {
     ["or", isDc + no, undefined],
   ] as const)
     assert.equal(
-      holds(parseXml(`<rule boolean-op="${operator}">${inner}</rule>`), {
+      evaluateRule(parseXml(`<rule boolean-op="${operator}">${inner}</rule>`), {
         node,
         now,
       }),

@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import {
   parseRule,
   sameRule,
-  withIds,
+  withRuleIds,
 } from "../../provider/src/model/ruleLanguage";
-import { spellRule } from "../../provider/src/model/ruleText";
+import { formatRule } from "../../provider/src/model/ruleText";
 import { parseXml, renderXml } from "../../provider/src/model/xml";
 
 /** What pcs 0.12.0 makes of each, its ids included. */
@@ -28,7 +28,7 @@ describe("rules in pcs's language", () => {
     test(text, () => {
       const rule = parseRule(text);
       assert.equal(renderXml(rule), xml);
-      assert.equal(spellRule(parseXml(xml)), text);
+      assert.equal(formatRule(parseXml(xml)), text);
     });
 
   test("are the same in any spelling that means the same, with any ids and scores", () => {
@@ -51,7 +51,7 @@ describe("rules in pcs's language", () => {
       used.add(id);
       return id;
     };
-    const rule = withIds(
+    const rule = withRuleIds(
       parseRule("defined x and defined y and (a eq 1 or b eq 1)"),
       "l-rule",
       free,

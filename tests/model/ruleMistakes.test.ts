@@ -1,29 +1,30 @@
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
 import { parseRule } from "../../provider/src/model/ruleLanguage";
-import { ruleMistakes } from "../../provider/src/model/ruleMistakes";
-import { spellRule } from "../../provider/src/model/ruleText";
+import { validateRuleValues } from "../../provider/src/model/ruleMistakes";
+import { formatRule } from "../../provider/src/model/ruleText";
 import { invalidRules, misreadDates, validRules } from "./ruleCases";
 
 describe("the values in a rule", () => {
   for (const rule of validRules)
-    test(`accepts ${rule}`, () => assert.deepEqual(ruleMistakes(rule), []));
+    test(`accepts ${rule}`, () =>
+      assert.deepEqual(validateRuleValues(rule), []));
 
   for (const [rule, mistake] of Object.entries(invalidRules))
     test(`refuses ${rule}`, () =>
-      assert.deepEqual(ruleMistakes(rule), [mistake]));
+      assert.deepEqual(validateRuleValues(rule), [mistake]));
 
   for (const date of misreadDates)
     test(`refuses the date ${date}, which Pacemaker does not read as pcs does`, () =>
       assert.match(
-        ruleMistakes(`date gt ${date}`).join(),
+        validateRuleValues(`date gt ${date}`).join(),
         /is not an ISO 8601 date/,
       ));
 });
 
 test("keywords are written to the CIB in lower case, and names and values as they are", () => {
   assert.equal(
-    spellRule(
+    formatRule(
       parseRule(
         "Rack EQ STRING A AND (NOT_DEFINED X Or State eq OR) AND DATE GT 2027-01-01",
       ),
@@ -38,7 +39,7 @@ test("a rule may be nested 64 deep, and no deeper", () => {
       { length: depth },
       (_, at) => `defined a ${at % 2 ? "or" : "and"} (`,
     ).join("") + `defined b or defined c${")".repeat(depth)}`;
-  assert.deepEqual(ruleMistakes(nested(64)), []);
+  assert.deepEqual(validateRuleValues(nested(64)), []);
   for (const depth of [65, 5000])
     assert.throws(() => parseRule(nested(depth)), {
       message: "has parentheses nested more than 64 deep",

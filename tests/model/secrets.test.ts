@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
-  holdsSecret,
-  isSecret,
+  containsSecret,
+  isSecretInput,
   isSecretOption,
-  pairsInWords,
+  formatRedactedPairs,
 } from "../../provider/src/model/secrets";
 
 test("options that hold a secret, by their name", () => {
@@ -59,7 +59,7 @@ test("values that hold one among others", () => {
     "snmpget -v1 -c canary 192.0.2.9",
     "-----BEGIN OPENSSH PRIVATE KEY-----\\ncanary",
   ])
-    assert.ok(holdsSecret(value), value);
+    assert.ok(containsSecret(value), value);
   for (const value of [
     "rw,noatime",
     "/etc/passwd",
@@ -75,18 +75,24 @@ test("values that hold one among others", () => {
     "node-01:1;node-02:2",
     "-k /etc/ddns.key -y",
   ])
-    assert.ok(!holdsSecret(value), value);
+    assert.ok(!containsSecret(value), value);
 });
 
 test("a comment has the names of all, and no secret", () => {
   assert.equal(
-    pairsInWords({ level: "20", passwd: "canary", url: "http://a:canary@b/" }),
+    formatRedactedPairs({
+      level: "20",
+      passwd: "canary",
+      url: "http://a:canary@b/",
+    }),
     "level=20 passwd=(a secret) url=(a secret)",
   );
 });
 
 test("the program of an alert is no secret, whatever it is called", () => {
   const path = "/var/lib/pacemaker/alerts/webhook.sh";
-  assert.ok(!isSecret("path", path, undefined));
-  assert.ok(isSecret("value", "https://example.org/webhook/a1", undefined));
+  assert.ok(!isSecretInput("path", path, undefined));
+  assert.ok(
+    isSecretInput("value", "https://example.org/webhook/a1", undefined),
+  );
 });

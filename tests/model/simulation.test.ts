@@ -1,16 +1,16 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import {
-  parsePlans,
-  parseSimulation,
+  parseSchedulerSnapshot,
+  parseSimulatedActions,
 } from "../../provider/src/model/simulatedActions";
-import { isUnderWay } from "../../provider/src/model/status";
+import { hasOperationInProgress } from "../../provider/src/model/status";
 import { fixture, suites } from "./fixtures";
 
 for (const suite of suites)
   describe(`crm_simulate of ${suite}`, () => {
     test("a start", () => {
-      assert.deepEqual(parseSimulation(fixture(suite, "sim-start.xml")), [
+      assert.deepEqual(parseSimulatedActions(fixture(suite, "sim-start.xml")), [
         {
           resource: "smtp_ip",
           action: "start",
@@ -27,7 +27,7 @@ for (const suite of suites)
     });
 
     test("a stop", () => {
-      assert.deepEqual(parseSimulation(fixture(suite, "sim-stop.xml")), [
+      assert.deepEqual(parseSimulatedActions(fixture(suite, "sim-stop.xml")), [
         {
           resource: "smtp_service",
           action: "stop",
@@ -39,7 +39,7 @@ for (const suite of suites)
     });
 
     test("what a node still remembers of a resource that is gone", () => {
-      const actions = parseSimulation(fixture(suite, "sim-forget.xml"));
+      const actions = parseSimulatedActions(fixture(suite, "sim-forget.xml"));
       assert.deepEqual(
         actions.map(({ action, resource, node }) => [action, resource, node]),
         ["node-03", "node-02", "node-01"].map((node) => [
@@ -49,13 +49,16 @@ for (const suite of suites)
     });
 
     test("nothing", () => {
-      assert.deepEqual(parseSimulation(fixture(suite, "sim-nothing.xml")), []);
+      assert.deepEqual(
+        parseSimulatedActions(fixture(suite, "sim-nothing.xml")),
+        [],
+      );
     });
   });
 
 test("a clone while one of its instances is stopped: that stop is no action any more", () => {
   const text = fixture("trixie", "sim-under-way.xml");
-  const { actions, resources } = parsePlans(text);
+  const { actions, resources } = parseSchedulerSnapshot(text);
   assert.deepEqual(
     actions.map(({ action, resource, node }) => [action, resource, node]),
     [
@@ -64,13 +67,13 @@ test("a clone while one of its instances is stopped: that stop is no action any 
       ["delete", "gone", "node-03"],
     ],
   );
-  assert.ok(isUnderWay(resources.get("c")));
-  assert.ok(!isUnderWay(resources.get("d")));
+  assert.ok(hasOperationInProgress(resources.get("c")));
+  assert.ok(!hasOperationInProgress(resources.get("d")));
 });
 
 test("a move, and an action that is blocked", () => {
   assert.deepEqual(
-    parseSimulation(
+    parseSimulatedActions(
       `<pacemaker-result><actions>
         <rsc_action action="Move" resource="a" source="n1" dest="n2"/>
         <rsc_action action="stop" resource="b" node="n1" blocked="true"/>
@@ -91,7 +94,7 @@ test("a move, and an action that is blocked", () => {
 
 test("text that is no XML is refused", () => {
   assert.throws(
-    () => parseSimulation("crm_simulate: could not connect"),
+    () => parseSimulatedActions("crm_simulate: could not connect"),
     Error,
   );
 });

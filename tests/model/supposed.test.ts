@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { supposeService } from "../../provider/src/model/hypothetical";
+import { withHypotheticalService } from "../../provider/src/model/hypothetical";
 
 const cib = (resources: string, status = "<status/>") =>
   `<cib><configuration><resources>${resources}</resources><acls><resources/></acls></configuration>${status}</cib>`;
 const suppose = (
   text: string,
   service: { id: string; unit: string; group?: string },
-) => supposeService(text, service);
+) => withHypotheticalService(text, service);
 const web = { id: "web", unit: "nginx" };
 const made = `<primitive id="web" class="systemd" type="nginx"/>`;
 const address = `<primitive id="ip" class="ocf" provider="heartbeat" type="IPaddr2"/>`;

@@ -1,14 +1,14 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import {
-  instancesBehind,
-  isFullName,
-  parseActive,
-  parseIds,
-  parseInstall,
+  wrappedInstances,
+  hasUnitSuffix,
+  parseActiveUnits,
+  parseUnitIds,
+  parseInstallSection,
   parseUnit,
   unitProperties,
-  unitWithAlias,
+  findUnitWithAlias,
 } from "../../provider/src/model/unit";
 import { suites, unitFixture } from "./fixtures";
 
@@ -38,7 +38,7 @@ test("Debian 12's postfix is a wrapper around one instance", () => {
     triggeredBy: [],
     isScript: false,
   });
-  assert.deepEqual(instancesBehind(unit), ["postfix@-"]);
+  assert.deepEqual(wrappedInstances(unit), ["postfix@-"]);
 });
 
 test("Debian 12's instance is not enabled on its own: its wrapper's generator pulls it in", () => {
@@ -62,7 +62,7 @@ test("Debian 12's instance is not enabled on its own: its wrapper's generator pu
     triggeredBy: [],
     isScript: false,
   });
-  assert.deepEqual(instancesBehind(unit), []);
+  assert.deepEqual(wrappedInstances(unit), []);
 });
 
 test("Debian 13's postfix is a real unit", () => {
@@ -83,7 +83,7 @@ test("Debian 13's postfix is a real unit", () => {
     triggeredBy: [],
     isScript: false,
   });
-  assert.deepEqual(instancesBehind(unit), []);
+  assert.deepEqual(wrappedInstances(unit), []);
 });
 
 for (const suite of suites)
@@ -150,9 +150,9 @@ test("a script for SysV's init, and what triggers a unit", () => {
 
 test("a name that says what kind of unit it is", () => {
   for (const name of ["a.service", "a.b.socket", "a@-.timer", "a-b.mount"])
-    assert.equal(isFullName(name), true, name);
+    assert.equal(hasUnitSuffix(name), true, name);
   for (const name of ["a", "a.b", "postfix@-", ".service"])
-    assert.equal(isFullName(name), false, name);
+    assert.equal(hasUnitSuffix(name), false, name);
 });
 
 test("a value that holds a = is read whole", () => {
@@ -164,7 +164,7 @@ test("a value that holds a = is read whole", () => {
 
 test("which of several units are active", () => {
   assert.deepEqual(
-    parseActive(
+    parseActiveUnits(
       "Id=a.service\nActiveState=active\n\nId=b.service\nActiveState=inactive\n\nId=c.service\nActiveState=activating\n",
     ),
     ["a.service", "c.service"],
@@ -173,7 +173,7 @@ test("which of several units are active", () => {
 
 test("what is enabled and disabled with a unit", () => {
   assert.deepEqual(
-    parseInstall(
+    parseInstallSection(
       [
         "# /usr/lib/systemd/system/x.service",
         "[Install]",
@@ -197,7 +197,7 @@ test("what is enabled and disabled with a unit", () => {
 
 test("the instances behind a wrapper: one, several or none", () => {
   const wrapper = (wants: string) =>
-    instancesBehind(
+    wrappedInstances(
       parseUnit("pg", `Type=oneshot\nRemainAfterExit=yes\nWants=${wants}\n`),
     );
   assert.deepEqual(wrapper("pg@15-main.service pg@16-main.service"), [
@@ -231,8 +231,12 @@ test("what is stopped with a unit, by whatever property", () => {
 test("the real names of several units", () => {
   const text =
     "Id=maria.service\nLoadState=loaded\n\nId=nosuch.service\nLoadState=not-found\n\nLoadState=masked\nId=off.service\n";
-  assert.deepEqual(parseIds(text), ["maria.service", undefined, "off.service"]);
-  assert.deepEqual(parseIds(""), []);
+  assert.deepEqual(parseUnitIds(text), [
+    "maria.service",
+    undefined,
+    "off.service",
+  ]);
+  assert.deepEqual(parseUnitIds(""), []);
 });
 
 test("an alias that systemd does not know now is found in the unit files", () => {
@@ -250,5 +254,5 @@ test("an alias that systemd does not know now is found in the unit files", () =>
     ["self.service", undefined],
     ["nosuch@1.service", undefined],
   ] as const)
-    assert.equal(unitWithAlias(alias, found), unit, alias);
+    assert.equal(findUnitWithAlias(alias, found), unit, alias);
 });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "node:test";
-import { noQuorumWithout, parseVotes } from "../../provider/src/model/votes";
+import { explainQuorumLoss, parseVotes } from "../../provider/src/model/votes";
 
 const said = (total: number, quorum: number, flags: string, rows: string[]) =>
   `Quorum information
@@ -42,14 +42,14 @@ suite("votes", () => {
   test("are read by node, beside what a quorum device adds", () => {
     assert.deepEqual(parseVotes(three), {
       ...{ total: 3, needed: 2, flags: ["Quorate"] },
-      of: new Map([
+      byNode: new Map([
         ["node-01", 1],
         ["node-02", 1],
         ["node-03", 1],
       ]),
     });
     assert.deepEqual(
-      [...parseVotes(withDevice)!.of],
+      [...parseVotes(withDevice)!.byNode],
       [
         ["one", 1],
         ["two", 1],
@@ -63,18 +63,18 @@ suite("votes", () => {
     const four = parseVotes(
       said(4, 3, "Quorate LastManStanding AutoTieBreaker", []),
     );
-    assert.equal(noQuorumWithout(four, ["a"]), undefined);
+    assert.equal(explainQuorumLoss(four, ["a"]), undefined);
     assert.equal(
-      noQuorumWithout(four, ["a", "b"]),
+      explainQuorumLoss(four, ["a", "b"]),
       "of 4 votes 3 are needed, and 2 would be missing; auto_tie_breaker is not counted, and may keep the quorum for this half; " +
         "last_man_standing is not counted, and may keep the quorum if they are lost one after the other",
     );
-    assert.doesNotMatch(noQuorumWithout(four, ["a", "b", "c"])!, /tie/);
+    assert.doesNotMatch(explainQuorumLoss(four, ["a", "b", "c"])!, /tie/);
   });
 
   test("those that are left have a quorum, or it is said why not", () => {
     const without = (text: string, ...lost: string[]) =>
-      noQuorumWithout(parseVotes(text), lost);
+      explainQuorumLoss(parseVotes(text), lost);
     assert.equal(without(three, "node-02"), undefined);
     assert.equal(
       without(three, "node-01", "node-02"),

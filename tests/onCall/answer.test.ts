@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
 import {
-  answersTo,
-  askable,
+  explainResources,
+  listExplainableIds,
   type Answer,
 } from "../../provider/src/commands/explain/answer";
-import { answersAsText } from "../../provider/src/commands/explain/text";
+import { formatExplanation } from "../../provider/src/commands/explain/text";
 import { explainAsJson, nightOn, suites } from "./situations";
 import type { DiagnosticJson } from "../../provider/src/diagnosis/diagnostic";
 
@@ -109,7 +109,9 @@ for (const suite of suites)
 
     test("of what runs: why it is not elsewhere", () => {
       assert.equal(
-        answersAsText(answersTo(night, ["mail"]), true).split("\n\n")[0],
+        formatExplanation(explainResources(night, ["mail"]), true).split(
+          "\n\n",
+        )[0],
         `mail runs on node-02.
   Not on node-01: mail_service is kept from node-01 by its failures there
     (fail-count 1, migration-threshold 1)
@@ -126,7 +128,7 @@ for (const suite of suites)
           `<tags><tag id="ours"><obj_ref id="off"/><obj_ref id="mail"/></tag></tags></configuration>`,
         ),
       );
-      assert.ok(askable(tagged).includes("ours"));
+      assert.ok(listExplainableIds(tagged).includes("ours"));
       assert.deepEqual(
         explainAsJson(tagged, ["ours", "off", "db"]).answers.map(
           ({ id }) => id,
@@ -335,7 +337,7 @@ for (const suite of suites)
   });
 
 test("the text begins with what does not run, and no sentence is wider than a terminal", () => {
-  const text = answersAsText(answersTo(nightOn("bookworm")), false);
+  const text = formatExplanation(explainResources(nightOn("bookworm")), false);
   assert.ok(
     text.startsWith(
       "db-clone runs on node-01 and node-02, and is promoted nowhere:\n",
@@ -361,9 +363,9 @@ All other resources run: mail on node-02; web-clone on node-01 and node-02;
 });
 
 test("all is well", () => {
-  const { answers } = answersTo(nightOn("bookworm"), ["mail"]);
+  const { answers } = explainResources(nightOn("bookworm"), ["mail"]);
   assert.equal(
-    answersAsText({ answers, remarks: [] }, false),
+    formatExplanation({ answers, remarks: [] }, false),
     "All is well: mail on node-02.\n",
   );
 });
@@ -387,7 +389,7 @@ test("what two resources have in common is told once, and the command for each s
           (one) => one + one.replaceAll("broken", "second"),
         ),
   );
-  const text = answersAsText(answersTo(twice), false);
+  const text = formatExplanation(explainResources(twice), false);
   for (const id of ["broken", "second"])
     assert.match(
       text,
@@ -404,7 +406,7 @@ test("what two resources have in common is told once, and the command for each s
     ],
   });
   assert.equal(
-    answersAsText(
+    formatExplanation(
       { answers: [stopped("a"), stopped("b")], remarks: [] },
       false,
     ),
@@ -579,10 +581,10 @@ test("a first look that found something stopped is no failure", () => {
 });
 
 test("what does not run is told, also where no cause is found", () => {
-  const { answers } = answersTo(nightOn("trixie"), ["off", "banned"]);
+  const { answers } = explainResources(nightOn("trixie"), ["off", "banned"]);
   const bare = answers.map((one) => ({ ...one, causes: [], evidence: [] }));
   assert.match(
-    answersAsText({ answers: bare, remarks: [] }, false),
+    formatExplanation({ answers: bare, remarks: [] }, false),
     /^off and banned do not run as they should, and nothing was found that/,
   );
 });

@@ -1,10 +1,10 @@
 /** What is told as the cause: the thing itself, not what only follows from it. */
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
-import type { Situation } from "../../provider/src/diagnosis/inspectCluster";
+import type { ClusterInspection } from "../../provider/src/diagnosis/inspectCluster";
 import { explainAsJson, nightOn, suites, type Suite } from "./situations";
 
-const causesOf = (situation: Situation, id: string) =>
+const causesOf = (situation: ClusterInspection, id: string) =>
   explainAsJson(situation, [id]).answers[0]!.causes;
 
 const off = {
@@ -92,7 +92,7 @@ const halfMail = (
   suite: Suite,
   change?: (cib: string) => string,
   look: (seen: string) => string = (seen) => seen,
-): Situation =>
+): ClusterInspection =>
   nightOn(suite, change, (seen) =>
     look(
       seen

@@ -1,9 +1,9 @@
 /** Diagnostics are data: their wording affects neither the ranking nor the commands, and stays out of the JSON's shape. */
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
-import { answersTo } from "../../provider/src/commands/explain/answer";
-import { answersAsText } from "../../provider/src/commands/explain/text";
-import { statusOf } from "../../provider/src/commands/status/status";
+import { explainResources } from "../../provider/src/commands/explain/answer";
+import { formatExplanation } from "../../provider/src/commands/explain/text";
+import { buildStatusReport } from "../../provider/src/commands/status/status";
 import {
   commandRemedy,
   diagnosticToJson,
@@ -16,7 +16,7 @@ import {
   type Diagnostic,
 } from "../../provider/src/diagnosis/diagnostic";
 import {
-  findingsOf,
+  collectFindings,
   type Findings,
 } from "../../provider/src/diagnosis/explain";
 import { rankCauses } from "../../provider/src/diagnosis/rootCauses";
@@ -60,7 +60,7 @@ for (const suite of suites)
     );
     const { status, cib, evidence } = situation;
     const rank = (id: string, change: (findings: Findings) => Findings) => {
-      const findings = change(findingsOf(status, cib, [id], evidence));
+      const findings = change(collectFindings(status, cib, [id], evidence));
       const { causes, observations } = rankCauses(
         situation,
         [id],
@@ -87,10 +87,14 @@ for (const suite of suites)
   });
 
 test("different causes with the same wording are not merged, and keep their commands", () => {
-  const answers = answersTo(nightOn("trixie"), ["off", "banned"]).answers.map(
-    (answer) => ({ ...answer, causes: answer.causes.map(reword) }),
-  );
-  const text = answersAsText({ answers, remarks: [] }, true);
+  const answers = explainResources(nightOn("trixie"), [
+    "off",
+    "banned",
+  ]).answers.map((answer) => ({
+    ...answer,
+    causes: answer.causes.map(reword),
+  }));
+  const text = formatExplanation({ answers, remarks: [] }, true);
   assert.match(
     text,
     /^off does not run:\n[^]*?\n {8}pcs resource enable off\n/,
@@ -153,7 +157,7 @@ describe("formats", () => {
 
   test("status --json has sentences, not diagnostics", () => {
     const { nodes, resources, remarks } = JSON.parse(
-      JSON.stringify(statusOf(nightOn("trixie"))),
+      JSON.stringify(buildStatusReport(nightOn("trixie"))),
     ) as Record<"nodes" | "resources" | "remarks", Record<string, unknown>[]>;
     assert.deepEqual(nodes[2], {
       name: "node-03",

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
 import { parseXml } from "../../provider/src/model/xml";
-import { graphOf } from "../../provider/src/commands/graph/svg";
-import { layoutOf } from "../../provider/src/commands/graph/layout";
+import { renderClusterGraph } from "../../provider/src/commands/graph/svg";
+import { computeLayout } from "../../provider/src/commands/graph/layout";
 import { nightOn, suites } from "./situations";
 
 const container = `<node name="httpd-bundle-0" id="httpd-bundle-0" online="true" type="remote" id_as_resource="httpd-bundle-docker-0"/>`;
@@ -17,10 +17,10 @@ const bundle = `<bundle id="httpd-bundle" type="docker"><replica id="0">${[
 for (const suite of suites)
   describe(`the cluster as a picture (${suite})`, () => {
     const night = nightOn(suite);
-    const layout = layoutOf(night);
+    const layout = computeLayout(night);
 
     test("each resource stands in the column of its node, and what runs nowhere in one of its own", () => {
-      const places = layout.units.map(
+      const places = layout.boxes.map(
         ({ id, column }) => `${id} ${layout.columns[column]!.label}`,
       );
       assert.deepEqual(places, [
@@ -34,10 +34,10 @@ for (const suite of suites)
     });
 
     test("no box lies on another one, and all are inside", () => {
-      for (const [at, one] of layout.units.entries()) {
+      for (const [at, one] of layout.boxes.entries()) {
         assert.ok(one.x + one.width < layout.width, one.id);
         assert.ok(one.y + one.height < layout.height, one.id);
-        for (const other of layout.units.slice(at + 1))
+        for (const other of layout.boxes.slice(at + 1))
           assert.ok(
             one.column !== other.column ||
               one.y + one.height <= other.y ||
@@ -48,7 +48,7 @@ for (const suite of suites)
     });
 
     test("members in their order, stopped ones marked, constraints as arrows", () => {
-      const svg = graphOf(night);
+      const svg = renderClusterGraph(night);
       parseXml(svg);
       const at = (words: string): number => {
         assert.ok(svg.includes(words), words);
@@ -63,7 +63,7 @@ for (const suite of suites)
     });
 
     test("what runs in a container stands on the container's node", () => {
-      const { columns, units } = layoutOf(
+      const { columns, boxes: units } = computeLayout(
         nightOn(
           suite,
           (cib) =>
@@ -92,7 +92,7 @@ for (const suite of suites)
 
     test("long names are cut at the end of their box, and the legend is inside", () => {
       const long = "SAP_".repeat(25);
-      const svg = graphOf(
+      const svg = renderClusterGraph(
         nightOn(
           suite,
           (cib) =>
@@ -118,7 +118,7 @@ for (const suite of suites)
     });
 
     test("a node whose resources are left alone does not run nothing", () => {
-      const { columns } = layoutOf(
+      const { columns } = computeLayout(
         nightOn(suite, undefined, (seen) =>
           seen.replace(
             /(<node name="node-02" id="2"[^>]* )maintenance="false"/g,

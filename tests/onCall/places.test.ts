@@ -1,23 +1,28 @@
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
 import {
-  answersTo,
+  explainResources,
   type Answer,
 } from "../../provider/src/commands/explain/answer";
-import { answersAsText } from "../../provider/src/commands/explain/text";
-import { layoutOf } from "../../provider/src/commands/graph/layout";
-import type { Situation } from "../../provider/src/diagnosis/inspectCluster";
+import { formatExplanation } from "../../provider/src/commands/explain/text";
+import { computeLayout } from "../../provider/src/commands/graph/layout";
+import type { ClusterInspection } from "../../provider/src/diagnosis/inspectCluster";
 import { parseCib } from "../../provider/src/model/cib";
-import { metaOf, metaWayOut } from "../../provider/src/model/inherited";
+import {
+  resolveMeta,
+  commandToRemoveMeta,
+} from "../../provider/src/model/inherited";
 import { parsePlacement } from "../../provider/src/model/placement";
 import { explainAsJson, nightOn, suites, type Suite } from "./situations";
 import type { DiagnosticJson } from "../../provider/src/diagnosis/diagnostic";
 
-const answer = (situation: Situation, id: string): Answer<DiagnosticJson> =>
-  explainAsJson(situation, [id]).answers[0]!;
+const answer = (
+  situation: ClusterInspection,
+  id: string,
+): Answer<DiagnosticJson> => explainAsJson(situation, [id]).answers[0]!;
 
 /** The night on which node-02 has died, and could not be fenced: Pacemaker counts as active what it ran. */
-const deadNode = (suite: Suite): Situation =>
+const deadNode = (suite: Suite): ClusterInspection =>
   nightOn(
     suite,
     (cib) => cib.replace(/(name="stonith-enabled" value=)"false"/, `$1"true"`),
@@ -74,7 +79,7 @@ for (const suite of suites)
         ),
       );
       assert.deepEqual(answer(situation, "web-clone").nodes, ["node-01"]);
-      const { units, columns } = layoutOf(situation);
+      const { boxes: units, columns } = computeLayout(situation);
       const drawn = units.find(({ id }) => id === "mail")!;
       assert.equal(columns[drawn.column]!.label, "runs nowhere");
       assert.ok(drawn.lines.every(({ runs }) => !runs));
@@ -124,7 +129,7 @@ for (const suite of suites)
       const half = answer(containers(), "httpd-bundle");
       assert.equal(half.state, "partly stopped");
       assert.deepEqual(half.wrong, ["httpd-bundle-podman-1"]);
-      const { units } = layoutOf(containers());
+      const { boxes: units } = computeLayout(containers());
       assert.deepEqual(
         units.find(({ id }) => id === "httpd-bundle")!.lines.map((l) => l.id),
         ["httpd-bundle-podman-0", "httpd-bundle-podman-1"],
@@ -162,8 +167,8 @@ for (const suite of suites)
         ),
       );
       assert.equal(
-        metaWayOut(
-          metaOf(placement, "httpd-bundle", "maintenance", 0)!,
+        commandToRemoveMeta(
+          resolveMeta(placement, "httpd-bundle", "maintenance", 0)!,
           "maintenance",
         ),
         "pcs resource bundle update httpd-bundle meta maintenance=",
@@ -186,7 +191,7 @@ for (const suite of suites)
           "</constraints>",
           `<rsc_order id="o" first="httpd-bundle" then="banned"/>$&`,
         );
-      const situation: Situation = {
+      const situation: ClusterInspection = {
         ...{ from, status, history: [], cib: parseCib(text) },
         evidence: { ...disabled.evidence, placement: parsePlacement(text) },
       };
@@ -205,7 +210,7 @@ for (const suite of suites)
     });
 
     test("each container is drawn where it runs", () => {
-      const { units } = layoutOf(
+      const { boxes: units } = computeLayout(
         withBundle(
           suite,
           "",
@@ -269,8 +274,8 @@ for (const suite of suites)
     });
 
     test("a member is where its group is, and the group says why", () => {
-      const text = answersAsText(
-        answersTo(nightOn(suite), ["mail_service"]),
+      const text = formatExplanation(
+        explainResources(nightOn(suite), ["mail_service"]),
         true,
       );
       assert.doesNotMatch(text, /not known here/);

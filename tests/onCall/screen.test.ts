@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { screen } from "../../provider/src/commands/status/screen";
+import { renderScreen } from "../../provider/src/commands/status/screen";
 
 test("a look is drawn line by line, and what is left of the one before is erased", () => {
   assert.equal(
-    screen("one\ntwo\n", { rows: 24, columns: 80 }),
+    renderScreen("one\ntwo\n", { rows: 24, columns: 80 }),
     "\x1b[Hone\x1b[K\ntwo\x1b[K\n\x1b[J",
   );
 });
@@ -12,13 +12,13 @@ test("a look is drawn line by line, and what is left of the one before is erased
 test("a full line keeps its last letter, and a longer one takes no second line", () => {
   const full = "x".repeat(40);
   assert.equal(
-    screen(`${full}\n${full}x`, { columns: 40 }),
+    renderScreen(`${full}\n${full}x`, { columns: 40 }),
     `\x1b[H${full}\n${"x".repeat(39)}…\n\x1b[J`,
   );
 });
 
 test("what does not fit below is counted", () => {
-  const drawn = screen("1\n2\n3\n4\n5", { rows: 4, columns: 0 });
+  const drawn = renderScreen("1\n2\n3\n4\n5", { rows: 4, columns: 0 });
   assert.deepEqual(
     drawn
       .split("\n")

@@ -1,11 +1,11 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import {
-  situationFrom,
-  type Situation,
+  parseInspection,
+  type ClusterInspection,
 } from "../../provider/src/diagnosis/inspectCluster";
 import {
-  answersTo,
+  explainResources,
   type Answers,
 } from "../../provider/src/commands/explain/answer";
 import { parseStatus } from "../../provider/src/model/status";
@@ -30,13 +30,13 @@ export function nightOn(
   suite: Suite,
   change: (cib: string) => string = (cib) => cib,
   look: (seen: string) => string = (seen) => seen,
-): Situation {
+): ClusterInspection {
   const file = (what: string): string =>
     readFileSync(
       join(__dirname, "fixtures", suite, `night-${what}.xml`),
       "utf8",
     );
-  return situationFrom(
+  return parseInspection(
     "node-01",
     parseStatus(look(file("mon"))),
     change(file("cib")),
@@ -46,6 +46,8 @@ export function nightOn(
 }
 
 /** Returns the parsed output of `explain --json`. */
-export function explainAsJson(...args: Parameters<typeof answersTo>): Answers {
-  return JSON.parse(JSON.stringify(answersTo(...args))) as Answers;
+export function explainAsJson(
+  ...args: Parameters<typeof explainResources>
+): Answers {
+  return JSON.parse(JSON.stringify(explainResources(...args))) as Answers;
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { smtpTargetsIn } from "../../provider/src/postfix/remote/greetings";
-import { statusOf } from "../../provider/src/commands/status/status";
+import { buildStatusReport } from "../../provider/src/commands/status/status";
 import type { Greeting } from "../../provider/src/postfix/greeting";
 import { explainAsJson, nightOn } from "./situations";
 
@@ -58,7 +58,7 @@ test("a stack that does not answer has failed, in explain and in status", () => 
       commands: ["pcs resource restart mail_service"],
     },
   ]);
-  const { resources } = statusOf(nightOn("bookworm"), { smtp });
+  const { resources } = buildStatusReport(nightOn("bookworm"), { smtp });
   assert.deepEqual(
     resources.slice(0, 4).map(({ id, state }) => `${id} ${state}`),
     ["mail failed", "mail_ip failed", "mail_service failed", "web-clone runs"],

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
-import { failoversIn } from "../../provider/src/commands/explain/failovers";
-import { statusOf } from "../../provider/src/commands/status/status";
-import { statusAsText } from "../../provider/src/commands/status/text";
+import { findFailovers } from "../../provider/src/commands/explain/failovers";
+import { buildStatusReport } from "../../provider/src/commands/status/status";
+import { formatStatusReport } from "../../provider/src/commands/status/text";
 import { night, nightOn, suites } from "./situations";
 
 const empty = {
@@ -14,8 +14,8 @@ const empty = {
 };
 
 test("the whole status, within 80 columns", () => {
-  const text = statusAsText(
-    statusOf(nightOn("bookworm"), {
+  const text = formatStatusReport(
+    buildStatusReport(nightOn("bookworm"), {
       queues: {
         "node-01": { ...empty, deferred: 3, oldestSeconds: 7300 },
         "node-02": empty,
@@ -80,7 +80,7 @@ For the cause and the fix: npx pulumi-pacemaker explain
 for (const suite of suites)
   describe(`the last failovers (${suite})`, () => {
     const moves = (situation = nightOn(suite)) =>
-      failoversIn(situation).filter(({ id }) => id === "mail");
+      findFailovers(situation).filter(({ id }) => id === "mail");
 
     test("from the failure that was seen to the last member's start", () => {
       assert.deepEqual(moves(), [
@@ -100,7 +100,7 @@ for (const suite of suites)
           /(<lrm_rsc_op id="web_ip_last_0" operation_key="web_ip_start_0"[^>]* last-rc-change=")(\d+)/,
           (_, before: string, at: string) => `${before}${Number(at) + later}`,
         );
-      return failoversIn(nightOn(suite, change)).find(
+      return findFailovers(nightOn(suite, change)).find(
         ({ id }) => id === "web_ip",
       )!.took;
     };
@@ -113,7 +113,9 @@ for (const suite of suites)
     });
 
     test("what only failed to start somewhere was never there", () => {
-      assert.ok(failoversIn(nightOn(suite)).every(({ id }) => id !== "broken"));
+      assert.ok(
+        findFailovers(nightOn(suite)).every(({ id }) => id !== "broken"),
+      );
     });
 
     /** The history of node-01 as another text, or none. */
@@ -220,14 +222,14 @@ for (const suite of suites)
 const controller = "node-01.a-department.with-a-long-name.example.org";
 
 test("a long name of the controller keeps the time in the picture", () => {
-  const [first = "", second = ""] = statusAsText({
-    ...statusOf(nightOn("trixie")),
+  const [first = "", second = ""] = formatStatusReport({
+    ...buildStatusReport(nightOn("trixie")),
     controller,
   }).split("\n");
   assert.equal(first, "2 of 3 nodes ready, quorate, controller");
   assert.ok(second.includes(controller));
-  const report = { ...statusOf(nightOn("trixie")), controller };
-  for (const line of statusAsText(report).split("\n"))
+  const report = { ...buildStatusReport(nightOn("trixie")), controller };
+  for (const line of formatStatusReport(report).split("\n"))
     assert.ok(line.length <= 80, line);
 });
 
@@ -246,23 +248,23 @@ test("a node that is not healthy is not ready, though it is online", () => {
       ),
   );
   assert.match(
-    statusOf(red).nodes[0]!.idle[0]!.text,
+    buildStatusReport(red).nodes[0]!.idle[0]!.text,
     /unhealthy: #health_disk/,
   );
 });
 
 test("where no node is ready, nothing runs on all of these", () => {
-  const report = statusOf(nightOn("trixie"));
+  const report = buildStatusReport(nightOn("trixie"));
   const idle = [{ code: "node-offline", subject: "", text: "away" }] as const;
   const nodes = report.nodes.map((node) => ({ ...node, idle }));
   assert.match(
-    statusAsText({ ...report, nodes }),
+    formatStatusReport({ ...report, nodes }),
     /\n {3}web-clone +node-01, node-02\n/,
   );
 });
 
 test("one long name, or a clone on most nodes, leaves room for the reasons", () => {
-  const report = statusOf(nightOn("trixie"));
+  const report = buildStatusReport(nightOn("trixie"));
   const nodes = Array.from({ length: 15 }, (_, at) => `node-${at + 1}`);
   const [first, ...others] = report.resources;
   const resources = [
@@ -273,17 +275,17 @@ test("one long name, or a clone on most nodes, leaves room for the reasons", () 
     },
     ...others,
   ];
-  const text = statusAsText({ ...report, resources });
+  const text = formatStatusReport({ ...report, resources });
   assert.match(text, /\n {3}an-address-for-t…arge-company-01 +15 nodes/);
   assert.match(text, /\n! {2}off .* stopped: disabled by an o/);
 });
 
 test("long names of nodes leave a failover its time and its cause", () => {
-  const report = statusOf(nightOn("bookworm"));
+  const report = buildStatusReport(nightOn("bookworm"));
   const [from, to] = ["01", "02"].map((one) => `mail-${one}.dc1.example.org`);
   const failovers = [{ ...report.failovers[0]!, from: from!, to: to! }];
   assert.match(
-    statusAsText({ ...report, failovers }),
+    formatStatusReport({ ...report, failovers }),
     /\n {3}03:21:34 {2}mail {2}5 s {2}mail_service: not running\n {5}mail-01\.dc1\.example\.org > mail-02\.dc1\.example\.org\n/,
   );
 });

@@ -1,12 +1,12 @@
 import { mock, test } from "node:test";
 import assert from "node:assert/strict";
 import { waitStopped } from "../../provider/src/operations/stop";
-import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 import { startBound, startedOn } from "../../provider/src/cluster/await/start";
 import { observe } from "../../provider/src/cluster/cibReader";
 import { parseCib } from "../../provider/src/model/cib";
 import { cibWith } from "../model/fixtures";
 import { FakeCluster } from "../transaction/fakeCluster";
+import { sessionFor } from "../support/deployment";
 
 /** The provider's clock runs faster by so much. */
 const haste = 100;
@@ -18,7 +18,7 @@ test("several that take their time one after the other are waited for together",
     fake.edit(
       `resource create ${id} ocf:heartbeat:Dummy op start timeout=100s`,
     );
-  const { cib } = await observe(clusterOf(fake.connection, fake.open));
+  const { cib } = await observe(sessionFor(fake.connection, fake.open));
   assert.equal(startBound(cib, ids.slice(1)), 300);
   assert.equal(startBound(cib, ids), 400);
 });
@@ -39,7 +39,7 @@ test("what may take longer by its own time-outs is waited for so much longer", a
   fake.edit(
     "resource create a ocf:heartbeat:Dummy op start timeout=10min stop timeout=5min",
   );
-  const cluster = clusterOf(fake.connection, fake.open);
+  const cluster = sessionFor(fake.connection, fake.open);
   fake.idle = false;
   const now = Date.now.bind(Date);
   const begun = now();

@@ -8,11 +8,11 @@ import test, { describe } from "node:test";
 import { TLSSocket } from "node:tls";
 import { talkFromHere } from "../../provider/src/postfix/remote/dialogue";
 import {
-  judge,
+  findDialogueProblems,
   dialogueRequest,
-  pythonDialogue,
+  smtpDialogueScript,
   type Dialogue,
-  type Expectations,
+  type SmtpExpectations,
 } from "../../provider/src/postfix/dialogue";
 
 /** A certificate for mail.example.org, made for these tests. */
@@ -91,10 +91,10 @@ async function service(t: test.TestContext, manner: Manner): Promise<number> {
 
 async function talkByPython(
   address: string,
-  expected: Expectations,
+  expected: SmtpExpectations,
 ): Promise<Dialogue> {
   const child = spawn("python3", ["-", dialogueRequest(address, expected)]);
-  child.stdin.end(pythonDialogue());
+  child.stdin.end(smtpDialogueScript());
   let output = "";
   for await (const data of child.stdout) output += data;
   return JSON.parse(output) as Dialogue;
@@ -107,9 +107,12 @@ const ways = {
 
 for (const [name, talk] of Object.entries(ways))
   describe(`a dialogue from ${name}`, () => {
-    const look = async (port: number, expected: Omit<Expectations, "port">) => {
+    const look = async (
+      port: number,
+      expected: Omit<SmtpExpectations, "port">,
+    ) => {
       const dialogue = await talk("127.0.0.1", { port, ...expected });
-      return judge(dialogue, { port, ...expected }, now);
+      return findDialogueProblems(dialogue, { port, ...expected }, now);
     };
 
     test("finds a service as it should be, with its certificate", async (t) => {
@@ -177,7 +180,7 @@ for (const [name, talk] of Object.entries(ways))
       const dialogue = await talk("127.0.0.1", { port, certificate });
       const later = new Date(now.getTime() + 40 * 86_400_000);
       assert.match(
-        judge(dialogue, { port, certificate }, later).join(),
+        findDialogueProblems(dialogue, { port, certificate }, later).join(),
         /^the certificate has expired: /,
       );
     });
@@ -236,23 +239,27 @@ describe("what is judged of a dialogue in TLS", () => {
 
   test("STARTTLS was offered where it has led there", () => {
     const expected = { port: 25, ehlo: ["SIZE", "STARTTLS"], starttls: true };
-    assert.deepEqual(judge(encrypted, expected, now), []);
-    assert.deepEqual(judge(encrypted, { ...expected, port: 465 }, now), [
-      "EHLO does not offer STARTTLS",
-    ]);
+    assert.deepEqual(findDialogueProblems(encrypted, expected, now), []);
+    assert.deepEqual(
+      findDialogueProblems(encrypted, { ...expected, port: 465 }, now),
+      ["EHLO does not offer STARTTLS"],
+    );
   });
 
   test("a service that falls silent in TLS is not as it should be", () => {
     const error = "the connection was closed";
     const expected = { port: 25, starttls: true };
-    assert.deepEqual(judge({ ...encrypted, error }, expected, now), [error]);
+    assert.deepEqual(
+      findDialogueProblems({ ...encrypted, error }, expected, now),
+      [error],
+    );
   });
 
   test("a certificate may be made out for an address", () => {
     const made = readFileSync(join(__dirname, "fixtures/address.cert.pem"));
     const certificate = new X509Certificate(made).raw.toString("base64");
     const look = (name: string) =>
-      judge(
+      findDialogueProblems(
         { ...encrypted, certificate },
         { port: 25, certificate: { name, days: 0 } },
         now,

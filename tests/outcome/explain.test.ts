@@ -4,7 +4,7 @@ import { parseCib } from "../../provider/src/model/cib";
 import {
   explainNotStarted,
   explainNotStopped,
-  heldByOperator,
+  findOperatorHold,
 } from "../../provider/src/diagnosis/explain";
 import { parseStatus } from "../../provider/src/model/status";
 import { cibWith, fixture, suites } from "../model/fixtures";
@@ -289,15 +289,15 @@ describe('a fencing device, of which "pcs resource" knows nothing', () => {
 
   test("is managed again by a command of its own", () => {
     const cib = parseCib(cibWith(ip + device(set("is-managed", "false"))));
-    const hold = heldByOperator(status, cib, ["smtp_ip", "fence"])!;
+    const hold = findOperatorHold(status, cib, ["smtp_ip", "fence"])!;
     assert.equal(hold.why, "smtp_ip, fence is unmanaged");
     assert.equal(
-      hold.wayOut,
+      hold.remedy,
       "pcs resource manage smtp_ip && pcs stonith meta fence is-managed=",
     );
     const kept = parseCib(cibWith(device(set("maintenance", "true"))));
     assert.equal(
-      heldByOperator(status, kept, ["fence"])?.wayOut,
+      findOperatorHold(status, kept, ["fence"])?.remedy,
       "pcs stonith meta fence maintenance=",
     );
   });

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { stopResources } from "../../provider/src/operations/stop";
-import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 import { FakeCluster } from "../transaction/fakeCluster";
+import { sessionFor } from "../support/deployment";
 
 test("what another change takes elsewhere and starts there is not waited for", async () => {
   const fake = new FakeCluster();
   for (const id of ["a", "b"])
     fake.edit(`resource create ${id} ocf:heartbeat:Dummy`);
-  const cluster = clusterOf(fake.connection, fake.open);
+  const cluster = sessionFor(fake.connection, fake.open);
   // As soon as it is to stop, it is to run again.
   fake.stopFails.add("b");
   const [node] = fake.nodes;

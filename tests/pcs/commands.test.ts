@@ -2,20 +2,23 @@ import test from "node:test";
 import assert from "node:assert/strict";
 import {
   addToGroup,
-  changeType,
+  changeAgentType,
   createPrimitive,
   deleteResource,
   dissolveGroup,
-  forFencing,
+  toStonithCommand,
   removeFromGroup,
   removeFromTag,
   setMeta,
   setOperation,
   setOptions,
-  shown,
+  formatCommand,
   withSecrets,
 } from "../../provider/src/pcs/commands";
-import { stagedMeta, unstage } from "../../provider/src/model/staging";
+import {
+  heldStoppedMeta,
+  releaseHeldStoppedCommands,
+} from "../../provider/src/model/staging";
 import { parseXml } from "../../provider/src/model/xml";
 
 const table: [argv: readonly string[], words: string][] = [
@@ -38,7 +41,7 @@ const table: [argv: readonly string[], words: string][] = [
         monitor: { interval: "30s" },
         start: { interval: "0s", timeout: "90s" },
       },
-      meta: stagedMeta("smtp-stack"),
+      meta: heldStoppedMeta("smtp-stack"),
     }),
     "resource create smtp_service systemd:postfix@- op monitor interval=30s start interval=0s timeout=90s meta target-role=Stopped pulumi-staged=smtp-stack",
   ],
@@ -75,11 +78,11 @@ test("a value stays one word, whatever it holds", () => {
 });
 
 test("the marks of all that were staged are taken away by one command", () => {
-  assert.deepEqual(unstage([]), []);
+  assert.deepEqual(releaseHeldStoppedCommands([]), []);
   const going = `@name="pulumi-staged" or @name="pulumi-moves-to" or (@name="target-role" and ../nvpair/@name="pulumi-staged")`;
   const sets = `//primitive[@id="a" or @id="b.c"]/meta_attributes[not(rule)]`;
   const stays = `*[not(${going})] or @id=//@id-ref`;
-  assert.deepEqual(unstage(["a", "b.c"]), [
+  assert.deepEqual(releaseHeldStoppedCommands(["a", "b.c"]), [
     [
       ...["cibadmin", "--delete-all", "--force", "--xpath"],
       `${sets}[nvpair[${going}] and not(${stays})] | ${sets}[${stays}]/nvpair[${going}]`,
@@ -88,7 +91,7 @@ test("the marks of all that were staged are taken away by one command", () => {
 });
 
 test("another agent goes by XML, escaped", () => {
-  const [tool, verb, option, xml] = changeType("a", "systemd", `x"&<y`);
+  const [tool, verb, option, xml] = changeAgentType("a", "systemd", `x"&<y`);
   assert.deepEqual(
     [tool, verb, option],
     ["cibadmin", "--modify", "--xml-text"],
@@ -116,7 +119,7 @@ test("what may be a secret is not shown, and reaches pcs all the same", () => {
     "resource create some ocf:pacemaker:Dummy passwd=SECRET fake=1 op monitor interval=10s",
   );
   assert.equal(
-    shown(command),
+    formatCommand(command),
     "pcs resource create some ocf:pacemaker:Dummy passwd=... fake=... op monitor interval=10s",
   );
   const xml = [
@@ -126,7 +129,7 @@ test("what may be a secret is not shown, and reaches pcs all the same", () => {
     `<nvpair value="SECRET"/>`,
   ];
   assert.equal(
-    shown(withSecrets(xml, ["SECRET"])),
+    formatCommand(withSecrets(xml, ["SECRET"])),
     "cibadmin --modify --xml-text ...",
   );
 });
@@ -167,7 +170,7 @@ test("of fencing devices, commands are said in their own words, and what is secr
   ];
   for (const [given, words] of spelled)
     assert.equal(
-      shown(forFencing(withSecrets(given, secrets), isDevice)),
+      formatCommand(toStonithCommand(withSecrets(given, secrets), isDevice)),
       words,
     );
 });

@@ -5,61 +5,67 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import {
-  isFencing,
+  isFencingDevice,
   parseCib,
   type Cib,
   type Primitive,
 } from "../../provider/src/model/cib";
-import { returnTo } from "../../provider/src/model/groupPosition";
+import { restoreGroupPosition } from "../../provider/src/model/groupPosition";
 import {
-  narrowed,
-  narrowingMeta,
-  stopCommand,
-  unstage,
+  clearHotToColdCommands,
+  hotToColdMeta,
+  holdStoppedCommands,
+  releaseHeldStoppedCommands,
 } from "../../provider/src/model/staging";
 import {
-  dissolve,
-  forget,
-  leaveTags,
-  takeAway,
-  takeAwayByXml,
-  takeOut,
-  takeOutOfClone,
+  ungroupCommands,
+  deleteReferencesCommands,
+  removeFromTagsCommands,
+  deletePrimitiveCommand,
+  deletePrimitiveByXPathCommands,
+  removeMembersCommands,
+  uncloneCommands,
 } from "../../provider/src/model/removal";
 import { setMarks } from "../../provider/src/model/cibEdits";
 import {
   addRemoteNode,
-  changeType,
+  changeAgentType,
   cibadminWord,
-  forFencing,
-  forgetFailures,
-  createStandIn,
+  toStonithCommand,
+  clearFailureRecords,
+  createPlaceholderPrimitive,
   type PcsCommand,
 } from "../../provider/src/pcs/commands";
-import { planRole, removeRole } from "../../provider/src/plan/aclRole";
-import { planAlert, removeAlert } from "../../provider/src/plan/alert";
-import { planClone, planNoClone } from "../../provider/src/plan/clone";
-import { planProperties } from "../../provider/src/plan/clusterProperties";
+import {
+  planAclRole,
+  planAclRoleDeletion,
+} from "../../provider/src/plan/aclRole";
+import { planAlert, planAlertDeletion } from "../../provider/src/plan/alert";
+import { planClone, planCloneDeletion } from "../../provider/src/plan/clone";
+import { planClusterProperties } from "../../provider/src/plan/clusterProperties";
 import {
   planConstraint,
-  planNoConstraint,
+  planConstraintDeletion,
   type DeclaredConstraint,
 } from "../../provider/src/plan/constraint";
 import {
   planDefaults,
-  removeDefaults,
+  planDefaultsDeletion,
   type DeclaredDefaults,
 } from "../../provider/src/plan/defaults";
 import { planGroup } from "../../provider/src/plan/group";
-import { planNode } from "../../provider/src/plan/nodeAttributes";
+import { planNodeSettings } from "../../provider/src/plan/nodeAttributes";
 import {
   planPrimitive,
-  takenOver,
-  type Declared,
+  adoptedPrimitiveBaseline,
+  type DeclaredPrimitive,
 } from "../../provider/src/plan/primitive";
-import { planMembers } from "../../provider/src/plan/hotStandby";
-import { planLevel, removeLevel } from "../../provider/src/plan/stonithLevel";
-import { planTag, removeTag } from "../../provider/src/plan/tag";
+import { planGroupOrHotStandby } from "../../provider/src/plan/hotStandby";
+import {
+  planFencingLevel,
+  planFencingLevelDeletion,
+} from "../../provider/src/plan/stonithLevel";
+import { planTag, planTagDeletion } from "../../provider/src/plan/tag";
 
 /** A configuration that holds one of each. Ids end in a digit, which no word of a command does. */
 export const startText = readFileSync(
@@ -95,7 +101,10 @@ const stopping = changed(
   `<op id="several-1-5" on-fail="stop"`,
 );
 
-const primitive = (id: string, more: Partial<Declared> = {}): Declared => ({
+const primitive = (
+  id: string,
+  more: Partial<DeclaredPrimitive> = {},
+): DeclaredPrimitive => ({
   id,
   agents: ["ocf:pacemaker:Dummy"],
   options: {},
@@ -104,8 +113,12 @@ const primitive = (id: string, more: Partial<Declared> = {}): Declared => ({
   ...more,
 });
 
-const update = (cib: Cib, id: string, more: Partial<Declared>): PcsCommand[] =>
-  planPrimitive(cib, primitive(id, more), takenOver);
+const update = (
+  cib: Cib,
+  id: string,
+  more: Partial<DeclaredPrimitive>,
+): PcsCommand[] =>
+  planPrimitive(cib, primitive(id, more), adoptedPrimitiveBaseline);
 
 /** The same, with a role that one user has. */
 const guarded = changed(
@@ -170,7 +183,7 @@ const defaults = (
 ) => planDefaults(start, { of, id, values: {}, ...more }, previous, true);
 
 const level = (id: string, devices: string[], previous?: string[]) =>
-  planLevel(
+  planFencingLevel(
     start,
     { id, target: { node: "node-02" }, level: 1, devices },
     previous && {
@@ -188,13 +201,13 @@ const node = (
   attributes: Record<string, string>,
   utilization: Record<string, string>,
 ) =>
-  planNode(cib, {
+  planNodeSettings(cib, {
     ...{ what: "new-1", node: "node-01", adopts: true },
     ...{ attributes, utilization, modes: { standby: true } },
   }).commands;
 
 const properties = (cib: Cib, values: Record<string, string>, gone = {}) =>
-  planProperties(
+  planClusterProperties(
     cib,
     { what: "new-1", values, adopts: true },
     { values: gone, before: {} },
@@ -214,7 +227,7 @@ const twoSets = changed(
 const marked = changed(
   `<primitive id="second-1" class="ocf" provider="pacemaker" type="Dummy"/>`,
   `<primitive id="second-1" class="ocf" provider="pacemaker" type="Dummy"><meta_attributes id="m-1">` +
-    Object.entries(narrowingMeta("group-1"))
+    Object.entries(hotToColdMeta("group-1"))
       .map(
         ([name, value], index) =>
           `<nvpair id="m-1-${index}" name="${name}" value="${value}"/>`,
@@ -232,7 +245,9 @@ export interface Said {
 
 const spelled = (commands: readonly PcsCommand[]): readonly PcsCommand[] =>
   commands.map((command) =>
-    forFencing(command, (id) => isFencing(start.primitives.get(id))),
+    toStonithCommand(command, (id) =>
+      isFencingDevice(start.primitives.get(id)),
+    ),
   );
 
 /** By what it is for. */
@@ -264,7 +279,7 @@ export const said: Readonly<Record<string, Said>> = Object.fromEntries(
       on(templated, [
         ...update(start, "several-1", { options: { fake: "b" } }),
         ...planPrimitive(start, primitive("several-1"), {
-          ...takenOver,
+          ...adoptedPrimitiveBaseline,
           options: { state: "" },
         }),
         ...update(templated, "made-1", { options: { fake: "b" } }),
@@ -278,7 +293,7 @@ export const said: Readonly<Record<string, Said>> = Object.fromEntries(
           operations: { monitor: { interval: "20s" } },
           meta: { priority: "1" },
         }),
-        takenOver,
+        adoptedPrimitiveBaseline,
       ),
     ],
     "an operation changes": [
@@ -332,22 +347,26 @@ export const said: Readonly<Record<string, Said>> = Object.fromEntries(
     "what it takes of a node's capacity changes": update(start, "alone-1", {
       utilization: { memory: "64" },
     }),
-    "a service gets another unit": [changeType("unit-1", "systemd", "other")],
-    "a primitive goes that nothing names": [takeAway(start, "alone-1")],
-    "a primitive goes that something names, or out of a group": [
-      ...leaveTags(start, "named-1"),
-      takeAway(start, "named-1"),
-      ...leaveTags(start, "third-1"),
-      takeAway(start, "third-1"),
+    "a service gets another unit": [
+      changeAgentType("unit-1", "systemd", "other"),
     ],
-    "a fencing device goes": [takeAway(start, "device-1")],
+    "a primitive goes that nothing names": [
+      deletePrimitiveCommand(start, "alone-1"),
+    ],
+    "a primitive goes that something names, or out of a group": [
+      ...removeFromTagsCommands(start, "named-1"),
+      deletePrimitiveCommand(start, "named-1"),
+      ...removeFromTagsCommands(start, "third-1"),
+      deletePrimitiveCommand(start, "third-1"),
+    ],
+    "a fencing device goes": [deletePrimitiveCommand(start, "device-1")],
     "a primitive goes, where any primitive has a template": on(
       templated,
-      takeAwayByXml(templated, "named-1"),
+      deletePrimitiveByXPathCommands(templated, "named-1"),
     ),
     "a fencing device goes, where any primitive has a template": on(
       leveled,
-      takeAwayByXml(leveled, "device-1"),
+      deletePrimitiveByXPathCommands(leveled, "device-1"),
     ),
     "a group is made": planGroup(start, {
       id: "new-1",
@@ -360,34 +379,40 @@ export const said: Readonly<Record<string, Said>> = Object.fromEntries(
         group(["alone-1", "third-1", "second-1", "first-1"]),
         group([]),
       ),
-      ...takeOut(start, start.groups.get("group-1")!, ["second-1"]),
+      ...removeMembersCommands(start, start.groups.get("group-1")!, [
+        "second-1",
+      ]),
     ],
     "a replaced member returns to its place": [
       ...planPrimitive(start, primitive("new-1", { group: "group-1" })),
-      ...returnTo(start, "new-1", {
+      ...restoreGroupPosition(start, "new-1", {
         ...group(["first-1", "new-1", "second-1", "third-1"]),
         disabled: ["new-1"],
       }),
     ],
-    "a group goes": dissolve(start, start.groups.get("group-1")!),
+    "a group goes": ungroupCommands(start, start.groups.get("group-1")!),
     "a group goes, where any primitive has a template": on(
       templated,
-      dissolve(templated, templated.groups.get("group-1")!),
+      ungroupCommands(templated, templated.groups.get("group-1")!),
     ),
     "a clone is made": planClone(
       start,
       { id: "new-1", content: "alone-1", meta: { interleave: "true" } },
       undefined,
     ),
-    "a clone goes": planNoClone(start, "clone-1"),
+    "a clone goes": planCloneDeletion(start, "clone-1"),
     "a clone goes, where any primitive has a template": on(
       templated,
-      takeOutOfClone(templated, templated.clones.get("clone-1")!),
+      uncloneCommands(templated, templated.clones.get("clone-1")!),
     ),
-    "a stack comes to stand by hot": planMembers(start, hot, undefined),
+    "a stack comes to stand by hot": planGroupOrHotStandby(
+      start,
+      hot,
+      undefined,
+    ),
     "a hot stack becomes a group": on(
       standing,
-      planMembers(
+      planGroupOrHotStandby(
         standing,
         { id: "mail-1", members: hot.members, meta: {} },
         hot,
@@ -412,12 +437,17 @@ export const said: Readonly<Record<string, Said>> = Object.fromEntries(
       },
       { attributes: {} },
     ),
-    "a constraint goes": planNoConstraint(start, "location", "location-1"),
-    "constraints and permissions go with what they name": forget("named-1"),
+    "a constraint goes": planConstraintDeletion(
+      start,
+      "location",
+      "location-1",
+    ),
+    "constraints and permissions go with what they name":
+      deleteReferencesCommands("named-1"),
     "a fencing level is made or changes": level("new-1", ["device-1"]),
     "a fencing level goes, or gets another node or number": [
       ...level("new-1", ["device-1"], ["device-1"]),
-      ...removeLevel(start, {
+      ...planFencingLevelDeletion(start, {
         ...{ id: "level-1", target: { node: "node-01" } },
         ...{ level: 1, devices: [] },
       }),
@@ -429,13 +459,13 @@ export const said: Readonly<Record<string, Said>> = Object.fromEntries(
       { id: "tag-1", resources: ["second-1"] },
       true,
     ),
-    "a tag goes": removeTag(start, {
+    "a tag goes": planTagDeletion(start, {
       id: "tag-1",
       resources: ["named-1", "second-1"],
     }).commands,
     "a role is made, or changes": on(
       guarded,
-      planRole(
+      planAclRole(
         guarded,
         { ...role, permissions: [{ access: "write", xpath: "//node" }] },
         role,
@@ -444,7 +474,7 @@ export const said: Readonly<Record<string, Said>> = Object.fromEntries(
     ),
     "a user or a group gets a role": on(
       guarded,
-      planRole(
+      planAclRole(
         guarded,
         { ...role, users: ["user-1", "user-2"], groups: ["users-1"] },
         role,
@@ -453,11 +483,11 @@ export const said: Readonly<Record<string, Said>> = Object.fromEntries(
     ),
     "a user loses a role, and goes with the last one": on(
       guarded,
-      planRole(guarded, { ...role, users: [] }, role, true),
+      planAclRole(guarded, { ...role, users: [] }, role, true),
     ),
     "a role goes, from all who have it": on(
       guarded,
-      removeRole(guarded, role).commands,
+      planAclRoleDeletion(guarded, role).commands,
     ),
     "an alert is made, or changes": on(
       alerted,
@@ -476,7 +506,7 @@ export const said: Readonly<Record<string, Said>> = Object.fromEntries(
     ),
     "an alert goes": on(
       alerted,
-      removeAlert(alerted, {
+      planAlertDeletion(alerted, {
         ...{ id: "alert-1", path: "/a", options: { x: "1" }, meta: {} },
         recipients: [{ value: "a", options: {}, meta: {} }],
       }).commands,
@@ -518,12 +548,12 @@ export const said: Readonly<Record<string, Said>> = Object.fromEntries(
       rule: "resource ocf:heartbeat:IPaddr2",
     }),
     "a set of defaults goes": [
-      ...removeDefaults(start, {
+      ...planDefaultsDeletion(start, {
         of: "resources",
         id: "stay-1",
         values: { "resource-stickiness": "1" },
       }).commands,
-      ...removeDefaults(start, {
+      ...planDefaultsDeletion(start, {
         of: "operations",
         id: "patience-1",
         values: { timeout: "30s" },
@@ -541,7 +571,7 @@ export const said: Readonly<Record<string, Said>> = Object.fromEntries(
       twice,
       ["c", undefined].flatMap(
         (rack) =>
-          planNode(
+          planNodeSettings(
             twice,
             {
               ...{ what: "new-1", node: "node-01", adopts: true, modes: {} },
@@ -554,7 +584,10 @@ export const said: Readonly<Record<string, Said>> = Object.fromEntries(
           ).commands,
       ),
     ),
-    "what is to wait or to stop gets our marks": stopCommand(start, "alone-1"),
+    "what is to wait or to stop gets our marks": holdStoppedCommands(
+      start,
+      "alone-1",
+    ),
     "the same, where other meta attributes would hide them": [
       setMarks(start, found(start, "several-1"), {
         "target-role": "Stopped",
@@ -562,12 +595,12 @@ export const said: Readonly<Record<string, Said>> = Object.fromEntries(
       }),
     ],
     "our marks go": on(marked, [
-      ...unstage(["alone-1", "named-1"]),
-      ...narrowed(marked, ["second-1"]),
+      ...releaseHeldStoppedCommands(["alone-1", "named-1"]),
+      ...clearHotToColdCommands(marked, ["second-1"]),
     ]),
     "preview, on its copy alone": [
-      createStandIn("new-1"),
-      ...forgetFailures("alone-1"),
+      createPlaceholderPrimitive("new-1"),
+      ...clearFailureRecords("alone-1"),
     ],
   }).map(([what, one]) => [
     what,

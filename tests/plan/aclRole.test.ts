@@ -2,10 +2,10 @@ import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { parseCib } from "../../provider/src/model/cib";
 import {
-  planRole,
-  removeRole,
-  roleIn,
-  type DeclaredRole,
+  planAclRole,
+  planAclRoleDeletion,
+  readAclRole,
+  type DeclaredAclRole,
 } from "../../provider/src/plan/aclRole";
 import { cibWith } from "../model/fixtures";
 
@@ -34,11 +34,11 @@ const declared = {
 };
 
 const plan = (
-  given: Partial<DeclaredRole>,
-  previous?: Partial<DeclaredRole>,
+  given: Partial<DeclaredAclRole>,
+  previous?: Partial<DeclaredAclRole>,
   adopts = false,
 ) =>
-  planRole(
+  planAclRole(
     cib,
     { ...declared, ...given },
     previous && { ...declared, ...previous },
@@ -150,8 +150,11 @@ describe("a role of the access control", () => {
   });
 
   test("goes from all who have it, and stays where others have put something into it", () => {
-    const removed = (given: Partial<DeclaredRole>) => {
-      const { commands, kept } = removeRole(cib, { ...declared, ...given });
+    const removed = (given: Partial<DeclaredAclRole>) => {
+      const { commands, kept } = planAclRoleDeletion(cib, {
+        ...declared,
+        ...given,
+      });
       return { commands: commands.map((one) => one.join(" ")), kept };
     };
     const theirs = { access: "deny", reference: "a" } as const;
@@ -179,6 +182,6 @@ describe("a role of the access control", () => {
       ["the permission other-read"],
     );
     assert.deepEqual(removed({ id: "gone" }), { commands: [], kept: [] });
-    assert.equal(roleIn(cib, "other")?.permissions.length, 0);
+    assert.equal(readAclRole(cib, "other")?.permissions.length, 0);
   });
 });

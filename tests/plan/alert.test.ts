@@ -2,12 +2,12 @@ import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { parseCib } from "../../provider/src/model/cib";
 import {
-  alertIn,
+  readAlert,
   planAlert,
-  removeAlert,
+  planAlertDeletion,
   type DeclaredAlert,
 } from "../../provider/src/plan/alert";
-import { shown } from "../../provider/src/pcs/commands";
+import { formatCommand } from "../../provider/src/pcs/commands";
 import { cibWith } from "../model/fixtures";
 
 const cib = parseCib(
@@ -66,7 +66,7 @@ describe("an alert", () => {
   test("hides an address that may be a secret", () => {
     const hook = "https://hooks.example.com/canary";
     const theirs = parseCib(cib.text.replace("two@mail.example", hook));
-    assert.deepEqual(removeAlert(theirs, declared).kept.slice(0, 1), [
+    assert.deepEqual(planAlertDeletion(theirs, declared).kept.slice(0, 1), [
       "the recipient theirs",
     ]);
     const recipients = [recipient(hook)];
@@ -77,7 +77,7 @@ describe("an alert", () => {
         !message.includes("canary"),
     );
     for (const command of commands({ recipients }, {}))
-      assert.doesNotMatch(shown(command), /canary/);
+      assert.doesNotMatch(formatCommand(command), /canary/);
   });
 
   test("is made with its recipients; no option's value is shown", () => {
@@ -101,7 +101,7 @@ describe("an alert", () => {
         ),
       ],
     );
-    assert.doesNotMatch(made.map((one) => shown(one)).join(), /canary/);
+    assert.doesNotMatch(made.map((one) => formatCommand(one)).join(), /canary/);
   });
 
   test("is left as it is where all that is declared is the same", () => {
@@ -183,7 +183,7 @@ describe("an alert", () => {
 
   test("goes with what was declared of it, and stays where others have put something into it", () => {
     const removed = (given: Partial<DeclaredAlert>) => {
-      const { commands: all, kept } = removeAlert(cib, {
+      const { commands: all, kept } = planAlertDeletion(cib, {
         ...declared,
         ...given,
       });
@@ -207,10 +207,10 @@ describe("an alert", () => {
         recipient("two@mail.example"),
       ],
     };
-    assert.deepEqual(removeAlert(plain, whole), {
+    assert.deepEqual(planAlertDeletion(plain, whole), {
       commands: [gone(`/alert[@id="mail"]`).split(" ")],
       kept: [],
     });
-    assert.equal(alertIn(cib, "mail")?.recipients.length, 2);
+    assert.equal(readAlert(cib, "mail")?.recipients.length, 2);
   });
 });

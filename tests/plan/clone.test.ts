@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { parseCib } from "../../provider/src/model/cib";
 import {
   planClone,
-  planNoClone,
-  refuseClone,
+  planCloneDeletion,
+  assertNoCloneConflict,
 } from "../../provider/src/plan/clone";
 import { cibWith } from "../model/fixtures";
 import { refusalBy } from "./refusal";
@@ -63,14 +63,16 @@ describe("a clone", () => {
       "others' are theirs",
     );
     const named = cib(clone(primitive("a")), ticket("all"));
-    const [first] = planNoClone(named, "all", isOwn);
+    const [first] = planCloneDeletion(named, "all", isOwn);
     assert.equal(first!.at(-1), ticket("a"));
   });
 
   test("that says nothing of it is neither promotable nor unique", () => {
     const meta = { promotable: "false", "globally-unique": "false" };
     const found = cib(`<clone id="all">${primitive("a")}</clone>`);
-    assert.doesNotThrow(() => refuseClone(found, { ...declared, meta }, false));
+    assert.doesNotThrow(() =>
+      assertNoCloneConflict(found, { ...declared, meta }, false),
+    );
   });
 
   test("as it is declared, is left alone; what others have set stays", () => {
@@ -123,7 +125,7 @@ describe("a clone", () => {
       `<template id="kind" class="ocf" provider="pacemaker" type="Stateful"/><master id="all"><primitive id="a" template="kind"/></master>`,
     );
     assert.equal(
-      planNoClone(templated, "all").at(-1)!.join(" "),
+      planCloneDeletion(templated, "all").at(-1)!.join(" "),
       `cibadmin --replace --force --xpath /cib/configuration/resources//master[@id="all"] --xml-text <primitive id="a" template="kind"/>`,
     );
   });
@@ -156,9 +158,9 @@ describe("a clone", () => {
       words("a is no resource and no group of the cluster's configuration"),
     );
     // What is about to be made is not missed; the id is another one's all the same.
-    refuseClone(cib(primitive("b")), declared, false, true);
+    assertNoCloneConflict(cib(primitive("b")), declared, false, true);
     assert.throws(
-      () => refuseClone(cib(primitive("all")), declared, false, true),
+      () => assertNoCloneConflict(cib(primitive("all")), declared, false, true),
       /uses this id already, for a <primitive>\n/,
     );
     assert.match(
@@ -200,9 +202,11 @@ describe("a clone", () => {
       clone(primitive("a")),
       `<rsc_location id="l" rsc="all" node="node-01" score="1"/>`,
     );
-    const commands = planNoClone(found, "all").map((one) => one.join(" "));
+    const commands = planCloneDeletion(found, "all").map((one) =>
+      one.join(" "),
+    );
     assert.equal(commands.at(-1), "resource unclone a");
     assert.ok(commands.some((one) => one.includes(`@rsc="all"`)));
-    assert.deepEqual(planNoClone(found, "none"), []);
+    assert.deepEqual(planCloneDeletion(found, "none"), []);
   });
 });

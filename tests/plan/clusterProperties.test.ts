@@ -1,8 +1,8 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { parseCib } from "../../provider/src/model/cib";
-import { planProperties } from "../../provider/src/plan/clusterProperties";
-import type { Owned } from "../../provider/src/plan/values";
+import { planClusterProperties } from "../../provider/src/plan/clusterProperties";
+import type { OwnedValues } from "../../provider/src/plan/values";
 import { cibWith } from "../model/fixtures";
 
 const cibOf = (sets: string) =>
@@ -24,8 +24,8 @@ const declare = (values: Record<string, string>, adopts = false) => ({
   ...{ what: "ours", values, adopts },
 });
 
-const plan = (...given: Parameters<typeof planProperties>) => {
-  const { commands, before, left } = planProperties(...given);
+const plan = (...given: Parameters<typeof planClusterProperties>) => {
+  const { commands, before, left } = planClusterProperties(...given);
   return {
     commands: commands.map((command) => command.join(" ")),
     before,
@@ -63,7 +63,7 @@ describe("properties", () => {
     });
   });
 
-  const owned: Owned = {
+  const owned: OwnedValues = {
     values: { "batch-limit": "3", "stonith-enabled": "true" },
     before: { "batch-limit": "7" },
   };

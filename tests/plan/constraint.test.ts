@@ -2,12 +2,12 @@ import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { parseCib } from "../../provider/src/model/cib";
 import {
-  asSeen,
-  constraintTakenOver,
+  constraintForRefresh,
+  adoptedConstraintBaseline,
   planConstraint,
-  planNoConstraint,
+  planConstraintDeletion,
   readConstraint,
-  stopOrders,
+  stopOrderPairs,
   type DeclaredConstraint,
 } from "../../provider/src/plan/constraint";
 import { cibWith } from "../model/fixtures";
@@ -81,8 +81,10 @@ describe("a constraint", () => {
     assert.deepEqual(plan(held(made), near), [replaced("near", right)]);
     const seen = (text: string) => {
       const found = held(text);
-      return readConstraint(asSeen(found, found.constraints[0]!, near), near)
-        .attributes.rsc;
+      return readConstraint(
+        constraintForRefresh(found, found.constraints[0]!, near),
+        near,
+      ).attributes.rsc;
     };
     assert.equal(seen(right), "a");
     // It differs from what is declared, and is mended.
@@ -139,7 +141,7 @@ describe("a constraint", () => {
       ],
     };
     assert.deepEqual(plan(cib(found), declared), []);
-    assert.deepEqual(plan(cib(found), declared, constraintTakenOver), []);
+    assert.deepEqual(plan(cib(found), declared, adoptedConstraintBaseline), []);
     assert.deepEqual(plan(cib(found), declared, declared), []);
   });
 
@@ -334,7 +336,11 @@ describe("a constraint", () => {
       /- rule: its score is not set, declared is 5\n- rule: its score-attribute is pingd, declared is none\n/,
     );
     assert.deepEqual(
-      plan(cib(found(`score-attribute="pingd"`)), own, constraintTakenOver),
+      plan(
+        cib(found(`score-attribute="pingd"`)),
+        own,
+        adoptedConstraintBaseline,
+      ),
       [replaced("near", found(`score="5"`))],
     );
   });
@@ -360,7 +366,7 @@ describe("a constraint", () => {
       [always!, "Optional"],
       [never!, "Mandatory"],
     ] as const)
-      assert.deepEqual(plan(cluster, own(kind), constraintTakenOver), [
+      assert.deepEqual(plan(cluster, own(kind), adoptedConstraintBaseline), [
         replaced("o", found(`kind="${kind}"`)),
       ]);
   });
@@ -406,7 +412,7 @@ describe("a constraint", () => {
         `- its role is Stopped, declared is Started\nDeclare what the cluster has, choose another resourceId, or set adopt to "update" to ` +
         `take it over and change it. Nothing was changed.`,
     );
-    assert.equal(plan(cib(found), near, constraintTakenOver).length, 1);
+    assert.equal(plan(cib(found), near, adoptedConstraintBaseline).length, 1);
     assert.match(
       refusal(
         cib(
@@ -464,8 +470,8 @@ describe("a constraint", () => {
   });
 
   test("goes, and is gone, by its id and kind", () => {
-    const gone = (...values: Parameters<typeof planNoConstraint>) =>
-      planNoConstraint(...values).length;
+    const gone = (...values: Parameters<typeof planConstraintDeletion>) =>
+      planConstraintDeletion(...values).length;
     assert.equal(gone(cib(made), "location", "near"), 1);
     assert.equal(gone(cib(made), "order", "near"), 0);
     assert.equal(gone(cib(), "location", "near"), 0);
@@ -479,14 +485,14 @@ describe("an order has resources stop in the opposite order", () => {
   });
 
   test("of two, and of sets", () => {
-    assert.deepEqual(stopOrders(order({})), [["a", "b"]]);
-    assert.deepEqual(stopOrders(sets), [
+    assert.deepEqual(stopOrderPairs(order({})), [["a", "b"]]);
+    assert.deepEqual(stopOrderPairs(sets), [
       ["a", "c"],
       ["b", "c"],
     ]);
     const [first, second] = sets.sets!;
     const inTurn = { ...sets, sets: [{ ...first!, attributes: {} }, second!] };
-    assert.deepEqual(stopOrders(inTurn), [
+    assert.deepEqual(stopOrderPairs(inTurn), [
       ["a", "b"],
       ["a", "c"],
       ["b", "c"],
@@ -499,7 +505,7 @@ describe("an order has resources stop in the opposite order", () => {
       ["kind", "Optional"],
       ["first-action", "stop"],
     ] as const)
-      assert.deepEqual(stopOrders(order({ [name]: value })), []);
-    assert.deepEqual(stopOrders(near), []);
+      assert.deepEqual(stopOrderPairs(order({ [name]: value })), []);
+    assert.deepEqual(stopOrderPairs(near), []);
   });
 });

@@ -1,12 +1,12 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { parseCib } from "../../provider/src/model/cib";
-import { sameSpelling, spellRule } from "../../provider/src/model/ruleText";
+import { sameRuleText, formatRule } from "../../provider/src/model/ruleText";
 import { parseXml } from "../../provider/src/model/xml";
 import {
-  beforeDefaults,
+  originalDefaultValues,
   planDefaults,
-  removeDefaults,
+  planDefaultsDeletion,
   type DeclaredDefaults,
   type PreviousDefaults,
 } from "../../provider/src/plan/defaults";
@@ -83,7 +83,7 @@ describe("a set of defaults", () => {
   });
 
   test("goes with what was declared of it, and stays where others' values stand in it", () => {
-    assert.deepEqual(removeDefaults(cib, declared), {
+    assert.deepEqual(planDefaultsDeletion(cib, declared), {
       commands: [
         ["resource", "defaults", "set", "update", "ours", "meta", "priority="],
       ],
@@ -91,11 +91,11 @@ describe("a set of defaults", () => {
     });
     // What is set no more needs no word.
     assert.deepEqual(
-      removeDefaults(cib, { ...declared, values: { critical: "no" } }),
+      planDefaultsDeletion(cib, { ...declared, values: { critical: "no" } }),
       { commands: [], kept: ["priority", "theirs"] },
     );
     assert.deepEqual(
-      removeDefaults(cib, {
+      planDefaultsDeletion(cib, {
         ...declared,
         values: { priority: "1", theirs: "2" },
       }),
@@ -104,7 +104,7 @@ describe("a set of defaults", () => {
         kept: [],
       },
     );
-    assert.deepEqual(removeDefaults(cib, { ...declared, id: "none" }), {
+    assert.deepEqual(planDefaultsDeletion(cib, { ...declared, id: "none" }), {
       commands: [],
       kept: [],
     });
@@ -115,22 +115,22 @@ describe("a set of defaults", () => {
     assert.deepEqual(plan({ values: {} }, { ...declared, before }), [
       "resource defaults set update ours meta priority=0",
     ]);
-    assert.deepEqual(removeDefaults(cib, { ...declared, before }), {
+    assert.deepEqual(planDefaultsDeletion(cib, { ...declared, before }), {
       commands: [
         ["resource", "defaults", "set", "update", "ours", "meta", "priority=0"],
       ],
       kept: ["priority", "theirs"],
     });
     const changed = { ...declared, values: { priority: "5" } };
-    assert.deepEqual(removeDefaults(cib, changed), {
+    assert.deepEqual(planDefaultsDeletion(cib, changed), {
       ...{ commands: [], kept: ["priority", "theirs"] },
     });
     assert.deepEqual(plan({ values: {} }, changed), []);
-    assert.deepEqual(beforeDefaults(cib, declared, undefined), {
+    assert.deepEqual(originalDefaultValues(cib, declared, undefined), {
       priority: "1",
     });
     const known = { ...declared, before };
-    assert.deepEqual(beforeDefaults(cib, declared, known), before);
+    assert.deepEqual(originalDefaultValues(cib, declared, known), before);
   });
 
   test("has the rule that pcs made of what was declared", () => {
@@ -148,7 +148,7 @@ describe("a set of defaults", () => {
 });
 
 test("a rule is spelled as pcs spells it", () => {
-  const text = spellRule(
+  const text = formatRule(
     parseXml(
       `<rule id="a" boolean-op="or"><op_expression id="b" name="monitor" interval="10s"/>` +
         `<rule id="c"><expression id="d" attribute="#uname" operation="eq" value="a b" type="string"/>` +
@@ -164,7 +164,7 @@ test("a rule is spelled as pcs spells it", () => {
       `date in_range 2026-01-01T12:00:00+01:00 to duration hours=2 months=1 or date-spec hours=8-17 weekdays=1-5 or date gt 2026-01-01`,
   );
   assert.ok(
-    sameSpelling("( op  monitor AND defined x )", "(op monitor and defined x)"),
+    sameRuleText("( op  monitor AND defined x )", "(op monitor and defined x)"),
   );
-  assert.ok(!sameSpelling("op monitor", undefined));
+  assert.ok(!sameRuleText("op monitor", undefined));
 });

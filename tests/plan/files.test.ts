@@ -1,7 +1,10 @@
 import test from "node:test";
 import assert from "node:assert/strict";
-import { digestOf, type SeenFile } from "../../provider/src/model/files";
-import { isDone, planFiles } from "../../provider/src/plan/files";
+import {
+  contentDigest,
+  type ObservedFile,
+} from "../../provider/src/model/files";
+import { isFilesPlanEmpty, planFiles } from "../../provider/src/plan/files";
 
 const file = {
   ...{ path: "/etc/a.conf", content: "secret text\n" },
@@ -12,19 +15,19 @@ const build = {
   ...{ owner: "root", group: "root", mode: "0640" },
 };
 
-const there: SeenFile = {
-  ...{ isUnfinished: false, sha256: digestOf(file.content) },
+const there: ObservedFile = {
+  ...{ isUnfinished: false, sha256: contentDigest(file.content) },
   ...{ owner: "root", group: "root", mode: "0640", changedAt: 100 },
 };
 
-const plan = (a: Partial<SeenFile>, b: Partial<SeenFile> = {}) =>
+const plan = (a: Partial<ObservedFile>, b: Partial<ObservedFile> = {}) =>
   planFiles(
     { files: [file], builds: [build] },
     { "/etc/a.conf": { ...there, ...a }, "/etc/a.db": { ...there, ...b } },
   );
 
 test("nothing is to be done where all is as declared", () => {
-  assert.equal(isDone(plan({})), true);
+  assert.equal(isFilesPlanEmpty(plan({})), true);
 });
 
 test("a content, an owner and a mode are differences, and no content is told", () => {
@@ -34,7 +37,7 @@ test("a content, an owner and a mode are differences, and no content is told", (
   assert.deepEqual(paths, ["/etc/a.conf", "/etc/a.db"]);
   assert.deepEqual(differences, {
     "/etc/a.conf":
-      `has other content (SHA-256 0123456789ab, declared ${digestOf(file.content).slice(0, 12)}), ` +
+      `has other content (SHA-256 0123456789ab, declared ${contentDigest(file.content).slice(0, 12)}), ` +
       `belongs to adm:root instead of root:root, has the mode 0644 instead of 0640`,
   });
 });
@@ -48,7 +51,7 @@ test("what is built from a changed file is built again, and so is what is older 
 test("what is known to hold something else is built again, however new it is", () => {
   const seen = {
     ...{ isUnfinished: false, owner: "root", group: "root", mode: "0640" },
-    ...{ sha256: digestOf(file.content), changedAt: 100 },
+    ...{ sha256: contentDigest(file.content), changedAt: 100 },
   };
   const { builds, differences } = planFiles(
     { files: [file], builds: [{ ...build, isAltered: true }] },
@@ -63,7 +66,7 @@ test("what is known to hold something else is built again, however new it is", (
 test("a rollout that was broken off is to be ended, though every file is as declared", () => {
   const { paths, isUnfinished } = plan({ isUnfinished: true });
   assert.deepEqual([paths, isUnfinished], [[], true]);
-  assert.equal(isDone(plan({ isUnfinished: true })), false);
+  assert.equal(isFilesPlanEmpty(plan({ isUnfinished: true })), false);
 });
 
 test("a file that is not there is a difference", () => {

@@ -1,14 +1,15 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { unstage } from "../../provider/src/model/staging";
+import { releaseHeldStoppedCommands } from "../../provider/src/model/staging";
 import { parseCib } from "../../provider/src/model/cib";
 import { planGroup } from "../../provider/src/plan/group";
 import { cibWith, fixture, suites } from "../model/fixtures";
 import { refusalBy } from "./refusal";
 
 /** The one command by which all that wait for their group are started. */
-const unstaging = (...ids: string[]): string => unstage(ids)[0]!.join(" ");
+const unstaging = (...ids: string[]): string =>
+  releaseHeldStoppedCommands(ids)[0]!.join(" ");
 
 interface Member {
   id: string;

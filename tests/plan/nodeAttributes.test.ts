@@ -2,10 +2,10 @@ import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { parseCib } from "../../provider/src/model/cib";
 import {
-  planNode,
-  type DeclaredNode,
+  planNodeSettings,
+  type DeclaredNodeSettings,
 } from "../../provider/src/plan/nodeAttributes";
-import { shown } from "../../provider/src/pcs/commands";
+import { formatCommand } from "../../provider/src/pcs/commands";
 import { cibWith } from "../model/fixtures";
 
 const cib = parseCib(
@@ -15,15 +15,19 @@ const cib = parseCib(
   ),
 );
 
-const declared: DeclaredNode = {
+const declared: DeclaredNodeSettings = {
   ...{ what: "ours", node: "b", attributes: {}, utilization: {} },
   ...{ modes: {}, adopts: false },
 };
 const plan = (
-  given: Partial<DeclaredNode>,
-  owned?: Parameters<typeof planNode>[2],
+  given: Partial<DeclaredNodeSettings>,
+  owned?: Parameters<typeof planNodeSettings>[2],
 ) => {
-  const { commands, before } = planNode(cib, { ...declared, ...given }, owned);
+  const { commands, before } = planNodeSettings(
+    cib,
+    { ...declared, ...given },
+    owned,
+  );
   return { commands: commands.map((one) => one.join(" ")), before };
 };
 
@@ -52,7 +56,7 @@ describe("a node", () => {
   test("gets a secret without a word of it among a program's arguments", () => {
     const isSecret = (name: string) => name === "token";
     const given = (node: string, value: string) =>
-      planNode(cib, {
+      planNodeSettings(cib, {
         ...{ ...declared, node, isSecret },
         attributes: { token: value },
       }).commands;
@@ -61,7 +65,7 @@ describe("a node", () => {
       command?.join(" "),
       `cibadmin --modify --xml-text <node id="2"><instance_attributes id="nodes-2"><nvpair id="nodes-2-token" name="token" value="canary"/></instance_attributes></node>`,
     );
-    assert.doesNotMatch(shown(command!), /canary/);
+    assert.doesNotMatch(formatCommand(command!), /canary/);
     assert.match(given("a", "x")[0]!.join(" "), /<instance_attributes id="i">/);
   });
 
@@ -72,7 +76,7 @@ describe("a node", () => {
       attributes: { rack: "true" },
     };
     assert.deepEqual(
-      planNode(one, wanted, undefined).commands.map((command) =>
+      planNodeSettings(one, wanted, undefined).commands.map((command) =>
         command.join(" "),
       ),
       ["node attribute a rack=true"],
@@ -123,7 +127,7 @@ describe("a node", () => {
       ),
     );
     const commands = (attributes: Record<string, string>) =>
-      planNode(
+      planNodeSettings(
         twice,
         { ...declared, attributes },
         {
@@ -157,10 +161,12 @@ describe("a node", () => {
         `<primitive id="far" class="ocf" provider="pacemaker" type="remote"/>`,
       ),
     );
-    const commands = (given: Partial<DeclaredNode>) =>
-      planNode(remote, { ...declared, node: "far", ...given }).commands.map(
-        (one) => one.join(" "),
-      );
+    const commands = (given: Partial<DeclaredNodeSettings>) =>
+      planNodeSettings(remote, {
+        ...declared,
+        node: "far",
+        ...given,
+      }).commands.map((one) => one.join(" "));
     assert.deepEqual(commands({ utilization: { cpu: "2" } }), [
       `cibadmin --modify --allow-create --xml-text <configuration><nodes><node id="far" uname="far" type="remote"/></nodes></configuration>`,
       "node utilization far cpu=2",

@@ -4,8 +4,8 @@ import { parseCib } from "../../provider/src/model/cib";
 import { readOperations } from "../../provider/src/plan/operations";
 import {
   planPrimitive,
-  type Declared,
-  type Previously,
+  type DeclaredPrimitive,
+  type PreviousPrimitive,
 } from "../../provider/src/plan/primitive";
 import { cibWith } from "../model/fixtures";
 
@@ -20,7 +20,7 @@ const found = parseCib(
   </primitive>`),
 );
 
-const declared: Declared = {
+const declared: DeclaredPrimitive = {
   ...{ id: "some", agents: ["ocf:pacemaker:Dummy"], meta: {} },
   options: { passwd: "SECRET" },
   hidesOptions: true,
@@ -28,7 +28,10 @@ const declared: Declared = {
   utilization: { memory: "100" },
 };
 
-const changes = (more: Partial<Declared>, previous: Previously = declared) =>
+const changes = (
+  more: Partial<DeclaredPrimitive>,
+  previous: PreviousPrimitive = declared,
+) =>
   planPrimitive(found, { ...declared, ...more }, previous).map((command) =>
     command.join(" "),
   );

@@ -3,35 +3,35 @@ import assert from "node:assert/strict";
 import { parseCib, type Cib } from "../../provider/src/model/cib";
 import {
   planPrimitive,
-  takenOver,
-  type Declared,
+  adoptedPrimitiveBaseline,
+  type DeclaredPrimitive,
 } from "../../provider/src/plan/primitive";
-import { operationsFor } from "../../provider/src/plan/operations";
+import { operationsFromInputs } from "../../provider/src/plan/operations";
 import { cibWith, fixture, suites } from "../model/fixtures";
 import { refusalBy } from "./refusal";
 
 const empty = parseCib(cibWith(""));
 
-const ip: Declared = {
+const ip: DeclaredPrimitive = {
   id: "smtp_ip",
   agents: ["ocf:heartbeat:IPaddr2"],
   options: { ip: "192.0.2.25", cidr_netmask: "24" },
-  operations: operationsFor("30s", {}),
+  operations: operationsFromInputs("30s", {}),
   meta: {},
   group: "smtp-stack",
 };
-const service: Declared = {
+const service: DeclaredPrimitive = {
   id: "smtp_service",
   agents: ["systemd:postfix@-", "systemd:postfix"],
   options: {},
-  operations: operationsFor("30s", {}),
+  operations: operationsFromInputs("30s", {}),
   meta: {},
   group: "smtp-stack",
 };
 
 const plan = (
   cib: Cib,
-  declared: Declared,
+  declared: DeclaredPrimitive,
   previous?: Parameters<typeof planPrimitive>[2],
 ): string[] =>
   planPrimitive(cib, declared, previous).map((command) => command.join(" "));
@@ -77,7 +77,10 @@ describe("a primitive that is not there", () => {
       plan(empty, {
         ...service,
         group: undefined,
-        operations: operationsFor("30s", { start: "60s", monitor: "20s" }),
+        operations: operationsFromInputs("30s", {
+          start: "60s",
+          monitor: "20s",
+        }),
         meta: { "migration-threshold": "3" },
       }),
       [
@@ -142,12 +145,15 @@ for (const suite of suites)
       assert.deepEqual(
         plan(cib, {
           ...service,
-          operations: operationsFor("30", { start: "100s", stop: "100" }),
+          operations: operationsFromInputs("30", {
+            start: "100s",
+            stop: "100",
+          }),
         }),
         [],
       );
       assert.deepEqual(
-        plan(cib, { ...ip, operations: operationsFor("30000ms", {}) }),
+        plan(cib, { ...ip, operations: operationsFromInputs("30000ms", {}) }),
         [],
       );
     });
@@ -159,7 +165,10 @@ for (const suite of suites)
           agents: ["ocf:heartbeat:IPaddr"],
           options: { ip: "192.0.2.26", nic: "eth1" },
           absent: ["cidr_netmask"],
-          operations: operationsFor("10s", { start: "60s", monitor: "5s" }),
+          operations: operationsFromInputs("10s", {
+            start: "60s",
+            monitor: "5s",
+          }),
           meta: { "migration-threshold": "3" },
           group: "web",
         }),
@@ -184,9 +193,9 @@ for (const suite of suites)
           {
             ...ip,
             options: { ip: "192.0.2.26", cidr_netmask: "24" },
-            operations: operationsFor("10s", {}),
+            operations: operationsFromInputs("10s", {}),
           },
-          takenOver,
+          adoptedPrimitiveBaseline,
         ),
         [
           "resource update smtp_ip ip=192.0.2.26",
@@ -217,7 +226,7 @@ describe("an update", () => {
       </operations>
     </primitive>`),
   );
-  const alone: Declared = {
+  const alone: DeclaredPrimitive = {
     ...ip,
     group: undefined,
     options: { ...ip.options, arp_count: "5" },
@@ -225,7 +234,11 @@ describe("an update", () => {
   };
   const before = { options: alone.options, meta: alone.meta };
 
-  const table: [name: string, declared: Declared, ...commands: string[]][] = [
+  const table: [
+    name: string,
+    declared: DeclaredPrimitive,
+    ...commands: string[],
+  ][] = [
     ["changes nothing where nothing changed", alone],
     [
       "of an option touches that one only",
@@ -249,14 +262,17 @@ describe("an update", () => {
     ],
     [
       "of the interval changes that one operation",
-      { ...alone, operations: operationsFor("10s", {}) },
+      { ...alone, operations: operationsFromInputs("10s", {}) },
       "resource update smtp_ip op monitor interval=10s on-fail=restart timeout=20s",
     ],
     [
       "of timeouts changes those operations",
       {
         ...alone,
-        operations: operationsFor("30s", { start: "60s", monitor: "30s" }),
+        operations: operationsFromInputs("30s", {
+          start: "60s",
+          monitor: "30s",
+        }),
       },
       "resource update smtp_ip op monitor interval=30s on-fail=restart timeout=30s",
       "resource update smtp_ip op start interval=0s on-fail=block timeout=60s",
@@ -265,12 +281,15 @@ describe("an update", () => {
       "of a timeout that the operation has already",
       {
         ...alone,
-        operations: operationsFor("30s", { start: "20", monitor: "20000ms" }),
+        operations: operationsFromInputs("30s", {
+          start: "20",
+          monitor: "20000ms",
+        }),
       },
     ],
     [
       "of an operation that is not there makes it",
-      { ...alone, operations: operationsFor("30s", { stop: "90s" }) },
+      { ...alone, operations: operationsFromInputs("30s", { stop: "90s" }) },
       "resource update smtp_ip op stop interval=0s timeout=90s",
     ],
     [
@@ -300,7 +319,7 @@ describe("an update", () => {
   test("of timeouts that are no longer declared: the agent's own are back", () => {
     const commands = plan(cib, alone, {
       ...before,
-      operations: operationsFor("30s", { start: "60s", monitor: "20s" }),
+      operations: operationsFromInputs("30s", { start: "60s", monitor: "20s" }),
     });
     assert.deepEqual(commands.map(sorted), [
       sorted("resource update smtp_ip op monitor interval=30s on-fail=restart"),
@@ -317,8 +336,11 @@ describe("an update", () => {
         other,
         { ...service, group: undefined },
         {
-          ...takenOver,
-          operations: operationsFor("30s", { stop: "5s", monitor: "5s" }),
+          ...adoptedPrimitiveBaseline,
+          operations: operationsFromInputs("30s", {
+            stop: "5s",
+            monitor: "5s",
+          }),
         },
       ),
       [
@@ -339,8 +361,12 @@ describe("an update", () => {
     assert.deepEqual(
       plan(
         other,
-        { ...service, group: undefined, operations: operationsFor("15s", {}) },
-        takenOver,
+        {
+          ...service,
+          group: undefined,
+          operations: operationsFromInputs("15s", {}),
+        },
+        adoptedPrimitiveBaseline,
       ),
       [`cibadmin --modify --xml-text <op id="o2" interval="15s"/>`],
     );
@@ -362,9 +388,10 @@ test("a duration is compared as one only where a unit says so", () => {
       <operations><op id="o1" name="monitor" interval="30s"/></operations></primitive>`),
   );
   const counted = { ...ip, options: { ip: "192.0.2.25", arp_count: "24" } };
-  assert.deepEqual(plan(cib, { ...counted, group: undefined }, takenOver), [
-    "resource update smtp_ip arp_count=24",
-  ]);
+  assert.deepEqual(
+    plan(cib, { ...counted, group: undefined }, adoptedPrimitiveBaseline),
+    ["resource update smtp_ip arp_count=24"],
+  );
 });
 
 test("of several monitors the recurring one for the role Started counts", () => {
@@ -385,7 +412,7 @@ test("what a template says that it takes of a node is its own, and cannot be tak
         `<primitive id="made" template="kind"><utilization id="o"><nvpair id="o-1" name="memory" value="32"/></utilization></primitive>`,
     ),
   );
-  const made = (utilization: Record<string, string>): Declared => ({
+  const made = (utilization: Record<string, string>): DeclaredPrimitive => ({
     ...{ id: "made", agents: ["ocf:pacemaker:Dummy"], options: {} },
     ...{ operations: {}, meta: {}, utilization },
   });

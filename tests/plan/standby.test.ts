@@ -1,8 +1,8 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { parseCib } from "../../provider/src/model/cib";
-import { standbyOf } from "../../provider/src/model/hotStandby";
-import { planMembers } from "../../provider/src/plan/hotStandby";
+import { findHotStandby } from "../../provider/src/model/hotStandby";
+import { planGroupOrHotStandby } from "../../provider/src/plan/hotStandby";
 import { planPrimitive } from "../../provider/src/plan/primitive";
 import { cibWith } from "../model/fixtures";
 import { refusalBy } from "./refusal";
@@ -36,15 +36,15 @@ const hot = {
 };
 const cold = { id: "g", members: ["ip", "s"], meta: {} };
 
-const plan = (...values: Parameters<typeof planMembers>): string[] =>
-  planMembers(...values).map((command) => command.join(" "));
+const plan = (...values: Parameters<typeof planGroupOrHotStandby>): string[] =>
+  planGroupOrHotStandby(...values).map((command) => command.join(" "));
 
 const creations = [
   `cibadmin --create --scope constraints --xml-text <rsc_colocation id="colocation-ip-s-clone-INFINITY" rsc="ip" with-rsc="s-clone" score="INFINITY"/>`,
   `cibadmin --create --scope constraints --xml-text <rsc_order id="order-s-clone-ip-mandatory" first="s-clone" then="ip" first-action="start" then-action="start" kind="Mandatory"/>`,
 ];
 
-const refusal = refusalBy(planMembers);
+const refusal = refusalBy(planGroupOrHotStandby);
 
 describe("what stands by hot", () => {
   test("is made of staged members by one change, which starts them last", () => {
@@ -206,8 +206,8 @@ describe("a change between the two ways", () => {
     const beside = `<rsc_colocation id="m" rsc="milter" with-rsc="s-clone" score="INFINITY"/>`;
     const milter = `<primitive id="milter" class="systemd" type="opendkim"/>`;
     const found = cib(ip() + clone() + milter, colocation() + order() + beside);
-    assert.deepEqual(standbyOf(found, "s")?.addresses, ["ip"]);
-    assert.equal(standbyOf(found, "milter"), undefined);
+    assert.deepEqual(findHotStandby(found, "s")?.addresses, ["ip"]);
+    assert.equal(findHotStandby(found, "milter"), undefined);
   });
 
   test("to cold, beside a template, the service takes the place of its clone by XML: pcs 0.12.0 cannot", () => {
@@ -359,14 +359,17 @@ test("a primitive in a clone is refused, but for the clone that is declared for 
 test("service and addresses of an arrangement are found from each of them", () => {
   const found = cib(ip() + ip("other") + clone(), colocation() + order());
   for (const id of ["ip", "s"])
-    assert.deepEqual(standbyOf(found, id), { service: "s", addresses: ["ip"] });
-  assert.equal(standbyOf(found, "other"), undefined);
+    assert.deepEqual(findHotStandby(found, id), {
+      service: "s",
+      addresses: ["ip"],
+    });
+  assert.equal(findHotStandby(found, "other"), undefined);
   // A group that is where the clone is says nothing of an address.
   const group = cib(
     `<group id="vips">${ip()}</group>${clone()}`,
     colocation().replace('rsc="ip"', 'rsc="vips"'),
   );
-  assert.deepEqual(standbyOf(group, "s")?.addresses ?? [], []);
+  assert.deepEqual(findHotStandby(group, "s")?.addresses ?? [], []);
   // The one that the others are with leads, wherever it stands.
   const led = cib(
     ip("ip2") + ip() + clone(),
@@ -374,5 +377,5 @@ test("service and addresses of an arrangement are found from each of them", () =
       `<rsc_colocation id="b" rsc="ip2" with-rsc="ip" score="INFINITY"/>` +
       colocation(),
   );
-  assert.deepEqual(standbyOf(led, "s")?.addresses, ["ip", "ip2"]);
+  assert.deepEqual(findHotStandby(led, "s")?.addresses, ["ip", "ip2"]);
 });

@@ -2,11 +2,11 @@ import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { parseCib } from "../../provider/src/model/cib";
 import {
-  planLevel,
-  removeLevel,
-  type DeclaredLevel,
+  planFencingLevel,
+  planFencingLevelDeletion,
+  type DeclaredFencingLevel,
 } from "../../provider/src/plan/stonithLevel";
-import { takeAwayByXml } from "../../provider/src/model/removal";
+import { deletePrimitiveByXPathCommands } from "../../provider/src/model/removal";
 import { cibWith } from "../model/fixtures";
 
 const cib = parseCib(
@@ -23,15 +23,15 @@ const cib = parseCib(
     ),
 );
 
-const declared: DeclaredLevel = {
+const declared: DeclaredFencingLevel = {
   ...{ id: "ours", target: { node: "one" }, level: 1, devices: ["a", "b"] },
 };
 const plan = (
-  given: Partial<DeclaredLevel>,
-  previous?: DeclaredLevel,
+  given: Partial<DeclaredFencingLevel>,
+  previous?: DeclaredFencingLevel,
   adopts = false,
 ) =>
-  planLevel(
+  planFencingLevel(
     cib,
     { ...declared, ...given },
     previous,
@@ -46,7 +46,7 @@ describe("a level of the fencing topology", () => {
   test("leaves what it was before to another resource that declares that now", () => {
     const before = { ...declared, id: "fl-one-1" };
     const planned = (target: string) =>
-      planLevel(
+      planFencingLevel(
         cib,
         { ...before, target: { node: target } },
         ...([before, false, () => false, true] as const),
@@ -104,8 +104,11 @@ describe("a level of the fencing topology", () => {
       `cibadmin --delete-all --force --xpath //fencing-topology/fencing-level[@id="fl-one-1"]`,
       written("ours", `target="one" index="2" devices="a,b"`),
     ]);
-    assert.equal(removeLevel(cib, declared).length, 1);
-    assert.equal(removeLevel(cib, { ...declared, level: 2 }).length, 0);
+    assert.equal(planFencingLevelDeletion(cib, declared).length, 1);
+    assert.equal(
+      planFencingLevelDeletion(cib, { ...declared, level: 2 }).length,
+      0,
+    );
   });
 
   test("is made for a remote node, which stands among the resources alone", () => {
@@ -117,13 +120,13 @@ describe("a level of the fencing topology", () => {
     );
     const level = { ...declared, target: { node: "far" } };
     assert.equal(
-      planLevel(remote, level, undefined, false, () => false).length,
+      planFencingLevel(remote, level, undefined, false, () => false).length,
       1,
     );
   });
 
   test("goes on without a device that is taken away by XML", () => {
-    const [change] = takeAwayByXml(cib, "b");
+    const [change] = deletePrimitiveByXPathCommands(cib, "b");
     assert.match(
       change!.at(-1)!,
       /<fencing-level id="fl-one-1" devices="a"\/>/,

@@ -1,8 +1,15 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { parseCib } from "../../provider/src/model/cib";
-import { forget, leaveTags } from "../../provider/src/model/removal";
-import { planTag, removeTag, tagIn } from "../../provider/src/plan/tag";
+import {
+  deleteReferencesCommands,
+  removeFromTagsCommands,
+} from "../../provider/src/model/removal";
+import {
+  planTag,
+  planTagDeletion,
+  readTagResources,
+} from "../../provider/src/plan/tag";
 import { cibWith } from "../model/fixtures";
 
 const dummy = (id: string) =>
@@ -41,7 +48,7 @@ const without = (id: string, resource: string) =>
 describe("a tag", () => {
   test("goes with the last that it names, also where several leave it at once", () => {
     assert.deepEqual(
-      leaveTags(cib, "a", "b").map((command) => command.join(" ")),
+      removeFromTagsCommands(cib, "a", "b").map((command) => command.join(" ")),
       ["tag remove night"],
     );
   });
@@ -66,9 +73,9 @@ describe("a tag", () => {
       ),
     );
     const words = (id: string) =>
-      leaveTags(named, id).map((command) => command.join(" "));
+      removeFromTagsCommands(named, id).map((command) => command.join(" "));
     assert.deepEqual(words("c"), [
-      ...forget("other").map((command) => command.join(" ")),
+      ...deleteReferencesCommands("other").map((command) => command.join(" ")),
       "tag remove other",
     ]);
     assert.deepEqual(words("a"), ["tag update night remove a"]);
@@ -108,7 +115,7 @@ describe("a tag", () => {
 
   test("goes with its last reference; what others have added keeps it", () => {
     const remove = (resources: string[], id = "night") => {
-      const { commands, kept } = removeTag(cib, { id, resources });
+      const { commands, kept } = planTagDeletion(cib, { id, resources });
       return [commands.map((command) => command.join(" ")), kept];
     };
     assert.deepEqual(remove(["a", "b"]), [
@@ -126,13 +133,13 @@ describe("a tag", () => {
         `<rsc_location id="away" rsc="night" node="one" score="-5"/></constraints>`,
       ),
     );
-    assert.deepEqual(tagIn(named, "night"), ["a", "b"]);
+    assert.deepEqual(readTagResources(named, "night"), ["a", "b"]);
     assert.throws(
-      () => removeTag(named, { id: "night", resources: ["a", "b"] }),
+      () => planTagDeletion(named, { id: "night", resources: ["a", "b"] }),
       /night is still named by the constraint away/,
     );
     // What others have added keeps the tag, and with it the constraint, which holds of less then.
-    const { kept, named: holding } = removeTag(named, {
+    const { kept, named: holding } = planTagDeletion(named, {
       id: "night",
       resources: ["a"],
     });

@@ -8,7 +8,7 @@ import { readState } from "../../provider/src/commands/stackState";
 import { provider } from "../../provider/src/plugin/provider";
 import { wrapped } from "../../provider/src/plugin/secrets";
 import { noted } from "../../provider/src/plugin/service";
-import { primitive } from "../../provider/src/provider";
+import { primitive } from "../support/provider";
 import { unknownValue } from "../../provider/src/lifecycle/schema";
 
 type Properties = Record<string, unknown>;

@@ -4,13 +4,13 @@ import type { FakeCluster } from "../transaction/fakeCluster";
 import assert from "node:assert/strict";
 import test from "node:test";
 import { noteProgram } from "../../provider/src/operations/handover";
-import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 import {
   floatingIp,
   postfixConfiguration,
   resourceGroup,
   systemdResource,
-} from "../../provider/src/provider";
+} from "../support/provider";
+import { sessionFor } from "../support/deployment";
 
 const [old, next] = ["192.0.2.25", "192.0.2.26"];
 
@@ -115,7 +115,7 @@ async function whyNot(
     return { code: 0, stdout: JSON.stringify(answer), stderr: "" };
   };
   if (declared !== undefined)
-    noteProgram(clusterOf(connection), { ip: [old], ip2: [declared] });
+    noteProgram(sessionFor(connection), { ip: [old], ip2: [declared] });
   const { failures } = await postfixConfiguration.check(
     {},
     {

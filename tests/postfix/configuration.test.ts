@@ -1,13 +1,19 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { editMain, mainValues } from "../../provider/src/postfix/mainCf";
+import { editMainCf, parseMainCf } from "../../provider/src/postfix/mainCf";
 import {
-  editMaster,
-  masterServices,
+  editMasterCf,
+  parseMasterCf,
 } from "../../provider/src/postfix/masterCf";
-import { buildOf, typesIn } from "../../provider/src/postfix/maps";
-import { mainOn, wantedOn } from "../../provider/src/postfix/desiredFiles";
+import {
+  planTableBuild,
+  findTableTypes,
+} from "../../provider/src/postfix/maps";
+import {
+  mainParametersForNode,
+  planPostfixFiles,
+} from "../../provider/src/postfix/desiredFiles";
 
 const main = `# See postconf(5)
 myhostname = node-01.example.org
@@ -24,7 +30,7 @@ relayhost = [old.example.org]
 describe("main.cf", () => {
   test("values go on over lines and past comments, and the last of two counts", () => {
     assert.deepEqual(
-      [...mainValues(main)],
+      [...parseMainCf(main)],
       [
         ["myhostname", "node-01.example.org"],
         ["relayhost", "[old.example.org]"],
@@ -36,7 +42,7 @@ describe("main.cf", () => {
 
   test("what has its value already stays, letter by letter", () => {
     assert.equal(
-      editMain(main, {
+      editMainCf(main, {
         relayhost: "[old.example.org]",
         mynetworks: "127.0.0.0/8   10.0.0.0/8",
         never_there: null,
@@ -47,7 +53,7 @@ describe("main.cf", () => {
 
   test("a change replaces the one that counts, and takes away the others of that name", () => {
     assert.equal(
-      editMain(main, { relayhost: "[new.example.org]", biff: "no" }),
+      editMainCf(main, { relayhost: "[new.example.org]", biff: "no" }),
       main
         .replace("relayhost =\n", "")
         .replace("[old.example.org]", "[new.example.org]") + "biff = no\n",
@@ -56,13 +62,13 @@ describe("main.cf", () => {
 
   test("null takes a parameter out, with the lines that go on with it", () => {
     assert.equal(
-      editMain(main, { mynetworks: null }),
+      editMainCf(main, { mynetworks: null }),
       main.replace(/mynetworks[^]*?10\.0\.0\.0\/8\n/, ""),
     );
   });
 
   test("a last line without its end is ended before another follows", () => {
-    assert.equal(editMain("a = b", { c: "d" }), "a = b\nc = d\n");
+    assert.equal(editMainCf("a = b", { c: "d" }), "a = b\nc = d\n");
   });
 
   test("a changed text has the values, and a second change does nothing", () => {
@@ -77,11 +83,11 @@ describe("main.cf", () => {
     });
     fc.assert(
       fc.property(fc.dictionary(name, value), (changes) => {
-        const after = editMain(main, changes);
-        const values = mainValues(after);
+        const after = editMainCf(main, changes);
+        const values = parseMainCf(after);
         for (const [key, wanted] of Object.entries(changes))
           assert.equal(values.get(key) ?? null, wanted);
-        assert.equal(editMain(after, changes), after);
+        assert.equal(editMainCf(after, changes), after);
       }),
     );
   });
@@ -98,7 +104,7 @@ maildrop  unix  -       n       n       -       -       pipe
 describe("master.cf", () => {
   test("services have their fields, over several lines too", () => {
     assert.deepEqual(
-      [...masterServices(master)],
+      [...parseMasterCf(master)],
       [
         ["smtp/inet", "n - y - - smtpd"],
         ["pickup/unix", "n - y 60 1 pickup"],
@@ -112,7 +118,7 @@ describe("master.cf", () => {
 
   test("a service that is the same stays; others are replaced, added and taken out", () => {
     assert.equal(
-      editMaster(master, {
+      editMasterCf(master, {
         "smtp/inet": "n  - y - - smtpd",
         "pickup/unix": "n - y 30 1 pickup",
         "submission/inet": "n - y - - smtpd -o a=b -o c=d",
@@ -138,21 +144,21 @@ describe("maps", () => {
       ...{ name: "node-01", types: ["hash", "lmdb", "cidr"], altered: [] },
     };
     assert.equal(
-      buildOf("x", file, "hash", node, folder)?.makes,
+      planTableBuild("x", file, "hash", node, folder)?.makes,
       `${file.path}.db`,
     );
     assert.equal(
-      buildOf("x", file, "lmdb", node, folder)?.makes,
+      planTableBuild("x", file, "lmdb", node, folder)?.makes,
       `${file.path}.lmdb`,
     );
-    assert.equal(buildOf("x", file, "lmdb", node, folder)?.mode, "0640");
-    assert.equal(buildOf("x", file, "cidr", node, folder), undefined);
+    assert.equal(planTableBuild("x", file, "lmdb", node, folder)?.mode, "0640");
+    assert.equal(planTableBuild("x", file, "cidr", node, folder), undefined);
   });
 
   test("a type that a node does not have is refused with those that it has", () => {
     assert.throws(
       () =>
-        buildOf(
+        planTableBuild(
           "smtp_postfix",
           file,
           "lmdb",
@@ -169,7 +175,7 @@ describe("maps", () => {
 
   test("types are found in values", () => {
     assert.deepEqual(
-      typesIn(
+      findTableTypes(
         "proxy:hash:/etc/a, lmdb:$config_directory/b inet:host:25 cidr:/c",
       ),
       ["hash", "lmdb", "cidr"],
@@ -189,14 +195,14 @@ describe("a node's own", () => {
   };
 
   test("values are texts, and one of each node is its own", () => {
-    assert.deepEqual(mainOn("x", declared, "node-01"), {
+    assert.deepEqual(mainParametersForNode("x", declared, "node-01"), {
       ...{ a: "yes", b: "x, y", c: "5", d: "one" },
     });
-    assert.equal(mainOn("x", declared, "node-02").d, null);
+    assert.equal(mainParametersForNode("x", declared, "node-02").d, null);
   });
 
   test("a node that perNode does not name is refused", () => {
-    assert.throws(() => mainOn("x", declared, "node-03"), {
+    assert.throws(() => mainParametersForNode("x", declared, "node-03"), {
       kind: "validation",
       message:
         "x: main.d has no value for the node node-03: perNode must name each of the cluster's nodes. Nothing was changed.",
@@ -209,7 +215,7 @@ describe("a node's own", () => {
       ...{ owner: "root", group: "root", mode: "0644" },
     };
     const configured = (type: string) =>
-      wantedOn(
+      planPostfixFiles(
         "x",
         {
           ...{ folder, master: {}, files: {}, maps: {} },
@@ -237,7 +243,7 @@ describe("a node's own", () => {
       ...{ owner: "root", group: "root", mode: "0644" },
     });
     const configured = (type: string) =>
-      wantedOn(
+      planPostfixFiles(
         "x",
         {
           ...{ folder, master: {}, files: {} },
@@ -262,7 +268,7 @@ describe("a node's own", () => {
       ...{ isUnfinished: false, sha256: "0", text },
       ...{ owner: "root", group: "adm", mode: "0640" },
     });
-    const { files, builds } = wantedOn(
+    const { files, builds } = planPostfixFiles(
       "x",
       {
         folder,

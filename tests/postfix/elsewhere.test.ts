@@ -6,15 +6,15 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test, { describe } from "node:test";
-import { readLog } from "../../provider/src/commands/drill/fault";
-import { script } from "../../provider/src/lint/collect/probe";
+import { readFailoverLogScript } from "../../provider/src/commands/drill/fault";
+import { buildInspectionScript } from "../../provider/src/lint/collect/probe";
 import type { Member } from "../../provider/src/cluster/nodes/nodeSet";
 import { settingsOn } from "../../provider/src/postfix/remote/instance";
 import { ownWords } from "../../provider/src/model/files";
-import { checkScript } from "../../provider/src/postfix/check";
-import { queueCommand } from "../../provider/src/postfix/queues";
-import { pythonSetup } from "../../provider/src/postfix/sync";
-import { postfixConfiguration } from "../../provider/src/resources/files/postfixConfiguration";
+import { postfixCheckScript } from "../../provider/src/postfix/check";
+import { countQueueCommand } from "../../provider/src/postfix/queues";
+import { postfixSetupScript } from "../../provider/src/postfix/sync";
+import { postfixConfiguration } from "../support/provider";
 
 const root = mkdtempSync(join(tmpdir(), "pacemaker-elsewhere-"));
 test.after(() => rmSync(root, { recursive: true, force: true }));
@@ -69,7 +69,7 @@ const python = ["/usr/bin/python3", "-I", "-"];
 
 describe("where inet_interfaces names an address that is elsewhere", () => {
   test("the queue is counted", () => {
-    const { code, stdout } = run(queueCommand("-", false));
+    const { code, stdout } = run(countQueueCommand("-", false));
     assert.equal(code, 0);
     assert.match(stdout, new RegExp(`^queue ${folder}$`, "m"));
   });
@@ -86,7 +86,7 @@ describe("where inet_interfaces names an address that is elsewhere", () => {
   });
 
   test("its setup has the networks that main.cf sets", () => {
-    const { stdout, stderr } = run(python, pythonSetup("-"));
+    const { stdout, stderr } = run(python, postfixSetupScript("-"));
     assert.equal(stderr, "");
     assert.deepEqual(JSON.parse(stdout).main, {
       inet_interfaces: "192.0.2.25",
@@ -96,14 +96,17 @@ describe("where inet_interfaces names an address that is elsewhere", () => {
 
   test("lint has its answers", () => {
     const asked = { units: [], addresses: [], silent: [], postfix: ["-"] };
-    const { stdout } = run(python, script({ ...asked, agents: new Map() }));
+    const { stdout } = run(
+      python,
+      buildInspectionScript({ ...asked, agents: new Map() }),
+    );
     const answers = JSON.parse(stdout);
     for (const name of ["folder -", "setup -", "settings -"])
       assert.equal(answers[name].code, 0, answers[name].stderr);
   });
 
   test("a drill reads the log of the right name", () => {
-    const { stdout } = run(["/bin/sh", "-c", readLog(0)]);
+    const { stdout } = run(["/bin/sh", "-c", readFailoverLogScript(0)]);
     assert.match(stdout, /postfix-out\/master/);
   });
 
@@ -131,7 +134,7 @@ describe("where inet_interfaces names an address that is elsewhere", () => {
   test("the check names what nothing refers to, and that alone", () => {
     const names = ["address", "networks", "typing"];
     const { code, stdout } = run([
-      ...["/bin/sh", "-c", checkScript(), "check", folder, ...names],
+      ...["/bin/sh", "-c", postfixCheckScript(), "check", folder, ...names],
     ]);
     assert.equal(
       stdout.replaceAll(ownWords, "").trim(),
@@ -142,7 +145,7 @@ describe("where inet_interfaces names an address that is elsewhere", () => {
 });
 
 test("the check works with the Python 3.6 of RHEL 8", () => {
-  const old = checkScript().replace(
+  const old = postfixCheckScript().replace(
     /import (os, )?pty, sys/,
     'import os, pty, sys\nvars(os).pop("waitstatus_to_exitcode", None)',
   );

@@ -3,14 +3,14 @@ import assert from "node:assert/strict";
 import test, { describe } from "node:test";
 import fc from "fast-check";
 import {
-  checkEffective,
-  effectiveIn,
-  ineffectiveNames,
+  assertEffectiveSettings,
+  parseEffectiveSettings,
+  findIneffectiveParameters,
 } from "../../provider/src/postfix/effective";
-import { editMain, mainValues } from "../../provider/src/postfix/mainCf";
+import { editMainCf, parseMainCf } from "../../provider/src/postfix/mainCf";
 import {
-  editMaster,
-  masterServices,
+  editMasterCf,
+  parseMasterCf,
 } from "../../provider/src/postfix/masterCf";
 import { changedInputs } from "../../provider/src/lifecycle/changedInputs";
 import { postfixSchema } from "../../provider/src/resources/files/postfixSchema";
@@ -20,35 +20,35 @@ describe("main.cf", () => {
 
   test("indented lines at the start set nothing", () => {
     const text = "# Ours\n  biff = no\n  relayhost = a\nmyorigin = b\n";
-    assert.deepEqual([...mainValues(text)], [["myorigin", "b"]]);
+    assert.deepEqual([...parseMainCf(text)], [["myorigin", "b"]]);
     assert.equal(
-      editMain(text, biff),
+      editMainCf(text, biff),
       "# Ours\n  relayhost = a\nmyorigin = b\nbiff = no\n",
     );
   });
 
   test("a byte order mark or a no-break space is a part of the name", () => {
     assert.equal(
-      editMain("\uFEFFbiff = no\nmyorigin = b\n", biff),
+      editMainCf("\uFEFFbiff = no\nmyorigin = b\n", biff),
       "myorigin = b\nbiff = no\n",
     );
     assert.equal(
-      editMain("myorigin = b\n\u00A0biff = no\n", { myorigin: "c", ...biff }),
+      editMainCf("myorigin = b\n\u00A0biff = no\n", { myorigin: "c", ...biff }),
       "myorigin = c\n\u00A0biff = no\nbiff = no\n",
     );
   });
 
   test("a byte order mark is removed only if Postfix cannot read the file with it", () => {
     const commented = "\uFEFF# Ours\nbiff = no\n";
-    assert.equal(editMain(commented, biff), "# Ours\nbiff = no\n");
-    assert.equal(editMain(commented, {}), commented);
+    assert.equal(editMainCf(commented, biff), "# Ours\nbiff = no\n");
+    assert.equal(editMainCf(commented, {}), commented);
     const other = "\uFEFFrelayhost = a\nbiff = no\n";
-    assert.equal(editMain(other, biff), other);
+    assert.equal(editMainCf(other, biff), other);
   });
 
   test("a parameter that postconf does not confirm is written again", () => {
     assert.equal(
-      editMain("biff = no\nmyorigin = b\n", biff, ["biff"]),
+      editMainCf("biff = no\nmyorigin = b\n", biff, ["biff"]),
       "myorigin = b\nbiff = no\n",
     );
   });
@@ -70,11 +70,11 @@ describe("main.cf", () => {
     fc.assert(
       fc.property(fc.array(line), value, (lines, a) => {
         const text = lines.join("\n");
-        const after = editMain(text, { a });
-        const values = mainValues(after);
+        const after = editMainCf(text, { a });
+        const values = parseMainCf(after);
         assert.equal(values.get("a"), a?.replace("  ", " "));
-        assert.equal(values.get("b"), mainValues(text).get("b"));
-        assert.equal(editMain(after, { a }), after);
+        assert.equal(values.get("b"), parseMainCf(text).get("b"));
+        assert.equal(editMainCf(after, { a }), after);
       }),
     );
   });
@@ -90,7 +90,7 @@ describe("master.cf", () => {
     const fields = "\n  n - y - - smtpd\r\n  # Why\n\n\t-o a=b\n    -o c=d\n";
     assert.equal(problemOf(fields), undefined);
     assert.equal(
-      editMaster(smtp, { "587/inet": fields }),
+      editMasterCf(smtp, { "587/inet": fields }),
       `${smtp}587 inet n - y - - smtpd\n  -o a=b\n  -o c=d\n`,
     );
   });
@@ -113,19 +113,19 @@ describe("master.cf", () => {
     fc.assert(
       fc.property(fc.array(part), (parts) => {
         const changes = { "587/inet": `n - y - - smtpd${parts.join("")}` };
-        const after = editMaster(smtp, changes);
+        const after = editMasterCf(smtp, changes);
         assert.deepEqual(
-          [...masterServices(after).keys()],
+          [...parseMasterCf(after).keys()],
           ["smtp/inet", "587/inet"],
         );
-        assert.equal(editMaster(after, changes), after);
+        assert.equal(editMasterCf(after, changes), after);
       }),
     );
   });
 
   test("a service that Postfix ignores is written again", () => {
     assert.equal(
-      editMaster(`  ${smtp}`, { "smtp/inet": "n - y - - smtpd" }),
+      editMasterCf(`  ${smtp}`, { "smtp/inet": "n - y - - smtpd" }),
       `  ${smtp}${smtp}`,
     );
   });
@@ -133,7 +133,7 @@ describe("master.cf", () => {
 
 describe("what postconf says", () => {
   const answer = (set: string) =>
-    effectiveIn([
+    parseEffectiveSettings([
       { code: 0, words: "hash\n" },
       {
         code: 0,
@@ -159,13 +159,16 @@ describe("what postconf says", () => {
       e: null,
       config_directory: null,
     };
-    assert.deepEqual(ineffectiveNames(effective, declared), ["b", "d"]);
+    assert.deepEqual(findIneffectiveParameters(effective, declared), [
+      "b",
+      "d",
+    ]);
   });
 
   test("refuses a parameter that would not be in effect", () => {
     assert.throws(
       () =>
-        checkEffective(
+        assertEffectiveSettings(
           { ...required, main: { process_name: "x" } },
           answer(""),
         ),
@@ -178,10 +181,10 @@ describe("what postconf says", () => {
   });
 
   test("refuses the address only in hot standby", () => {
-    checkEffective(required, answer(""));
+    assertEffectiveSettings(required, answer(""));
     assert.throws(
       () =>
-        checkEffective(
+        assertEffectiveSettings(
           { ...required, hotAddresses: ["192.0.2.25"] },
           answer(""),
         ),

@@ -1,10 +1,10 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import {
-  parseParameters,
-  whyDeclaredNotHot,
-  whyNotHot,
-  whyNotListening,
+  parsePostconfOutput,
+  findDeclaredHotStandbyProblems,
+  findHotStandbyProblems,
+  findListeningProblems,
 } from "../../provider/src/postfix/hotStandby";
 
 const ip = "192.0.2.25";
@@ -28,8 +28,8 @@ const settings = (
 
 describe("whether Postfix can stand by hot", () => {
   test("what Debian installs can", () => {
-    assert.deepEqual(whyNotHot(settings({}), ip), []);
-    assert.deepEqual(whyNotHot(settings({}), "2001:db8::25"), []);
+    assert.deepEqual(findHotStandbyProblems(settings({}), ip), []);
+    assert.deepEqual(findHotStandbyProblems(settings({}), "2001:db8::25"), []);
   });
 
   for (const [name, changed, address, reason] of [
@@ -71,13 +71,13 @@ describe("whether Postfix can stand by hot", () => {
     ],
   ] as const)
     test(`not with ${name}`, () => {
-      const reasons = whyNotHot(settings(changed), address);
+      const reasons = findHotStandbyProblems(settings(changed), address);
       assert.equal(reasons.length, 1, reasons.join("\n"));
       assert.match(reasons[0]!, reason);
     });
 
   test("not where master.cf binds a service to the address, or sends from it", () => {
-    const reasons = whyNotHot(
+    const reasons = findHotStandbyProblems(
       settings({}, [
         "192.0.2.25:submission inet n - y - - smtpd",
         "relay unix - - y - - smtp -o smtp_bind_address=192.0.2.25",
@@ -94,7 +94,7 @@ describe("whether Postfix can stand by hot", () => {
 
   test("addresses that are not the stack's are its owner's affair", () => {
     assert.deepEqual(
-      whyNotHot(settings({ smtp_bind_address: "192.0.2.11" }), ip),
+      findHotStandbyProblems(settings({ smtp_bind_address: "192.0.2.11" }), ip),
       [],
     );
   });
@@ -103,7 +103,7 @@ describe("whether Postfix can stand by hot", () => {
 test("what postconf prints", () => {
   assert.deepEqual(
     [
-      ...parseParameters(
+      ...parsePostconfOutput(
         "inet_interfaces = all\nsmtp_bind_address =\nmessage\n",
       ),
     ],
@@ -119,7 +119,7 @@ test("what is declared is judged before any node has it", () => {
   const reasons = (
     main: Record<string, unknown>,
     master: Record<string, string | null> = {},
-  ) => whyDeclaredNotHot(main, master, ip);
+  ) => findDeclaredHotStandbyProblems(main, master, ip);
   assert.deepEqual(reasons({ inet_interfaces: ["127.0.0.1", ip] }), [
     `inet_interfaces names ${ip}, and where that is not, Postfix cannot bind to it and does not start: set inet_interfaces = all`,
   ]);
@@ -148,7 +148,7 @@ test("what is declared is judged before any node has it", () => {
 
 test("whether Postfix would listen at an address that is there", () => {
   const why = (value: string, services: string[] = []) =>
-    whyNotListening(settings({ inet_interfaces: value }, services), ip);
+    findListeningProblems(settings({ inet_interfaces: value }, services), ip);
   assert.deepEqual(why("$myhostname, localhost"), []);
   assert.deepEqual(why("192.0.2.9", [`${ip}:smtp inet n - y - - smtpd`]), []);
   for (const value of ["loopback-only", "localhost", "192.0.2.9"])
@@ -169,9 +169,12 @@ describe("references to declared parameters", () => {
     "-o smtp_bind_address=$own -o own=$one",
   ])
     test(`${JSON.stringify(options)} is refused like the address`, () => {
-      assert.deepEqual(whyDeclaredNotHot(main, sender(options), ip), [
-        `the service out in master.cf sends from ${ip} (smtp_bind_address), which fails where that is not: leave it out there`,
-      ]);
+      assert.deepEqual(
+        findDeclaredHotStandbyProblems(main, sender(options), ip),
+        [
+          `the service out in master.cf sends from ${ip} (smtp_bind_address), which fails where that is not: leave it out there`,
+        ],
+      );
     });
 
   for (const options of [
@@ -181,12 +184,15 @@ describe("references to declared parameters", () => {
     "\n  # -o smtp_bind_address=$vip",
   ])
     test(`${JSON.stringify(options)} passes`, () => {
-      assert.deepEqual(whyDeclaredNotHot(main, sender(options), ip), []);
+      assert.deepEqual(
+        findDeclaredHotStandbyProblems(main, sender(options), ip),
+        [],
+      );
     });
 
   test("a name with a parameter is refused, whatever address that stands for", () => {
     const reasons = (vip: string) =>
-      whyDeclaredNotHot(
+      findDeclaredHotStandbyProblems(
         { vip },
         { "$vip:25/inet": "n - y - - smtpd" },
         ip,
@@ -201,7 +207,7 @@ describe("references to declared parameters", () => {
   test("values of main.cf are expanded for each node", () => {
     const source = { perNode: { "node-01": "192.0.2.11", "node-02": "$two" } };
     assert.match(
-      whyDeclaredNotHot(
+      findDeclaredHotStandbyProblems(
         { ...main, source, smtp_bind_address: "$source" },
         {},
         ip,
@@ -210,7 +216,11 @@ describe("references to declared parameters", () => {
     );
     for (const inet_interfaces of ["$every", "$undeclared", "${every?all}"])
       assert.deepEqual(
-        whyDeclaredNotHot({ every: "all", inet_interfaces }, {}, ip),
+        findDeclaredHotStandbyProblems(
+          { every: "all", inet_interfaces },
+          {},
+          ip,
+        ),
         [],
       );
   });

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import test, { describe } from "node:test";
 import * as pulumi from "@pulumi/pulumi";
 import { newCluster } from "../resources/fakeSsh";
-import { postfixConfiguration } from "../../provider/src/resources/files/postfixConfiguration";
+import { postfixConfiguration } from "../support/provider";
 
 const read = (name: string): string =>
   readFileSync(join(__dirname, "../outcome/fixtures", name), "utf8");

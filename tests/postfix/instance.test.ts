@@ -11,14 +11,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test, { describe } from "node:test";
 import {
-  byHand,
-  findService,
-  folderOf,
-  instanceFunctions,
-  instanceOf,
+  formatPostfixCommand,
+  findPostfixServiceCommand,
+  postfixConfigFolder,
+  instanceShellFunctions,
+  postfixInstanceOfUnit,
   instanceOption,
-  servicesOf,
-  startAgain,
+  postfixServiceNames,
+  ensurePostfixRunningCommand,
 } from "../../provider/src/postfix/instance";
 
 test("a unit of Postfix is told by its name, with its instance", () => {
@@ -31,27 +31,33 @@ test("a unit of Postfix is told by its name, with its instance", () => {
     ...{ "postfix@a;b": undefined, "postfix-policyd": undefined },
   };
   for (const [unit, instance] of Object.entries(table))
-    assert.equal(instanceOf(unit), instance, unit);
+    assert.equal(postfixInstanceOfUnit(unit), instance, unit);
 });
 
 test("both of Debian's names of an instance stand for one folder, and for the same units", () => {
-  assert.equal(folderOf("-"), "/etc/postfix");
+  assert.equal(postfixConfigFolder("-"), "/etc/postfix");
   for (const name of ["mx", "postfix-mx"]) {
-    assert.equal(folderOf(name), "/etc/postfix-mx");
-    assert.deepEqual(servicesOf(name).sort(), [
+    assert.equal(postfixConfigFolder(name), "/etc/postfix-mx");
+    assert.deepEqual(postfixServiceNames(name).sort(), [
       "postfix@mx.service",
       "postfix@postfix-mx.service",
     ]);
   }
-  assert.deepEqual(servicesOf("-"), ["postfix@-.service", "postfix.service"]);
+  assert.deepEqual(postfixServiceNames("-"), [
+    "postfix@-.service",
+    "postfix.service",
+  ]);
 });
 
 test("commands name the instance, where it is not the usual one", () => {
   assert.equal(instanceOption("-"), "");
   assert.equal(instanceOption("mx"), " --instance mx");
-  assert.equal(byHand("-", "/etc/postfix", "postqueue -f"), "postqueue -f");
   assert.equal(
-    byHand("mx", "/srv/mx", "postsuper -H ALL"),
+    formatPostfixCommand("-", "/etc/postfix", "postqueue -f"),
+    "postqueue -f",
+  );
+  assert.equal(
+    formatPostfixCommand("mx", "/srv/mx", "postsuper -H ALL"),
     "postsuper -c /srv/mx -H ALL",
   );
 });
@@ -81,7 +87,7 @@ describe("the folder of an instance on a node", () => {
       writeFileSync(join(bin, tool), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
     const { stdout, stderr, status } = spawnSync(
       "/bin/sh",
-      ["-c", `${instanceFunctions}\nconfigOf "$1"`, "ask", name],
+      ["-c", `${instanceShellFunctions}\nconfigOf "$1"`, "ask", name],
       {
         env: { PATH: `${bin}:${process.env.PATH ?? ""}` },
         encoding: "utf8",
@@ -147,14 +153,16 @@ describe("an instance that has ended", () => {
     };
     for (const [groups, service] of Object.entries(table)) {
       writeFileSync(join(root, "7/cgroup"), `${groups}\n`);
-      const found = run(findService("-"), { postconf: `echo ${root}` });
+      const found = run(findPostfixServiceCommand("-"), {
+        postconf: `echo ${root}`,
+      });
       assert.equal(found, service);
     }
   });
 
   test("is started by it, also where systemd still sees processes of it, and one that runs is left alone", () => {
     const said = (runs: boolean, isActive: boolean): string =>
-      run(startAgain("-", "postfix@-.service"), {
+      run(ensurePostfixRunningCommand("-", "postfix@-.service"), {
         postfix: `exit ${runs ? 0 : 1}`,
         systemctl: `case "$1" in is-active) exit ${isActive ? 0 : 3};; reset-failed) ;; *) echo "$*";; esac`,
       });

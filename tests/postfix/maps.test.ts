@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
-import { digestOf } from "../../provider/src/model/files";
-import { checksFor, planFiles } from "../../provider/src/plan/files";
+import { contentDigest } from "../../provider/src/model/files";
+import { checkCommandsForPlan, planFiles } from "../../provider/src/plan/files";
 import {
-  normalizeMap,
+  normalizeMapText,
   withAliasColons,
 } from "../../provider/src/postfix/mapText";
-import { wantedOn } from "../../provider/src/postfix/desiredFiles";
+import { planPostfixFiles } from "../../provider/src/postfix/desiredFiles";
 
 describe("the text of a map", () => {
   for (const [what, given, written = given] of [
@@ -35,7 +35,7 @@ describe("the text of a map", () => {
     ["keeps indentation that is not common", "\ta b\n  c d\n"],
     ["may be empty", ""],
   ] as const)
-    test(what, () => assert.equal(normalizeMap(given), written));
+    test(what, () => assert.equal(normalizeMapText(given), written));
 });
 
 describe("an alias", () => {
@@ -65,7 +65,7 @@ const owned = { owner: "root", group: "root", mode: "0644" };
 const seenFile = (text: string) => ({
   ...owned,
   isUnfinished: false,
-  sha256: digestOf(text),
+  sha256: contentDigest(text),
   text,
 });
 
@@ -83,7 +83,7 @@ function wanted(
   const types = ["hash", "regexp", "pcre", "cidr", "texthash"];
   return {
     seen,
-    ...wantedOn(
+    ...planPostfixFiles(
       "p",
       { folder, main: {}, master: {}, maps: {}, files: {}, ...declared },
       { name: "node-01", types, defaultType: "hash", altered, seen },
@@ -185,7 +185,7 @@ describe("a table that Postfix reads as text", () => {
     const count = (main: object, oldMain: string, oldContent: string) => {
       const { seen, ...files } = wanted({ main, maps: { t } }, oldMain);
       const plan = planFiles(files, { ...seen, [path]: seenFile(oldContent) });
-      return checksFor(files, plan).length;
+      return checkCommandsForPlan(files, plan).length;
     };
     assert.equal(count({}, used, "other"), 1);
     assert.equal(count({ header_checks: `pcre:${path}` }, "", content), 1);

@@ -5,22 +5,22 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { asTable } from "../../provider/src/commands/queues";
-import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 import { findNode, isSameHost } from "../../provider/src/postfix/remote/queues";
 import { PacemakerError } from "../../provider/src/common/errors";
 import {
   countDrained,
-  endDrain,
-  startDrain,
-  parseDrain,
+  endDrainScript,
+  startDrainScript,
+  parseDrainOutput,
 } from "../../provider/src/postfix/drain";
 import {
-  deniedIn,
+  parseQueueDenial,
   describeQueue,
   parseQueue,
-  queueCommand,
+  countQueueCommand,
 } from "../../provider/src/postfix/queues";
 import { FakeCluster } from "../transaction/fakeCluster";
+import { sessionFor } from "../support/deployment";
 
 /** Runs a script of ours with these tools in the place of a node's. */
 function onNode(
@@ -61,7 +61,7 @@ describe("the count of a queue", () => {
   });
 
   test("tells another user than root too that a drain runs", (t) => {
-    const [, , script = ""] = queueCommand("mx", false);
+    const [, , script = ""] = countQueueCommand("mx", false);
     const says = (active: string) =>
       onNode(t, script, {
         id: "echo 1000",
@@ -92,29 +92,29 @@ esac`,
   });
 
   test("takes a word of sudo's for a refusal only where nothing was looked at", (t) => {
-    const [, , script = ""] = queueCommand("-");
+    const [, , script = ""] = countQueueCommand("-");
     const says = (sudo: string) =>
       onNode(t, script, { id: "echo 1000", systemctl: "exit 3", sudo });
     const warning = `echo "sudo: unable to resolve host node-01" >&2`;
     const warned = says(`${warning}; echo "deferred/A/B 990.5 990.5"`);
-    assert.equal(deniedIn(warned), undefined);
+    assert.equal(parseQueueDenial(warned), undefined);
     assert.equal(parseQueue(warned).deferred, 1);
-    assert.equal(deniedIn(says(warning)), undefined);
+    assert.equal(parseQueueDenial(says(warning)), undefined);
     for (const words of [
       "Sorry, user pulumi is not allowed to execute 'x' as root on node-01.",
       "/bin/sh: 1: sudo: not found",
       "sudo: a password is required",
     ])
       assert.equal(
-        deniedIn(says(`${warning}; echo "${words}" >&2; exit 1`)),
+        parseQueueDenial(says(`${warning}; echo "${words}" >&2; exit 1`)),
         words,
       );
   });
 
   test("says why it may not look, in the words of the node", () => {
     const text = "now 1000\ndenied sudo: a password is required\nend\n";
-    assert.equal(deniedIn(text), "sudo: a password is required");
-    assert.equal(deniedIn("now 1000\ndeferred 3\nend\n"), undefined);
+    assert.equal(parseQueueDenial(text), "sudo: a password is required");
+    assert.equal(parseQueueDenial("now 1000\ndeferred 3\nend\n"), undefined);
   });
 });
 
@@ -168,7 +168,7 @@ test("a node whose Pacemaker is down is known by its host's name, with or withou
       program === "/bin/uname"
         ? { code: 0, stdout: `${nameOf(at)}\n`, stderr: "" }
         : { code: 102, stdout: "", stderr: "Connection to cluster failed\n" };
-  const cluster = clusterOf(fake.connection, fake.open);
+  const cluster = sessionFor(fake.connection, fake.open);
   const found = await findNode(cluster, nameOf(1));
   assert.equal(found.host.address, fake.connection.hosts[1]);
   assert.equal((await findNode(cluster, "mail2")).node, nameOf(2));
@@ -178,8 +178,8 @@ test("a node whose Pacemaker is down is known by its host's name, with or withou
 });
 
 test("a drain counts what left the queue, apart from what went back to its sender", () => {
-  const before = parseDrain("id A1\nid A2\nid A3\nstarted\n");
-  const after = parseDrain(
+  const before = parseDrainOutput("id A1\nid A2\nid A3\nstarted\n");
+  const after = parseDrainOutput(
     "ended\nid A3\nid B9\nbounced A2\nbounced B1\nend\n",
   );
   assert.ok(before.words.has("started") && after.words.has("ended"));
@@ -196,16 +196,16 @@ test("what was too old to wait any longer went back to its sender as well", (t) 
     "A4: from=<a@b>, status=force-expired, returned to sender",
     "A5: to=<a@b>, relay=none, dsn=4.4.1, status=deferred (status=expired)",
   ];
-  const ended = onNode(t, endDrain("-", 0), {
+  const ended = onNode(t, endDrainScript("-", 0), {
     systemctl: "exit 0",
     journalctl: `cat <<'END'\n${log.join("\n")}\nEND`,
   });
-  assert.deepEqual([...parseDrain(ended).bounced], ["A2", "A3", "A4"]);
+  assert.deepEqual([...parseDrainOutput(ended).bounced], ["A2", "A3", "A4"]);
 });
 
 test("a drain sends from the address that Postfix would send from, of each family", (t) => {
   const boundWhere = (interfaces: string): string[] => {
-    const said = onNode(t, startDrain("-", 60), {
+    const said = onNode(t, startDrainScript("-", 60), {
       ...{ "main.cf": "", postqueue: "", "systemd-run": "", chcon: "" },
       systemctl: "echo inactive; exit 3",
       mkdir: 'exec /bin/mkdir -p "$3"',
@@ -227,7 +227,7 @@ test("a drain sends from the address that Postfix would send from, of each famil
 });
 
 test("a drain by a Postfix before 3.7 gives nothing back for good, and its files have Postfix's type", (t) => {
-  const said = onNode(t, startDrain("-", 60), {
+  const said = onNode(t, startDrainScript("-", 60), {
     ...{ "main.cf": "", postqueue: "", "systemd-run": "" },
     systemctl: "echo inactive; exit 3",
     chcon: 'echo "chcon $*"',

@@ -3,14 +3,17 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { describe } from "node:test";
 import { perNodeIn } from "../../provider/src/commands/perNode";
-import { differences, type Setup } from "../../provider/src/postfix/sync";
+import {
+  describeSetupDifferences,
+  type PostfixSetup,
+} from "../../provider/src/postfix/sync";
 
 const certificate = readFileSync(
   join(__dirname, "../outcome/fixtures/mail.cert.pem"),
   "utf8",
 );
 
-function setup(node: string, more: Partial<Setup> = {}): Setup {
+function setup(node: string, more: Partial<PostfixSetup> = {}): PostfixSetup {
   return {
     version: "3.7.11",
     names: [node, `${node}.example.org`],
@@ -21,9 +24,9 @@ function setup(node: string, more: Partial<Setup> = {}): Setup {
   };
 }
 
-function found(...changes: Partial<Setup>[]): string[] {
+function found(...changes: Partial<PostfixSetup>[]): string[] {
   const nodes = ["node-01", "node-02", "node-03"];
-  return differences(
+  return describeSetupDifferences(
     new Map(nodes.map((node, index) => [node, setup(node, changes[index])])),
   );
 }
@@ -97,7 +100,7 @@ test("a password in master.cf is not shown, and a name that is in many values do
   const alike = ["mail", "mail2"].map(
     (node) => [node, setup(node, { main })] as const,
   );
-  assert.deepEqual(differences(new Map(alike)), []);
+  assert.deepEqual(describeSetupDifferences(new Map(alike)), []);
 });
 
 describe("a parameter that is declared with perNode", () => {
@@ -117,8 +120,8 @@ describe("a parameter that is declared with perNode", () => {
     sha256: digit.repeat(64),
     certificates: [],
   });
-  const against = (b: Partial<Setup>) =>
-    differences(
+  const against = (b: Partial<PostfixSetup>) =>
+    describeSetupDifferences(
       new Map([
         [
           "a",

@@ -2,7 +2,7 @@
 import { newCluster } from "../resources/fakeSsh";
 import assert from "node:assert/strict";
 import test from "node:test";
-import { postfixConfiguration } from "../../provider/src/resources/files/postfixConfiguration";
+import { postfixConfiguration } from "../support/provider";
 
 interface Request {
   readonly do: string;

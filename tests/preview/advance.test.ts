@@ -8,7 +8,7 @@ import {
   readAdvanced,
   withoutFailures,
 } from "../../provider/src/preview/shadow/scheduler";
-import { withoutGone } from "../../provider/src/model/resourceHistory";
+import { dropOrphanHistory } from "../../provider/src/model/resourceHistory";
 import { runScript } from "../transaction/fakeCluster";
 import type { ClusterStatus } from "../../provider/src/model/status";
 import {
@@ -32,7 +32,7 @@ suite("a cluster on paper", () => {
       `${memory("a")}${memory("b:1")}${memory("gone")}<lrm_resource id="too"/>`,
     );
     assert.equal(
-      withoutGone(text),
+      dropOrphanHistory(text),
       cib(
         `<primitive id="a"/><clone id="c"><primitive id="b"/></clone>`,
         `${memory("a")}${memory("b:1")}`,
@@ -43,9 +43,9 @@ suite("a cluster on paper", () => {
       `<bundle id="web"><podman/></bundle><primitive id="vm"><nvpair id="n" name="remote-node" value="guest"/></primitive>`,
       `${memory("web-podman-0")}${memory("web-ip-192.0.2.9")}${memory("guest")}`,
     );
-    assert.equal(withoutGone(made), made);
+    assert.equal(dropOrphanHistory(made), made);
     // Without a status, there is nothing to forget.
-    assert.equal(withoutGone("<cib/>"), "<cib/>");
+    assert.equal(dropOrphanHistory("<cib/>"), "<cib/>");
   });
 
   test("a unit that Pacemaker has stopped is not found running", () => {

@@ -1,7 +1,6 @@
 import { newCluster } from "../resources/fakeSsh";
 import assert from "node:assert/strict";
 import { suite, test } from "node:test";
-import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 import {
   equalNodes,
   leaderOf,
@@ -10,8 +9,9 @@ import {
 import type { Effect } from "../../provider/src/preview/effects";
 import type { Paper } from "../../provider/src/preview/shadow/cluster";
 import { parsePlacement } from "../../provider/src/model/placement";
-import { infinity } from "../../provider/src/model/score";
-import type { Simulated } from "../../provider/src/model/simulatedStatus";
+import { infinityScore } from "../../provider/src/model/score";
+import type { SimulatedStatus } from "../../provider/src/model/simulatedStatus";
+import { sessionFor } from "../support/deployment";
 
 const beside = (id: string, rsc: string, withRsc: string, score = "INFINITY") =>
   `<rsc_colocation id="${id}" rsc="${rsc}" with-rsc="${withRsc}" score="${score}"/>`;
@@ -34,7 +34,7 @@ const node = (name: string, more: object = {}) => ({
   ...{ shutdown: false, ...more },
 });
 
-const simulated: Simulated = {
+const simulated: SimulatedStatus = {
   nodes: [
     ...[node("n1"), node("n2"), node("n3")],
     ...[node("n4", { standby: true }), node("n5", { online: false })],
@@ -47,7 +47,7 @@ const simulated: Simulated = {
         Object.entries({ n1: 50, n2: 50, n3: 0, n4: 50, n5: 50 }),
       ) as ReadonlyMap<string, number>,
     ],
-    ["one", new Map(["n1", "n2"].map((name) => [name, -infinity]))],
+    ["one", new Map(["n1", "n2"].map((name) => [name, -infinityScore]))],
   ]),
 };
 
@@ -97,7 +97,7 @@ test("other nodes are named where several changes decide together, and nobody is
   const action = { resource: "new", action: "start", blocked: false };
   const paper = (turns: number) =>
     ({
-      cluster: clusterOf(connection),
+      cluster: sessionFor(connection),
       first: cibWith(""),
       now: () => cibWith(""),
       turns: Array.from({ length: turns }, () => [action]),
@@ -130,7 +130,7 @@ test("a deleted resource counts as a part of the group that it was in", async ()
     `<group id="web">${ids.map(primitive).join("")}</group>`;
   const otherNodes = async (before: string) => {
     const paper = {
-      cluster: clusterOf(connection),
+      cluster: sessionFor(connection),
       first: cibWith(before),
       now: () => cibWith(group("ip", "new")),
       turns: [

@@ -6,11 +6,11 @@ import {
 } from "../../provider/src/preview/transitionDiff";
 import { movesOf } from "../../provider/src/postfix/remote/moveWarnings";
 import { parseCib } from "../../provider/src/model/cib";
-import { parseSimulation } from "../../provider/src/model/simulatedActions";
+import { parseSimulatedActions } from "../../provider/src/model/simulatedActions";
 import { cibWith } from "../model/fixtures";
 
 const simulated = (...actions: string[]) =>
-  parseSimulation(
+  parseSimulatedActions(
     `<pacemaker-result><actions>${actions.map((one) => `<rsc_action ${one}/>`).join("")}</actions></pacemaker-result>`,
   );
 

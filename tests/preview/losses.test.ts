@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { suite, test } from "node:test";
 import { withLost } from "../../provider/src/preview/shadow/scheduler";
-import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 import { combinations, lossesOn } from "../../provider/src/preview/survival";
 import type { Paper } from "../../provider/src/preview/shadow/cluster";
 import { FakeCluster } from "../transaction/fakeCluster";
+import { sessionFor } from "../support/deployment";
 
 /** The losses that are tried where corosync says this: which nodes, and whether the others have a quorum. */
 async function tried(said: string): Promise<[string, boolean][]> {
@@ -16,7 +16,7 @@ async function tried(said: string): Promise<[string, boolean][]> {
         : undefined;
   const lost: [string, boolean][] = [];
   const paper = {
-    cluster: clusterOf(fake.connection, fake.open),
+    cluster: sessionFor(fake.connection, fake.open),
     now: () => ({
       status: {
         nodes: [

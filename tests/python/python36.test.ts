@@ -13,20 +13,19 @@ import {
   lookAt,
   stageFiles,
 } from "../../provider/src/cluster/files/script";
-import { script as lintScript } from "../../provider/src/lint/collect/probe";
-import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
+import { buildInspectionScript } from "../../provider/src/lint/collect/probe";
 import { takenElsewhere } from "../../provider/src/cluster/preflight/addresses";
 import { advanceScript } from "../../provider/src/preview/shadow/scheduler";
 import {
   readStaged,
   stagingScript,
 } from "../../provider/src/cluster/transaction/stage";
-import { checkScript } from "../../provider/src/postfix/check";
+import { postfixCheckScript } from "../../provider/src/postfix/check";
 import {
   dialogueRequest,
-  pythonDialogue,
+  smtpDialogueScript,
 } from "../../provider/src/postfix/dialogue";
-import { pythonSetup } from "../../provider/src/postfix/sync";
+import { postfixSetupScript } from "../../provider/src/postfix/sync";
 import { pythonCommand } from "../../provider/src/common/python";
 import { createPool } from "../../provider/src/ssh/pool";
 import { readInSessions } from "../../provider/src/ssh/run";
@@ -36,6 +35,7 @@ import { startSshd } from "../ssh/sshd";
 import { connectionTo } from "../ssh/support";
 import { FakeCluster } from "../transaction/fakeCluster";
 import { needsPython36, rhel8Node } from "./node";
+import { sessionFor } from "../support/deployment";
 
 const sources = join(__dirname, "../../provider/src");
 const boundary = "boundary-of-the-test";
@@ -298,7 +298,7 @@ test(
             ? noAddresses
             : undefined;
     assert.deepEqual(
-      await takenElsewhere(clusterOf(fake.connection, fake.open), [
+      await takenElsewhere(sessionFor(fake.connection, fake.open), [
         "127.0.0.1",
       ]),
       ["127.0.0.1"],
@@ -317,7 +317,7 @@ test("a node talks with a mail service", needsPython36, async (t) => {
   const { port } = server.address() as AddressInfo;
   const { stdout } = await exec(
     pythonCommand("-", dialogueRequest("127.0.0.1", { port })),
-    { stdin: pythonDialogue() },
+    { stdin: smtpDialogueScript() },
   );
   const { greeting, ehlo, error } = JSON.parse(stdout);
   assert.deepEqual(
@@ -348,7 +348,7 @@ esac`,
     async (t) => {
       const { exec, map } = await withPostfix(t);
       const { stdout, stderr } = await exec(pythonCommand("-"), {
-        stdin: pythonSetup("-"),
+        stdin: postfixSetupScript("-"),
       });
       assert.equal(stderr, "");
       const { version, files } = JSON.parse(stdout);
@@ -369,7 +369,7 @@ esac`,
       postfix: ["-"],
     };
     const { stdout } = await exec(pythonCommand("-"), {
-      stdin: lintScript(subjects),
+      stdin: buildInspectionScript(subjects),
     });
     const answers = JSON.parse(stdout);
     assert.equal(answers.pacemaker.stdout, "Pacemaker 2.1.7\n");
@@ -388,7 +388,7 @@ esac`,
           await exec([
             "/bin/sh",
             "-c",
-            checkScript(),
+            postfixCheckScript(),
             "check",
             `${root}/postfix`,
           ]),

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { suite, test } from "node:test";
 import type { Moment, Paper } from "../../provider/src/preview/shadow/cluster";
-import { widthOf } from "../../provider/src/commands/format/svg";
+import { estimateTextWidth } from "../../provider/src/commands/format/svg";
 import { stoppedUnits } from "../../provider/src/preview/shadow/systemd";
 import type { ClusterStatus } from "../../provider/src/model/status";
-import { asMarkdown } from "../../provider/src/commands/preview/markdown";
-import { asPicture } from "../../provider/src/commands/preview/svg";
-import { reportOf } from "../../provider/src/commands/preview/report";
-import { asTable } from "../../provider/src/commands/preview/table";
+import { formatPreviewMarkdown } from "../../provider/src/commands/preview/markdown";
+import { formatPreviewSvg } from "../../provider/src/commands/preview/svg";
+import { buildPreviewReport } from "../../provider/src/commands/preview/report";
+import { formatPreviewTable } from "../../provider/src/commands/preview/table";
 import {
   effectsIn,
   type Operation,
@@ -74,7 +74,7 @@ const paper = {
   ],
 } as unknown as Paper;
 
-const report = reportOf(
+const report = buildPreviewReport(
   ["192.0.2.11", "192.0.2.12"],
   {
     paper,
@@ -111,8 +111,8 @@ suite("what a rehearsal has shown", () => {
     const theirs = result("web", "not looked at");
     const inputs = { resourceId: "web", connection: { hosts: ["b"] } };
     const here = { ...paper, connection: { hosts: ["a"] } } as unknown as Paper;
-    const text = asTable(
-      reportOf(
+    const text = formatPreviewTable(
+      buildPreviewReport(
         ["a"],
         {
           ...{ paper: here, stopped: new Map() },
@@ -147,7 +147,7 @@ suite("what a rehearsal has shown", () => {
 
   test("as a table", () => {
     assert.equal(
-      asTable(report),
+      formatPreviewTable(report),
       `Cluster of 192.0.2.11, 192.0.2.12:
   ~ web   changed; restarts on one
   + late  created
@@ -171,7 +171,7 @@ Altogether: 1 move, 1 restart; systemd stops late.service on one, two; 1 refused
   });
 
   test("as a comment, in which nothing breaks a row", () => {
-    const text = asMarkdown(report);
+    const text = formatPreviewMarkdown(report);
     assert.match(
       text,
       /^### What the cluster will do: 1 move, 1 restart; systemd stops late\.service on one, two; 1 refused$/m,
@@ -190,7 +190,7 @@ Altogether: 1 move, 1 restart; systemd stops late.service on one, two; 1 refused
   });
 
   test("as a picture: nodes as columns, resources as rows, twice", () => {
-    const svg = asPicture(report);
+    const svg = formatPreviewSvg(report);
     const count = (text: string) => svg.split(text).length - 1;
     assert.equal(count(">one</text>"), 2);
     assert.equal(count(">theirs</text>"), 1);
@@ -206,13 +206,13 @@ Altogether: 1 move, 1 restart; systemd stops late.service on one, two; 1 refused
     const ids = ["customer_portal_database_filesystem", "SAP_".repeat(25)];
     const places = Object.fromEntries(ids.map((id) => [id, nodes]));
     const long = { ...report, nodes, before: places, after: places };
-    const svg = asPicture(long);
+    const svg = formatPreviewSvg(long);
     const drawn = [
       ...svg.matchAll(
         /<text x="([\d.]+)" y="([\d.]+)" text-anchor="(\w+)"><title>([^<]*)<\/title>([^<]*)</g,
       ),
     ].map(([, x, y, anchor, title, words = ""]) => {
-      const width = widthOf(words);
+      const width = estimateTextWidth(words);
       const left = Number(x) - (anchor === "end" ? width : width / 2);
       return { y, title, words, left, right: left + width };
     });
@@ -237,7 +237,7 @@ Altogether: 1 move, 1 restart; systemd stops late.service on one, two; 1 refused
   test("with what the loss of nodes would stop, where it was asked for", () => {
     const rehearsal = { paper, results: [], stopped: new Map() };
     const lost = (...stopped: string[]) =>
-      reportOf(
+      buildPreviewReport(
         [],
         rehearsal,
         [],
@@ -257,25 +257,28 @@ Altogether: 1 move, 1 restart; systemd stops late.service on one, two; 1 refused
       stopped: { web: ["so", "it | is"] },
     });
     assert.match(
-      asTable(lost("web")),
+      formatPreviewTable(lost("web")),
       /\nAfter the loss of one these would run nowhere:\n {4}web\n {6}so\n {6}it \| is\nAfter the loss of one and two \(no quorum: 2 are needed\) these would run nowhere:\n {4}all\n/,
     );
     assert.match(
-      asMarkdown(lost("web")),
+      formatPreviewMarkdown(lost("web")),
       /^After the loss of one these would run nowhere:\n\n- `web`: so; it \\\| is\n\nAfter/m,
     );
     // Of a loss that stops nothing, nothing is said.
-    assert.doesNotMatch(asTable(lost()), /After the loss of one these/);
-    assert.match(asTable(lost()), /After the loss of one and two/);
+    assert.doesNotMatch(
+      formatPreviewTable(lost()),
+      /After the loss of one these/,
+    );
+    assert.match(formatPreviewTable(lost()), /After the loss of one and two/);
 
     const kept = (...nodes: string[][]) =>
-      reportOf(
+      buildPreviewReport(
         [],
         rehearsal,
         [],
         nodes.map((one) => ({ lost: one, stopped: new Map() })),
       );
-    for (const text of [asTable, asMarkdown]) {
+    for (const text of [formatPreviewTable, formatPreviewMarkdown]) {
       assert.match(
         text(kept(["one"], ["two"])),
         /^Whichever node is lost, what runs goes on running\.$/m,

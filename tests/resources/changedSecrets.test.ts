@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
 import { readPreview } from "../../provider/src/commands/preview/steps";
 import { reportBy } from "../../provider/src/common/reporter";
-import { noteUrn } from "../../provider/src/pulumi/engine";
 import { tellChanged } from "../../provider/src/preview/secrets";
 import { unknownValue } from "../../provider/src/lifecycle/schema";
+import { setUrn } from "../support/deployment";
 
 type Inputs = Record<string, unknown>;
 
@@ -25,7 +25,7 @@ function read(olds: Inputs, news: Inputs, changed?: string[]) {
     diagnostics.push({ urn: message.urn, message: `${message.text}\n` });
     return Promise.resolve();
   });
-  noteUrn(news, urn);
+  setUrn(news, urn);
   if (changed) tellChanged(changed, olds, news);
   diagnostics.push({ urn, message: "db: something else" });
   const [oldState, newState] = [olds, news].map((inputs) => ({

@@ -8,8 +8,8 @@ import {
   resourceGroup,
   stonithDevice,
   systemdResource,
-} from "../../provider/src/provider";
-import { postfixConfiguration } from "../../provider/src/resources/files/postfixConfiguration";
+} from "../support/provider";
+import { postfixConfiguration } from "../support/provider";
 
 type Properties = Record<string, unknown>;
 

@@ -1,10 +1,10 @@
 import { newCluster } from "./fakeSsh";
 import test, { afterEach, beforeEach, mock } from "node:test";
 import assert from "node:assert/strict";
-import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 import { forgetObservations } from "../../provider/src/cluster/cibReader";
 import { PacemakerError } from "../../provider/src/common/errors";
-import { clone, primitive } from "../../provider/src/provider";
+import { clone, primitive } from "../support/provider";
+import { sessionFor } from "../support/deployment";
 
 beforeEach(() => {
   mock.method(process.stderr, "write", () => true);
@@ -50,7 +50,7 @@ test("a clone that was stopped to go, and is still there, is started after a ref
   const { props: whole } = await clone.read("web-clone", outs);
   assert.equal(whole!.incomplete, undefined);
   cluster.edit("resource meta web target-role=Stopped pulumi-staged=web-clone");
-  forgetObservations(clusterOf(connection));
+  forgetObservations(sessionFor(connection));
   const { props } = await clone.read("web-clone", outs);
   assert.equal(props!.incomplete, true);
   await clone.update("web-clone", props!, inputs);

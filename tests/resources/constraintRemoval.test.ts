@@ -5,8 +5,8 @@ import test from "node:test";
 import assert from "node:assert/strict";
 import { holdsIn } from "../../provider/src/model/holds";
 import { parseCib } from "../../provider/src/model/cib";
-import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
-import { locationConstraint, primitive } from "../../provider/src/provider";
+import { locationConstraint, primitive } from "../support/provider";
+import { sessionFor } from "../support/deployment";
 
 const person = listen();
 
@@ -112,7 +112,7 @@ test("a later run that declares the constraint again takes it back and ends the 
   await locationConstraint.delete("ban", { ...state, ownResources: ["a"] });
   // Another connection object gives the handlers the empty memory of a new run.
   const later = { ...connection, user: "later" };
-  clusterOf(later, clusterOf(connection).open);
+  sessionFor(later, sessionFor(connection).open);
   await locationConstraint.create({ ...state, connection: later, score: "-5" });
   assert.deepEqual(holds(), []);
   assert.match(cluster.constraints, /id="ban" .*score="-5"/);

@@ -2,19 +2,17 @@
 import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import "../../provider/src/provider";
 import { driftOf } from "../../provider/src/commands/status/drift";
-import { kindNamed } from "../../provider/src/lifecycle/registry";
-import type { ProviderName } from "../../provider/src/sdk/providerText";
+import { resourceTypes } from "../../provider/src/resources/registry";
 
-const declared = (kind: ProviderName, state: Record<string, unknown>) => ({
+const declared = (kind: string, state: Record<string, unknown>) => ({
   name: String(state.resourceId),
   ...{ kind, state, secrets: [] },
 });
 
 test("what an update has left to do is told, also of files, which are not compared", async () => {
   const { connection } = newCluster();
-  const tag = kindNamed("tag")!.normalise({
+  const tag = resourceTypes.get("tag")!.normalise({
     ...{ connection, resourceId: "t", resources: [] },
   } as never) as object;
   const files = { connection, resourceId: "files" };

@@ -3,7 +3,6 @@ import { listen } from "./person";
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 import { forgetObservations } from "../../provider/src/cluster/cibReader";
 import { PacemakerError } from "../../provider/src/common/errors";
 import {
@@ -13,9 +12,10 @@ import {
   stonithDevice,
   systemdResource,
   tag,
-} from "../../provider/src/provider";
+} from "../support/provider";
 import { noteDeclared } from "../../provider/src/manifest/manifest";
 import { noteReplaced } from "../../provider/src/lifecycle/replacements";
+import { sessionFor } from "../support/deployment";
 
 const person = listen();
 
@@ -192,7 +192,7 @@ describe("the agent is asked on every node", () => {
     const refusals = async () =>
       (await floatingIp.check({}, inputs)).failures.length;
     assert.equal(await refusals(), 1);
-    noteDeclared(clusterOf(connection), "primitive", {
+    noteDeclared(sessionFor(connection), "primitive", {
       ...{ resourceId: "vlan", agent: "ocf:heartbeat:iface-vlan" },
       ...{ options: { vlan_interface: "eth0", vlan_id: 10 } },
     } as { resourceId: string });
@@ -291,7 +291,7 @@ test("what the program itself brings to the nodes may not be there yet", async (
     resourceId: "own",
     files: { [path]: {}, "/etc/systemd/system/app@.service": {} },
   };
-  noteDeclared(clusterOf(connection), "synchronizedFiles", own);
+  noteDeclared(sessionFor(connection), "synchronizedFiles", own);
   assert.deepEqual(await reasons(), ["", ""]);
   assert.match(
     person.said,
@@ -367,7 +367,7 @@ test("a fencing device that waits for a constraint which is declared no more has
   const state = { connection, resourceId: "power", agent: "fence_some" };
   cluster.edit("resource create power stonith:fence_some");
   const isIncomplete = async () => {
-    forgetObservations(clusterOf(connection));
+    forgetObservations(sessionFor(connection));
     const { props } = await stonithDevice.read("power", state);
     return (props as { incomplete?: true }).incomplete;
   };

@@ -1,29 +1,18 @@
-/**
- * Puts a cluster in memory in the place of ssh, for the handlers of the provider's sources. Import it before anything
- * of the provider: what is loaded later finds this transport.
- */
+/** Runs the handlers of tests/support/provider.ts against a cluster in memory. */
 import { PacemakerError } from "../../provider/src/common/errors";
-import * as ssh from "../../provider/src/ssh";
+import { startRun } from "../support/deployment";
 import { FakeCluster } from "../transaction/fakeCluster";
 
-const open: { cluster?: FakeCluster } = {};
 let count = 0;
 
-const openHost: typeof ssh.openHost = (connection, address) => {
-  if (!open.cluster)
-    throw new PacemakerError("connect", "the test has no cluster");
-  return open.cluster.open(connection, address);
-};
+startRun(() => {
+  throw new PacemakerError("connect", "the test has no cluster");
+});
 
-require.cache[require.resolve("../../provider/src/ssh")]!.exports = {
-  ...ssh,
-  openHost,
-};
-
-/** A new cluster, and a connection to it that no other test has used: handles are kept by connection. */
+/** Creates a cluster, and starts a new run against it. */
 export function newCluster(names?: readonly string[]) {
   const cluster = new FakeCluster(names);
-  open.cluster = cluster;
+  startRun((connection, address) => cluster.open(connection, address));
   count += 1;
   const connection = {
     ...cluster.connection,

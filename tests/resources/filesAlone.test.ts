@@ -1,17 +1,16 @@
 import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import "../../provider/src/provider";
 import { PacemakerError } from "../../provider/src/common/errors";
-import { kindNamed } from "../../provider/src/lifecycle/registry";
 import { handlers } from "../../provider/src/lifecycle/handlers";
+import { resourceTypes } from "../../provider/src/resources/registry";
 
 test("files are brought also where Pacemaker runs nowhere", async () => {
   const { cluster, connection } = newCluster();
   for (const node of cluster.nodes)
     node.openFails = new PacemakerError("connect", "Pacemaker runs nowhere");
   const files = handlers({
-    ...kindNamed("synchronizedFiles")!,
+    ...resourceTypes.get("synchronizedFiles")!,
     apply: () => Promise.resolve({ existed: true, outputs: {} }),
   } as never);
   const inputs = { connection, resourceId: "f", files: {} };

@@ -7,7 +7,7 @@ import {
   locationConstraint,
   resourceGroup,
   systemdResource,
-} from "../../provider/src/provider";
+} from "../support/provider";
 import { PacemakerError } from "../../provider/src/common/errors";
 
 /** What was written to the person during the test. */

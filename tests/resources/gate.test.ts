@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import test, { afterEach, describe } from "node:test";
 import type { Effect } from "../../provider/src/preview/effects";
 import { parseCib } from "../../provider/src/model/cib";
-import { floatingIp, resourceGroup } from "../../provider/src/provider";
+import { floatingIp, resourceGroup } from "../support/provider";
 import {
   beyondGate,
   mostFor,

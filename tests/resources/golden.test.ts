@@ -1,8 +1,7 @@
 import { newCluster } from "./fakeSsh";
-import { kinds } from "./kinds";
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
-import * as provider from "../../provider/src/provider";
+import * as provider from "../support/provider";
 import type { Handlers } from "../../provider/src/lifecycle/handlers";
 import {
   goldens,
@@ -11,6 +10,7 @@ import {
   type GoldenResource,
 } from "../cluster/life/golden";
 import { readRecording, recordings } from "../cluster/life/golden/recording";
+import { resourceTypes } from "../../provider/src/resources/registry";
 
 type Properties = Record<string, unknown>;
 
@@ -182,7 +182,7 @@ for (const recording of recordings.map(readRecording))
 
     test("has inputs that today's schemas accept", () => {
       for (const resource of recorded()) {
-        const kind = kinds.find(
+        const kind = [...resourceTypes.values()].find(
           ({ name }) => name === providerNameOf(resource),
         );
         const parsed = kind!.schema.safeParse(own(resource.inputs));

@@ -6,7 +6,7 @@ import {
   clusterProperties,
   nodeAttributes,
   resourceDefaults,
-} from "../../provider/src/provider";
+} from "../support/provider";
 
 type Properties = Record<string, unknown>;
 

@@ -1,4 +1,4 @@
-import { unstage } from "../../provider/src/model/staging";
+import { releaseHeldStoppedCommands } from "../../provider/src/model/staging";
 import { newCluster } from "./fakeSsh";
 import { listen } from "./person";
 import { failed } from "../transaction/fakeCluster";
@@ -10,12 +10,13 @@ import {
   floatingIp,
   resourceGroup,
   systemdResource,
-} from "../../provider/src/provider";
+} from "../support/provider";
 import type { FakeCluster } from "../transaction/fakeCluster";
 import { PacemakerError } from "../../provider/src/common/errors";
 
 /** The one command by which all that wait for their group are started. */
-const unstaging = (...ids: string[]): string => unstage(ids)[0]!.join(" ");
+const unstaging = (...ids: string[]): string =>
+  releaseHeldStoppedCommands(ids)[0]!.join(" ");
 
 type Properties = Record<string, unknown>;
 type Setting = ReturnType<typeof newCluster>;

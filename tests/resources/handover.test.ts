@@ -2,7 +2,7 @@ import { newCluster } from "./fakeSsh";
 import test, { afterEach, beforeEach, mock } from "node:test";
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { floatingIp, systemdResource } from "../../provider/src/provider";
+import { floatingIp, systemdResource } from "../support/provider";
 
 type Properties = Record<string, unknown>;
 

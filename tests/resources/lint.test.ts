@@ -1,12 +1,12 @@
 import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import test, { afterEach, beforeEach, mock } from "node:test";
-import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
-import { resourceGroup, systemdResource } from "../../provider/src/provider";
+import { resourceGroup, systemdResource } from "../support/provider";
 import {
   noteIgnored,
   tellTaken,
 } from "../../provider/src/preview/lintFindings";
+import { sessionFor } from "../support/deployment";
 
 let told: string[];
 beforeEach(() => {
@@ -88,7 +88,7 @@ test("a new address that another machine has is told before it is made, unless t
       const own = node.name === "node-02" ? [{ local: "192.0.2.81" }] : [];
       return answer(JSON.stringify([{ ifname: "eth0", addr_info: own }]));
     };
-  const cluster = clusterOf(connection);
+  const cluster = sessionFor(connection);
   const addresses = new Map([
     ["192.0.2.80", "a"],
     ["192.0.2.81", "b"],

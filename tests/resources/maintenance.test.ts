@@ -3,13 +3,13 @@ import { newCluster } from "./fakeSsh";
 import { listen } from "./person";
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 import { forgetObservations } from "../../provider/src/cluster/cibReader";
 import {
   floatingIp,
   resourceGroup,
   systemdResource,
-} from "../../provider/src/provider";
+} from "../support/provider";
+import { sessionFor } from "../support/deployment";
 
 const person = listen();
 
@@ -22,7 +22,7 @@ async function running(more: object = {}) {
   const common = { connection, monitorInterval: "30s" };
   const inputs = { ...common, resourceId: "vip", ip: "192.0.2.31", ...more };
   const { outs } = await floatingIp.create(inputs);
-  forgetObservations(clusterOf(connection));
+  forgetObservations(sessionFor(connection));
   person.said = "";
   const update = (changes: object) =>
     floatingIp.update("vip", outs!, { ...inputs, ...changes });
@@ -159,7 +159,7 @@ describe("in maintenance mode", () => {
     };
     const { outs } = await resourceGroup.create({ ...cold, standby: "hot" });
     cluster.maintenance = true;
-    forgetObservations(clusterOf(common.connection));
+    forgetObservations(sessionFor(common.connection));
     const commits = cluster.commits.length;
     await assert.rejects(
       resourceGroup.update("web", outs!, cold),

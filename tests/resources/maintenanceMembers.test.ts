@@ -1,7 +1,7 @@
 import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { floatingIp, resourceGroup } from "../../provider/src/provider";
+import { floatingIp, resourceGroup } from "../support/provider";
 
 test("a group whose leaving member cannot be stopped does not get its new member either", async () => {
   const { cluster, connection } = newCluster();

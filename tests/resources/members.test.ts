@@ -2,15 +2,15 @@ import { newCluster } from "./fakeSsh";
 import { listen } from "./person";
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
-import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 import { forgetObservations } from "../../provider/src/cluster/cibReader";
 import {
   floatingIp,
   locationConstraint,
   resourceGroup,
   systemdResource,
-} from "../../provider/src/provider";
+} from "../support/provider";
 import { noteAwaited } from "../../provider/src/manifest/manifest";
+import { sessionFor } from "../support/deployment";
 
 type Properties = Record<string, unknown>;
 type State = { id: string; outs: Properties };
@@ -163,7 +163,7 @@ describe("a group that goes", () => {
         "resource group remove web vip",
         "resource meta vip target-role=Stopped pulumi-staged=web",
       );
-      forgetObservations(clusterOf(own.connection));
+      forgetObservations(sessionFor(own.connection));
       const { props } = await resourceGroup.read("web", outs);
       if (isDeleted) await resourceGroup.delete("web", props!);
       else
@@ -188,8 +188,8 @@ describe("a group that goes", () => {
     };
     const { outs: made } = await locationConstraint.create(apart);
     here.cluster.constraints = "";
-    forgetObservations(clusterOf(connection));
-    noteAwaited(clusterOf(connection), { alone: ["apart"] });
+    forgetObservations(sessionFor(connection));
+    noteAwaited(sessionFor(connection), { alone: ["apart"] });
     await locationConstraint.check(made!, apart);
     await locationConstraint.diff(
       "apart",
@@ -242,7 +242,7 @@ describe("a group that goes", () => {
     const { outs } = await resourceGroup.create(
       here.group("web", ["own", "alone"]),
     );
-    noteAwaited(clusterOf(inputs.connection), { alone: ["apart"] });
+    noteAwaited(sessionFor(inputs.connection), { alone: ["apart"] });
     await resourceGroup.update("web", outs, here.group("web", ["own"]));
     assert.equal(here.cluster.runsOn("alone"), undefined);
     await locationConstraint.create({
@@ -670,7 +670,7 @@ test("what is made again starts, though Pulumi asked about its constraint before
   await floatingIp.delete("a", outs);
   // pcs takes it away with the resource.
   here.cluster.constraints = "";
-  forgetObservations(clusterOf(a.connection));
+  forgetObservations(sessionFor(a.connection));
   await floatingIp.create(a);
   assert.ok(here.cluster.runsOn("a"));
   assert.match(here.cluster.constraints, /away/);
@@ -682,7 +682,7 @@ test("what is replaced starts, though nobody asks about its constraint", async (
   const { outs } = await floatingIp.create(a);
   here.cluster.constraints = `<rsc_location id="away" rsc="a" node="node-03" score="-INFINITY"/>`;
   await floatingIp.check({}, { ...a, __awaited: `{"a":["away"]}` });
-  forgetObservations(clusterOf(a.connection));
+  forgetObservations(sessionFor(a.connection));
   await floatingIp.delete("a", outs);
   assert.equal(here.cluster.constraints, "");
   await floatingIp.create(a);

@@ -2,10 +2,10 @@ import { newCluster } from "./fakeSsh";
 import { listen } from "./person";
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
-import * as provider from "../../provider/src/provider";
+import * as provider from "../support/provider";
 import { unknownValue } from "../../provider/src/lifecycle/schema";
 import { noteDeclared } from "../../provider/src/manifest/manifest";
-import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
+import { sessionFor } from "../support/deployment";
 
 const person = listen();
 
@@ -115,7 +115,7 @@ for (const [kind, advice, inputs] of places)
           meta: { "remote-node": "guest-02" },
         },
       ])
-        noteDeclared(clusterOf(connection), "primitive", declared);
+        noteDeclared(sessionFor(connection), "primitive", declared);
       for (const node of [
         nodes[0]!,
         "remote-01",

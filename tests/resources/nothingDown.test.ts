@@ -3,7 +3,7 @@ import { newCluster } from "./fakeSsh";
 import { failed, type FakeNode } from "../transaction/fakeCluster";
 import test, { afterEach, beforeEach, describe, mock } from "node:test";
 import assert from "node:assert/strict";
-import { floatingIp, systemdResource } from "../../provider/src/provider";
+import { floatingIp, systemdResource } from "../support/provider";
 
 beforeEach(() => {
   mock.method(process.stderr, "write", () => true);

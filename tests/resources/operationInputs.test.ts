@@ -1,12 +1,11 @@
 import "./fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import "../../provider/src/provider";
 import { failuresOf, unknownValue } from "../../provider/src/lifecycle/schema";
-import { kindNamed } from "../../provider/src/lifecycle/registry";
+import { resourceTypes } from "../../provider/src/resources/registry";
 
 const failures = (operations: unknown) =>
-  failuresOf(kindNamed("primitive")!.schema, {
+  failuresOf(resourceTypes.get("primitive")!.schema, {
     ...{ connection: { hosts: ["localhost"] }, resourceId: "db" },
     ...{ agent: "ocf:pacemaker:Stateful", operations },
   }).map(({ reason }) => reason);

@@ -2,7 +2,7 @@ import { newCluster } from "./fakeSsh";
 import { listen } from "./person";
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
-import { floatingIp } from "../../provider/src/provider";
+import { floatingIp } from "../support/provider";
 
 const person = listen();
 

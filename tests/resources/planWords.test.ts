@@ -2,8 +2,6 @@
 import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import "../../provider/src/provider";
-import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 import { leaveToWholePlan } from "../../provider/src/preview/changePreview";
 import type { Effect } from "../../provider/src/preview/effects";
 import type { Paper } from "../../provider/src/preview/shadow/cluster";
@@ -15,6 +13,7 @@ import type {
   Rehearsed,
 } from "../../provider/src/preview/dryRun";
 import { listen } from "./person";
+import { sessionFor } from "../support/deployment";
 
 const person = listen();
 
@@ -59,7 +58,7 @@ async function told(
     "resource create b ocf:heartbeat:Dummy",
     "resource create c ocf:heartbeat:Dummy",
   );
-  const cluster = clusterOf(connection);
+  const cluster = sessionFor(connection);
   if (isUntold) leaveToWholePlan(cluster);
   const { whole: text, status } = await observe(cluster);
   const first = { text, status };

@@ -11,10 +11,10 @@ import {
   primitive,
   resourceGroup,
   systemdResource,
-} from "../../provider/src/provider";
-import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
+} from "../support/provider";
 import { transact } from "../../provider/src/cluster/transaction/transact";
-import { isDeclared } from "../../provider/src/manifest/manifest";
+import { sessionFor } from "../support/deployment";
+import { isDeclared } from "../../provider/src/manifest/queries";
 
 const person = listen();
 
@@ -202,7 +202,7 @@ test("what an object names, and the program declares, is known before it is aske
     await locationConstraint.check({}, { ...constraint, __own: `["spool"]` }),
     { inputs: constraint, failures: [] },
   );
-  const cluster = clusterOf(connection);
+  const cluster = sessionFor(connection);
   assert.equal(isDeclared(cluster, "spool"), true);
   assert.equal(isDeclared(cluster, "c"), true);
   assert.equal(isDeclared(cluster, "node-01"), false);
@@ -230,7 +230,7 @@ test("what is asked about is made in one transaction, though each begins a while
 test("a member that is taken away right after it was made, by a tool that writes the whole configuration back, is made again", async () => {
   const { cluster, a, web } = declarations();
   await floatingIp.create(a);
-  const someone = clusterOf({ ...a.connection, user: "someone" });
+  const someone = sessionFor({ ...a.connection, user: "someone" });
   await transact(someone, "a", () => [["resource", "delete", "a"]]);
   person.said = "";
   await resourceGroup.create(web);

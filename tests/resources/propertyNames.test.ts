@@ -3,14 +3,14 @@ import { newCluster } from "./fakeSsh";
 import { listen } from "./person";
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { adopted } from "../../provider/src/adopt";
+import { adoptCib } from "../../provider/src/adopt";
 import { explainNotStarted } from "../../provider/src/diagnosis/explain";
-import { rules } from "../../provider/src/lint";
+import { lintRules } from "../../provider/src/lint";
 import { parseCib } from "../../provider/src/model/cib";
 import { parsePlacement } from "../../provider/src/model/placement";
 import { parseStatus } from "../../provider/src/model/status";
-import { planProperties } from "../../provider/src/plan/clusterProperties";
-import { clusterProperties } from "../../provider/src/provider";
+import { planClusterProperties } from "../../provider/src/plan/clusterProperties";
+import { clusterProperties } from "../support/provider";
 import { device, evidence } from "../lint/given";
 import { cibWith } from "../model/fixtures";
 
@@ -51,7 +51,7 @@ test("where both names are set, the new one counts from Pacemaker 3.0.2 on", () 
 
 describe("lint", () => {
   const remarks = (rule: string, values: Values, resources: string) =>
-    rules[rule]!({
+    lintRules[rule]!({
       ...evidence({ resources }),
       placement: { ...evidence({ resources }).placement, properties: values },
     });
@@ -101,7 +101,7 @@ test("the status and its explanation know fencing-enabled", () => {
 });
 
 test("adopt declares the name that counts, and names the other one", () => {
-  const found = adopted(cibOf(both), new Map())
+  const found = adoptCib(cibOf(both), new Map())
     .sections.flatMap(({ declarations }) => declarations)
     .find(({ id }) => id === "properties");
   assert.deepEqual(found?.inputs, { properties: { "fencing-enabled": false } });
@@ -156,7 +156,7 @@ describe("ClusterProperties", () => {
     adopts = false,
     owned?: Values,
   ) =>
-    planProperties(
+    planClusterProperties(
       cibOf(found),
       { what: "ours", values, adopts },
       owned && { values: owned, before: {} },

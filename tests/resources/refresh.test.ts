@@ -6,7 +6,7 @@ import {
   floatingIp,
   resourceGroup,
   systemdResource,
-} from "../../provider/src/provider";
+} from "../support/provider";
 
 type Properties = Record<string, unknown>;
 

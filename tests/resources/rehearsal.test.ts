@@ -2,17 +2,16 @@
 import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 import { forgetObservations } from "../../provider/src/cluster/cibReader";
-import { clone, primitive, resourceGroup } from "../../provider/src/provider";
+import { clone, primitive, resourceGroup } from "../support/provider";
 import { unknownValue } from "../../provider/src/lifecycle/schema";
 import {
   declaredToSurvive,
   rehearseProgram,
   type Operation,
 } from "../../provider/src/preview/dryRun";
-import type { ProviderName } from "../../provider/src/sdk/providerText";
 import { listen } from "./person";
+import { sessionFor } from "../support/deployment";
 
 const person = listen();
 
@@ -36,7 +35,7 @@ function paperCluster() {
 
 const operation = (
   verb: Operation["verb"],
-  kind: ProviderName,
+  kind: string,
   inputs: Record<string, unknown>,
   more: Partial<Operation> = {},
 ): Operation => {
@@ -243,7 +242,7 @@ test("what stands in a clone of the program is changed on paper by itself", asyn
   await clone.create({ connection, resourceId: "web-clone", resource: "web" });
   const web = { connection, resourceId: "web", agent: "ocf:heartbeat:nginx" };
   await primitive.check(web, { ...web, __awaited: `{"web":["web-clone"]}` });
-  forgetObservations(clusterOf(connection));
+  forgetObservations(sessionFor(connection));
   const changed = { ...web, options: { port: "81" } };
   const { results } = await rehearseProgram(connection, [
     operation("update", "primitive", changed, { previous: web }),

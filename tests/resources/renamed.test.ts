@@ -2,14 +2,13 @@ import { newCluster } from "./fakeSsh";
 import { listen } from "./person";
 import assert from "node:assert/strict";
 import test, { mock } from "node:test";
-import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
-import { noteUrn } from "../../provider/src/pulumi/engine";
 import { PacemakerError } from "../../provider/src/common/errors";
-import { floatingIp } from "../../provider/src/provider";
+import { floatingIp } from "../support/provider";
 import {
   connectionNow,
   noteOfProgram,
 } from "../../provider/src/manifest/codec";
+import { sessionFor, setUrn } from "../support/deployment";
 
 listen();
 
@@ -23,7 +22,7 @@ test("a resource with another name in the program and the same id goes on, thoug
       ...{ connection, resourceId: "web_ip", ip: "192.0.2.31" },
       monitorInterval: "30s",
     };
-    noteUrn(inputs, urnOf(name));
+    setUrn(inputs, urnOf(name));
     return inputs;
   };
   const old = declared("old");
@@ -45,7 +44,7 @@ test("so it does where the run that made the new one ended before the old one we
       ...{ connection, resourceId: "web_ip", ip: "192.0.2.31" },
       monitorInterval: "30s",
     };
-    if (name !== undefined) noteUrn(declared, urnOf(name));
+    if (name !== undefined) setUrn(declared, urnOf(name));
     return declared;
   };
   // Another process, which knew the names, has made it of both.
@@ -102,7 +101,7 @@ test("a refresh of the old resource after the new one was created does not make 
   const { id, outs, inputs, check, staysAfterDelete } = await withoutUrns();
   await floatingIp.create(await check({}));
   const old = { ...inputs };
-  for (const one of [old, outs]) noteUrn(one, urnOf("old"));
+  for (const one of [old, outs]) setUrn(one, urnOf("old"));
   await floatingIp.diff(id, outs, old);
   assert.equal(await staysAfterDelete(), true);
 });
@@ -135,10 +134,10 @@ test("what leaves a cluster is not looked for in another one that has one of its
     { ...old, proxy: { hosts: ["bastion.branch.example"] } },
     { ...old, port: 2202 },
   ]) {
-    noteOfProgram(clusterOf(other), {});
+    noteOfProgram(sessionFor(other), {});
     assert.equal(connectionNow(old), old);
   }
   const renewed = { ...old, privateKey: "new" };
-  noteOfProgram(clusterOf(renewed), {});
+  noteOfProgram(sessionFor(renewed), {});
   assert.deepEqual(connectionNow(old), renewed);
 });

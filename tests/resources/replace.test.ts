@@ -3,11 +3,9 @@ import { stopsSlowly } from "./slow";
 import test, { afterEach, beforeEach, describe, mock } from "node:test";
 import assert from "node:assert/strict";
 import { noteBereft } from "../../provider/src/operations/restore";
-import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 import { announce } from "../../provider/src/cluster/transaction/batchSlots";
 import { parseCib } from "../../provider/src/model/cib";
 import type { Connection } from "../../provider/src/common/connection";
-import { noteUrn } from "../../provider/src/pulumi/engine";
 import { cibWith } from "../model/fixtures";
 import {
   floatingIp,
@@ -16,7 +14,8 @@ import {
   resourceGroup,
   stonithLevel,
   tag,
-} from "../../provider/src/provider";
+} from "../support/provider";
+import { sessionFor, setUrn } from "../support/deployment";
 
 type Properties = Record<string, unknown>;
 
@@ -109,7 +108,7 @@ describe("a member that is deleted and created again", () => {
       const { cluster, connection, inputs, runs } = await made(ids);
       await Promise.all(ids.map((id) => floatingIp.delete(id, inputs(id))));
       const { length } = cluster.commits;
-      const more = announce(clusterOf(connection));
+      const more = announce(sessionFor(connection));
       const making = order.map((id) => floatingIp.create(inputs(id)));
       setTimeout(() => more.end(), 200);
       await Promise.all(making);
@@ -123,7 +122,7 @@ describe("a member that is deleted and created again", () => {
     const two = ["b", "c"];
     await Promise.all(two.map((id) => floatingIp.delete(id, inputs(id))));
     const { length } = cluster.commits;
-    const more = announce(clusterOf(connection));
+    const more = announce(sessionFor(connection));
     const making = [
       floatingIp.create({ ...inputs("c"), group: "mail" }),
       floatingIp.create(inputs("b")),
@@ -141,7 +140,7 @@ describe("a member that is deleted and created again", () => {
     const both = ["a", "b"];
     for (const id of both) await floatingIp.check({}, inputs(id));
     await Promise.all(both.map((id) => floatingIp.delete(id, inputs(id))));
-    const more = announce(clusterOf(connection));
+    const more = announce(sessionFor(connection));
     const making = [
       floatingIp.create(inputs("a")),
       floatingIp.create({ ...inputs("b"), group: "mail" }),
@@ -199,7 +198,7 @@ describe("a member that is deleted and created again", () => {
     const end = stopsSlowly(cluster, "a");
     const deleted = floatingIp.delete("a", inputs("a"));
     await floatingIp.delete("b", inputs("b"));
-    const more = announce(clusterOf(connection));
+    const more = announce(sessionFor(connection));
     const created = floatingIp.create(inputs("b"));
     end();
     setTimeout(() => more.end(), 300);
@@ -315,7 +314,7 @@ test("so does a fencing level, whose id is of Pacemaker's making", async () => {
   const device = `<primitive id="plug" class="stonith" type="fence_x"/>`;
   const levels = `<fencing-topology><fencing-level id="fl-one-1" target="one" index="1" devices="plug"/></fencing-topology>`;
   const text = cibWith(device).replace("</configuration>", levels + "$&");
-  noteBereft(clusterOf(connection), parseCib(text), "plug");
+  noteBereft(sessionFor(connection), parseCib(text), "plug");
   const changed = async (node: string) => {
     const inputs = { level: 1, node, devices: ["plug"] };
     const state = { connection, resourceId: `${node}-1`, ...inputs };
@@ -339,7 +338,7 @@ test("so does a constraint on a tag, which goes with the last that it names", as
   const state = { connection, resourceId: "ban", ...inputs };
   const found = [];
   for (const id of both) {
-    noteBereft(clusterOf(connection), parseCib(text), id);
+    noteBereft(sessionFor(connection), parseCib(text), id);
     found.push((await locationConstraint.diff("ban", state, state)).changes);
   }
   assert.deepEqual(found, [false, true]);
@@ -490,7 +489,7 @@ async function bannedFrom(
     ...{ node: "node-01", score: "-INFINITY" },
   });
   const state = { ...outs, resourceId, ownResources: undefined };
-  noteUrn(state, `urn:pulumi:test::infra::${types}::${name}`);
+  setUrn(state, `urn:pulumi:test::infra::${types}::${name}`);
   return state;
 }
 
@@ -526,7 +525,7 @@ describe("a constraint that was made with its resource", () => {
     const state = await bannedFrom(connection, { parent: "Primitive" });
     const hosts = [...connection.hosts].reverse();
     const next = { ...connection, hosts };
-    clusterOf(next, clusterOf(connection).open);
+    sessionFor(next, sessionFor(connection).open);
     await primitive.check(own(connection), own(next));
     assert.equal(await left(state), false);
   });

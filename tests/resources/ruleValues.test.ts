@@ -3,10 +3,7 @@ import { listen } from "./person";
 import assert from "node:assert/strict";
 import test from "node:test";
 import { PacemakerError } from "../../provider/src/common/errors";
-import {
-  locationConstraint,
-  resourceDefaults,
-} from "../../provider/src/provider";
+import { locationConstraint, resourceDefaults } from "../support/provider";
 
 const person = listen();
 

@@ -1,16 +1,15 @@
 import "./fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import "../../provider/src/provider";
 import { parseCib } from "../../provider/src/model/cib";
 import { planConstraint } from "../../provider/src/plan/constraint";
 import { declaredConstraint } from "../../provider/src/resources/constraints/inputs";
 import { failuresOf } from "../../provider/src/lifecycle/schema";
-import { kindNamed } from "../../provider/src/lifecycle/registry";
 import { dummy } from "../adopt/primitives";
 import { cibWith } from "../model/fixtures";
+import { resourceTypes } from "../../provider/src/resources/registry";
 
-const kind = kindNamed("locationConstraint")!;
+const kind = resourceTypes.get("locationConstraint")!;
 
 const inputs = (more: object) =>
   kind.normalise({

@@ -1,7 +1,7 @@
 import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import test, { afterEach, beforeEach, mock } from "node:test";
-import { floatingIp, resourceGroup } from "../../provider/src/provider";
+import { floatingIp, resourceGroup } from "../support/provider";
 
 /** What was written to the person during the test. */
 let told: string[];

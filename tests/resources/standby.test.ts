@@ -3,13 +3,13 @@ import { listen } from "./person";
 import { stopsSlowly } from "./slow";
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
-import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 import { announce } from "../../provider/src/cluster/transaction/batchSlots";
 import {
   floatingIp,
   resourceGroup,
   systemdResource,
-} from "../../provider/src/provider";
+} from "../support/provider";
+import { sessionFor } from "../support/deployment";
 
 const person = listen();
 
@@ -313,7 +313,7 @@ for (const order of [
     await systemdResource.delete("s", service.outs);
     await floatingIp.delete("ip", ip.outs);
     const { length } = cluster.commits;
-    const more = announce(clusterOf(inputs.ip.connection));
+    const more = announce(sessionFor(inputs.ip.connection));
     const create = (id: string) =>
       id === "s"
         ? systemdResource.create(inputs.service)

@@ -9,7 +9,7 @@ import {
   floatingIp,
   orderConstraint,
   systemdResource,
-} from "../../provider/src/provider";
+} from "../support/provider";
 
 listen();
 

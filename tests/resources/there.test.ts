@@ -2,7 +2,6 @@
 import test from "node:test";
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 import { transact } from "../../provider/src/cluster/transaction/transact";
 import { PacemakerError } from "../../provider/src/common/errors";
 import {
@@ -10,8 +9,9 @@ import {
   untilThere,
 } from "../../provider/src/operations/dependencies";
 import { FakeCluster } from "../transaction/fakeCluster";
+import { sessionFor } from "../support/deployment";
 
-const handle = (fake: FakeCluster) => clusterOf(fake.connection, fake.open);
+const handle = (fake: FakeCluster) => sessionFor(fake.connection, fake.open);
 
 const make = (fake: FakeCluster, id: string) =>
   transact(
@@ -63,7 +63,7 @@ test("what somebody else makes is found", async () => {
   const fake = new FakeCluster();
   const made = name(fake, "b");
   await sleep(300);
-  const other = clusterOf({ ...fake.connection, user: "other" }, fake.open);
+  const other = sessionFor({ ...fake.connection, user: "other" }, fake.open);
   await transact(other, "b", () => [
     ["resource", "create", "b", "ocf:heartbeat:Dummy"],
   ]);

@@ -3,7 +3,7 @@ import { newCluster } from "./fakeSsh";
 import { listen } from "./person";
 import test from "node:test";
 import assert from "node:assert/strict";
-import { systemdResource } from "../../provider/src/provider";
+import { systemdResource } from "../support/provider";
 import type { FakeUnit } from "../transaction/fakeCluster";
 
 const person = listen();

@@ -5,7 +5,7 @@ import { failed, type FakeNode } from "../transaction/fakeCluster";
 import test from "node:test";
 import assert from "node:assert/strict";
 import { PacemakerError } from "../../provider/src/common/errors";
-import { systemdResource } from "../../provider/src/provider";
+import { systemdResource } from "../support/provider";
 
 const person = listen();
 

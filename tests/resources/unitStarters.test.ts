@@ -3,7 +3,7 @@ import { newCluster } from "./fakeSsh";
 import { listen } from "./person";
 import assert from "node:assert/strict";
 import test from "node:test";
-import { systemdResource } from "../../provider/src/provider";
+import { systemdResource } from "../support/provider";
 
 const person = listen();
 const active = { ActiveState: "active" };

@@ -8,7 +8,7 @@ import {
   floatingIp,
   resourceGroup,
   systemdResource,
-} from "../../provider/src/provider";
+} from "../support/provider";
 
 listen();
 

@@ -2,7 +2,7 @@ import { newCluster } from "./fakeSsh";
 import { listen } from "./person";
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
-import { floatingIp, resourceGroup } from "../../provider/src/provider";
+import { floatingIp, resourceGroup } from "../support/provider";
 
 const person = listen();
 

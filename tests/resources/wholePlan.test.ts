@@ -1,7 +1,7 @@
 import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { floatingIp } from "../../provider/src/provider";
+import { floatingIp } from "../support/provider";
 import { listen } from "./person";
 
 const person = listen();

@@ -34,7 +34,7 @@ export function contract(
       ...SHORT,
       tcp: 5_000,
       ready: 10_000,
-      guard: 5_000,
+      exitStatusGrace: 5_000,
     });
     if (reads) pool.readInSessions();
     const identity = makeKey();

@@ -6,8 +6,8 @@ import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 import { join } from "node:path";
 import type { Connection } from "../../provider/src/common/connection";
-import { agentOf } from "../../provider/src/ssh/agent";
-import type { Bounds } from "../../provider/src/ssh/timeouts";
+import { createAgentClient } from "../../provider/src/ssh/agent";
+import type { SshTimeouts } from "../../provider/src/ssh/timeouts";
 import { createPool } from "../../provider/src/ssh/pool";
 import {
   answer,
@@ -33,7 +33,7 @@ async function withFake(
       host?: string,
     ) => ReturnType<ReturnType<typeof createPool>["openHost"]>;
   }) => Promise<void>,
-  bounds: Partial<Bounds> = {},
+  bounds: Partial<SshTimeouts> = {},
 ): Promise<void> {
   const fake = await startFake({ password: PASSWORD, ...options });
   const pool = createPool({ ...SHORT, ...bounds });
@@ -57,7 +57,7 @@ async function withFake(
 /** The refusal of a server that is not an ssh server at all. */
 async function refusalFrom(
   onSocket: Parameters<typeof listen>[0],
-  bounds: Partial<Bounds> = {},
+  bounds: Partial<SshTimeouts> = {},
 ): Promise<{ message: string; connections: number }> {
   const listener = await listen(onSocket);
   const pool = createPool({ ...SHORT, ready: 300, ...bounds });
@@ -137,7 +137,7 @@ describe("before the login", () => {
   test("a server that closes at once, and again", async () => {
     const { message, connections } = await refusalFrom(
       (socket) => socket.end(),
-      { dropped: [10, 10] },
+      { reconnectDelays: [10, 10] },
     );
     assert.equal(
       message,
@@ -160,7 +160,7 @@ describe("before the login", () => {
   test("a server that resets", async () => {
     const { message, connections } = await refusalFrom(
       (socket) => socket.resetAndDestroy(),
-      { dropped: [10] },
+      { reconnectDelays: [10] },
     );
     assert.match(
       message,
@@ -172,7 +172,7 @@ describe("before the login", () => {
   test("a server that closes after its banner: no error arrives, only the close", async () => {
     const { message, connections } = await refusalFrom(
       (socket) => socket.end("SSH-2.0-Fake\r\n"),
-      { dropped: [10] },
+      { reconnectDelays: [10] },
     );
     assert.equal(
       message,
@@ -214,7 +214,7 @@ describe("before the login", () => {
         socket.pipe(through).pipe(socket);
         through.on("error", () => {});
       });
-      const pool = createPool({ ...SHORT, dropped: [10] });
+      const pool = createPool({ ...SHORT, reconnectDelays: [10] });
       const hostKeys = { [address]: fake.hostKey.fingerprint };
       await pool.openHost(
         connectionTo(front.port, { password: PASSWORD, hostKeys }),
@@ -476,8 +476,8 @@ describe("login", () => {
     try {
       await once(server, "listening");
       const stream = await new Promise<unknown>((resolve, reject) =>
-        agentOf(path, undefined, () => undefined).getStream!((error, found) =>
-          error ? reject(error) : resolve(found),
+        createAgentClient(path, undefined, () => undefined).getStream!(
+          (error, found) => (error ? reject(error) : resolve(found)),
         ),
       );
       const { _handle } = stream as { _handle: { hasRef(): boolean } };
@@ -879,7 +879,7 @@ describe("commands", () => {
           { code: 0, stdout: "part ".repeat(8) },
         );
       },
-      { linger: 200 },
+      { outputDrain: 200 },
     );
   });
 
@@ -907,7 +907,7 @@ describe("commands", () => {
         assert.equal((await host.exec(["cat", "x"])).stdout, "first last");
         await way.stop();
       },
-      { linger: 200 },
+      { outputDrain: 200 },
     );
   });
 

@@ -7,7 +7,7 @@ import type { Connection } from "../../provider/src/common/connection";
 import { run } from "../../provider/src/commands/run";
 import { endpointOf } from "../../provider/src/ssh/endpoint";
 import { createPool } from "../../provider/src/ssh/pool";
-import { presentedKey } from "../../provider/src/ssh/presentedKeys";
+import { fetchHostKey } from "../../provider/src/ssh/presentedKeys";
 import { listen, startFake } from "./fake";
 import { makeKey } from "./keys";
 import { startSshd, type Sshd } from "./sshd";
@@ -178,7 +178,7 @@ test("what the config commands set reaches a shell as it is written", async () =
 
 describe("the presented key", () => {
   const key = (port: number, bounds = SHORT) =>
-    presentedKey(endpointOf(connectionTo(port), "127.0.0.1"), bounds);
+    fetchHostKey(endpointOf(connectionTo(port), "127.0.0.1"), bounds);
 
   test("is of the type that a login prefers", async () => {
     const keys = { rsa: makeKey("rsa"), ecdsa: makeKey("ecdsa") };

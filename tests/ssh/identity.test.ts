@@ -1,8 +1,8 @@
 import test from "node:test";
 import assert from "node:assert/strict";
 import type { Connection } from "../../provider/src/common/connection";
-import { withLines } from "../../provider/src/ssh/armor";
-import { identityOf } from "../../provider/src/ssh/identity";
+import { restoreKeyLineBreaks } from "../../provider/src/ssh/armor";
+import { loadSshCredentials } from "../../provider/src/ssh/identity";
 import { makeKey } from "./keys";
 import "./support";
 
@@ -39,20 +39,23 @@ for (const [format, key] of Object.entries(keys))
         ...(format.includes("encrypted") && { privateKeyPassword: passphrase }),
       };
       const endpoint = { host: "a", port: 22, user: "root", label: "a:22" };
-      const found = identityOf(connection, endpoint).key?.getPublicSSH();
+      const found = loadSshCredentials(
+        connection,
+        endpoint,
+      ).key?.getPublicSSH();
       assert.equal(found?.toString("base64"), key.public.split(" ")[1], way);
     }
   });
 
 test("what is no private key stays as it is", () => {
   for (const text of ["", "~/.ssh/id_rsa", keys.PEM.public, "-----BEGIN X"])
-    assert.equal(withLines(text), text);
+    assert.equal(restoreKeyLineBreaks(text), text);
 });
 
 test("passwords are taken as they are typed; an empty one is none", () => {
   const { private: privateKey } = keys["OpenSSH's format, encrypted"];
   const open = (privateKeyPassword: string) =>
-    identityOf(
+    loadSshCredentials(
       { hosts: ["a"], privateKey, privateKeyPassword, password: "secret\r\n" },
       { host: "a", port: 22, user: "root", label: "a:22" },
     );

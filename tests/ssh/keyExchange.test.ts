@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import test, { type TestContext } from "node:test";
 import { endpointOf } from "../../provider/src/ssh/endpoint";
 import { createPool } from "../../provider/src/ssh/pool";
-import { presentedKey } from "../../provider/src/ssh/presentedKeys";
+import { fetchHostKey } from "../../provider/src/ssh/presentedKeys";
 import { writeFileSync } from "node:fs";
 import { getDiffieHellman } from "node:crypto";
 import { join } from "node:path";
@@ -77,7 +77,7 @@ test("a jump host and the node behind it both get the fixed group", async (t) =>
 
 test("asking for a host key uses the fixed group", async (t) => {
   const sshd = await serverOffering(t, groupExchange, group16);
-  await presentedKey(endpointOf(connectionOf(sshd), address));
+  await fetchHostKey(endpointOf(connectionOf(sshd), address));
   assert.equal(await negotiated(sshd), group16);
 });
 

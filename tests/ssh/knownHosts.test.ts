@@ -6,7 +6,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
 import {
-  entryMatches,
+  knownHostMatches,
   knownHostsName,
   parseKnownHosts,
 } from "../../provider/src/ssh/knownHosts";
@@ -44,7 +44,7 @@ function foundBySsh(text: string, name: string): string[] {
 function foundByUs(text: string, name: string): string[] {
   const marks = { none: "", revoked: "REVOKED", "cert-authority": "CA" };
   return parseKnownHosts(text)
-    .filter((entry) => entryMatches(entry.hosts, name))
+    .filter((entry) => knownHostMatches(entry.hosts, name))
     .map((entry) => `${entry.line} ${marks[entry.marker]}`.trim());
 }
 
@@ -175,7 +175,7 @@ test("no text makes the parser fail", () => {
   fc.assert(
     fc.property(fc.string({ unit: "binary" }), fc.string(), (text, name) => {
       for (const entry of parseKnownHosts(text))
-        entryMatches(entry.hosts, name);
+        knownHostMatches(entry.hosts, name);
     }),
   );
 });

@@ -3,13 +3,13 @@ import assert from "node:assert/strict";
 import { chmodSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import {
-  commandLine,
+  buildRemoteCommandLine,
   needsSudo,
-  parseWho,
+  parseLoginUser,
   sudoersLines,
-  sudoRefusal,
-  timedOut,
-  WHO,
+  parseSudoRefusal,
+  wasStoppedByTimeout,
+  LOGIN_USER_COMMAND,
 } from "../../provider/src/ssh/command";
 import type { ExecOptions, Rights } from "../../provider/src/ssh/exec";
 import { createPool } from "../../provider/src/ssh/pool";
@@ -48,47 +48,56 @@ test("when sudo is needed", () => {
 test("sudo stands next to the command, and keeps its bound, or has it kept", () => {
   const argv = ["/usr/sbin/pcs", "status"];
   assert.equal(
-    commandLine(argv, "sudo", 29.5, 5),
+    buildRemoteCommandLine(argv, "sudo", 29.5, 5),
     "env LC_ALL=C sudo -n -T 30 -- /usr/sbin/pcs status",
   );
   assert.equal(
-    commandLine(argv, "sudo timeout", 29.5, 5),
+    buildRemoteCommandLine(argv, "sudo timeout", 29.5, 5),
     "env LC_ALL=C sudo -n -- /usr/bin/timeout -k 5 29.5 /usr/sbin/pcs status",
   );
 });
 
 test("variables come before the command, and none changes the language of its messages", () => {
   assert.equal(
-    commandLine(["/usr/bin/systemctl", "stop", "a"], "plain", 30, 5, {
-      SYSTEMCTL_SKIP_SYSV: "1",
-      LC_ALL: "de_DE.UTF-8",
-    }),
+    buildRemoteCommandLine(
+      ["/usr/bin/systemctl", "stop", "a"],
+      "plain",
+      30,
+      5,
+      {
+        SYSTEMCTL_SKIP_SYSV: "1",
+        LC_ALL: "de_DE.UTF-8",
+      },
+    ),
     "env SYSTEMCTL_SKIP_SYSV=1 LC_ALL=C timeout -k 5 30 /usr/bin/systemctl stop a",
   );
 });
 
 test("who the login user is", () => {
   // csh passes on no argument with lines, and says "Unmatched".
-  assert.match(commandLine(WHO, "plain", 10, 5), /\n/);
-  assert.deepEqual(parseWho("pacemaker-login\n1000\nusers haclient\n"), {
+  assert.match(
+    buildRemoteCommandLine(LOGIN_USER_COMMAND, "plain", 10, 5),
+    /\n/,
+  );
+  assert.deepEqual(parseLoginUser("pacemaker-login\n1000\nusers haclient\n"), {
     login: { uid: 1000, groups: ["users", "haclient"] },
     before: "",
   });
   assert.equal(
-    parseWho("hello\npacemaker-login\n0\nroot\n")?.before,
+    parseLoginUser("hello\npacemaker-login\n0\nroot\n")?.before,
     "hello\n",
   );
   assert.equal(
-    parseWho("This account is currently not available.\n"),
+    parseLoginUser("This account is currently not available.\n"),
     undefined,
   );
 });
 
 test("sudo's refusals, and what only looks like one", () => {
   const password = "sudo: a password is required\n";
-  assert.equal(sudoRefusal(1, "", password), "a password is required");
+  assert.equal(parseSudoRefusal(1, "", password), "a password is required");
   assert.equal(
-    sudoRefusal(
+    parseSudoRefusal(
       1,
       "",
       "Sorry, user deploy is not allowed to execute '/usr/sbin/pcs' as root on node-01.\n",
@@ -96,7 +105,7 @@ test("sudo's refusals, and what only looks like one", () => {
     "Sorry, user deploy is not allowed to execute '/usr/sbin/pcs' as root on node-01.",
   );
   assert.equal(
-    sudoRefusal(
+    parseSudoRefusal(
       1,
       "",
       `sudo: unable to resolve host node-01: Name or service not known\n${password}`,
@@ -104,7 +113,7 @@ test("sudo's refusals, and what only looks like one", () => {
     "a password is required",
   );
   assert.equal(
-    sudoRefusal(
+    parseSudoRefusal(
       1,
       "",
       "sudo: unable to resolve host node-01\nError: resource 'x' does not exist\n",
@@ -117,17 +126,20 @@ test("sudo's refusals, and what only looks like one", () => {
     "sudo: sorry, you are not allowed set a command timeout\n",
     "sudo: account validation failure, is your account locked?\n",
   ])
-    assert.equal(sudoRefusal(1, "", words), words.trim().replace("sudo: ", ""));
+    assert.equal(
+      parseSudoRefusal(1, "", words),
+      words.trim().replace("sudo: ", ""),
+    );
   // Warnings, after which the command ran and ended by 1 itself.
   for (const words of [
     "sudo: setrlimit(RLIMIT_CORE): Operation not permitted\n",
     "sudo: unable to send audit message: Operation not permitted\n",
   ])
-    assert.equal(sudoRefusal(1, "", words), undefined);
-  assert.equal(sudoRefusal(1, "some output", password), undefined);
-  assert.equal(sudoRefusal(0, "", password), undefined);
+    assert.equal(parseSudoRefusal(1, "", words), undefined);
+  assert.equal(parseSudoRefusal(1, "some output", password), undefined);
+  assert.equal(parseSudoRefusal(0, "", password), undefined);
   assert.equal(
-    sudoRefusal(127, "", "env: 'sudo': No such file or directory\n"),
+    parseSudoRefusal(127, "", "env: 'sudo': No such file or directory\n"),
     "there is no sudo on the node",
   );
 });
@@ -162,15 +174,15 @@ test("sudoers lines name the whole command, as sudoers spells it", () => {
 });
 
 test("a timeout is ours only when the time is over, and the code is its keeper's", () => {
-  assert.equal(timedOut(124, 30_010, 30, "plain"), true);
-  assert.equal(timedOut(137, 35_000, 30, "plain"), true);
-  assert.equal(timedOut(124, 12_000, 30, "plain"), false);
-  assert.equal(timedOut(1, 31_000, 30, "plain"), false);
-  assert.equal(timedOut(124, 30_010, 30, "sudo timeout"), true);
-  assert.equal(timedOut(143, 30_010, 30, "sudo"), true);
-  assert.equal(timedOut(129, 30_010, 29.5, "sudo"), true);
-  assert.equal(timedOut(129, 29_600, 29.5, "sudo"), false);
-  assert.equal(timedOut(124, 30_010, 30, "sudo"), false);
+  assert.equal(wasStoppedByTimeout(124, 30_010, 30, "plain"), true);
+  assert.equal(wasStoppedByTimeout(137, 35_000, 30, "plain"), true);
+  assert.equal(wasStoppedByTimeout(124, 12_000, 30, "plain"), false);
+  assert.equal(wasStoppedByTimeout(1, 31_000, 30, "plain"), false);
+  assert.equal(wasStoppedByTimeout(124, 30_010, 30, "sudo timeout"), true);
+  assert.equal(wasStoppedByTimeout(143, 30_010, 30, "sudo"), true);
+  assert.equal(wasStoppedByTimeout(129, 30_010, 29.5, "sudo"), true);
+  assert.equal(wasStoppedByTimeout(129, 29_600, 29.5, "sudo"), false);
+  assert.equal(wasStoppedByTimeout(124, 30_010, 30, "sudo"), false);
 });
 
 describe("on a node", () => {

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import test from "node:test";
 import { createPool } from "../../provider/src/ssh/pool";
-import { openSession } from "../../provider/src/ssh/session";
+import { openReadSession } from "../../provider/src/ssh/session";
 import { contract } from "./contract";
 import { makeKey, scratch } from "./keys";
 import { startSshd } from "./sshd";
@@ -26,7 +26,7 @@ async function hostWith(
     ...SHORT,
     tcp: 5_000,
     ready: 10_000,
-    guard: 5_000,
+    exitStatusGrace: 5_000,
   });
   if (inSessions) pool.readInSessions();
   t.after(async () => {
@@ -124,7 +124,7 @@ test("a session that comes too late is closed", async () => {
     exec: (_: string, done: (error: undefined, opened: unknown) => void) =>
       setTimeout(done, 50, undefined, channel),
   };
-  assert.equal(await openSession({ ssh } as never, 10), undefined);
+  assert.equal(await openReadSession({ ssh } as never, 10), undefined);
   await new Promise((resolve) => setTimeout(resolve, 100));
   assert.equal(closed, 1);
 });

@@ -68,8 +68,8 @@ describe("what only a real sshd does", () => {
     ...SHORT,
     tcp: 5_000,
     ready: 10_000,
-    noSession: [50, 100, 200, 400, 800, 1600],
-    dropped: [200, 400, 800],
+    channelRetryDelays: [50, 100, 200, 400, 800, 1600],
+    reconnectDelays: [200, 400, 800],
   });
   const servers: Record<string, Sshd> = {};
   const home = scratch();

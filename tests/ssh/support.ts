@@ -4,18 +4,21 @@ import {
   PacemakerError,
   type ErrorKind,
 } from "../../provider/src/common/errors";
-import { BOUNDS, type Bounds } from "../../provider/src/ssh/timeouts";
+import {
+  DEFAULT_SSH_TIMEOUTS,
+  type SshTimeouts,
+} from "../../provider/src/ssh/timeouts";
 
 /** Bounds that let a test of a wait end soon. */
-export const SHORT: Bounds = {
-  ...BOUNDS,
+export const SHORT: SshTimeouts = {
+  ...DEFAULT_SSH_TIMEOUTS,
   tcp: 3_000,
   ready: 5_000,
-  dropped: [],
-  noSession: [20, 20, 20],
-  kill: 1_000,
-  guard: 300,
-  linger: 300,
+  reconnectDelays: [],
+  channelRetryDelays: [20, 20, 20],
+  killGrace: 1_000,
+  exitStatusGrace: 300,
+  outputDrain: 300,
 };
 
 /** No test may use this machine's own agent or known_hosts by accident. */

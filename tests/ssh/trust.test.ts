@@ -5,18 +5,18 @@ import { join } from "node:path";
 import type { Connection } from "../../provider/src/common/connection";
 import { endpointOf } from "../../provider/src/ssh/endpoint";
 import {
-  algorithmsFor,
-  fingerprint,
-  parseKey,
-  parsePin,
+  hostKeyAlgorithms,
+  keyFingerprint,
+  parseHostKey,
+  parseHostKeyPin,
 } from "../../provider/src/ssh/hostKey";
 import {
-  judge,
-  knownTypes,
-  loadTrust,
-  refusal,
-  verifierOf,
-  type Verdict,
+  checkHostKey,
+  trustedKeyTypes,
+  loadHostTrust,
+  hostKeyError,
+  createHostKeyVerifier,
+  type HostKeyVerdict,
 } from "../../provider/src/ssh/trust";
 import { makeKey, scratch, type KeyPair } from "./keys";
 import { refused } from "./support";
@@ -30,16 +30,16 @@ const blob = (key: KeyPair): Buffer =>
   Buffer.from(key.public.split(" ")[1] ?? "", "base64");
 const trustOf = (more: Partial<Connection>, files: string[] = []) => {
   const connection = { hosts: [address], ...more };
-  return loadTrust(connection, endpointOf(connection, address), files);
+  return loadHostTrust(connection, endpointOf(connection, address), files);
 };
-const verdictOn = (key: KeyPair, more: Partial<Connection>): Verdict =>
-  judge(trustOf({ knownHosts: "", ...more }), blob(key));
-const reasonOf = (verdict: Verdict) =>
+const verdictOn = (key: KeyPair, more: Partial<Connection>): HostKeyVerdict =>
+  checkHostKey(trustOf({ knownHosts: "", ...more }), blob(key));
+const reasonOf = (verdict: HostKeyVerdict) =>
   verdict.accepted ? "accepted" : verdict.reason;
 
 test("fingerprints are ssh-keygen's", () => {
   for (const key of [ed25519, rsa])
-    assert.equal(fingerprint(blob(key)), key.fingerprint);
+    assert.equal(keyFingerprint(blob(key)), key.fingerprint);
 });
 
 test("which keys are accepted", () => {
@@ -123,7 +123,9 @@ test("an unverified acceptance is warned of, a verified one is not", () => {
     const found: string[] = [];
     const trust = trustOf({ knownHosts: "", ...more });
     const endpoint = endpointOf({ hosts: [address] }, address);
-    const { verify } = verifierOf(trust, endpoint, (text) => found.push(text));
+    const { verify } = createHostKeyVerifier(trust, endpoint, (text) =>
+      found.push(text),
+    );
     assert.equal(verify(blob(ed25519)), "accepted");
     return found;
   };
@@ -139,7 +141,7 @@ describe("refusals", () => {
   const message = (key: KeyPair, more: Partial<Connection>): string => {
     const verdict = verdictOn(key, more);
     assert.ok(!verdict.accepted);
-    const error = refusal(
+    const error = hostKeyError(
       endpointOf({ hosts: [address] }, address),
       verdict,
       blob(key),
@@ -198,8 +200,8 @@ describe("the usual files", () => {
       join(folder.path, "one", "below"),
     ];
     writeFileSync(files[1] as string, `${address} ${rsa.public}\n`);
-    assert.deepEqual(knownTypes(trustOf({}, files)), ["ssh-rsa"]);
-    assert.equal(trustOf({}, files).known[0]?.source, files[1]);
+    assert.deepEqual(trustedKeyTypes(trustOf({}, files)), ["ssh-rsa"]);
+    assert.equal(trustOf({}, files).knownHostsEntries[0]?.source, files[1]);
     folder.remove();
   });
 
@@ -222,8 +224,10 @@ describe("the usual files", () => {
     const endpoint = endpointOf({ hosts: [address] }, address);
     const hostKeys = { [address]: ed25519.public };
     const warnings: string[] = [];
-    const pinned = verifierOf(trustOf({ hostKeys }, [file]), endpoint, (text) =>
-      warnings.push(text),
+    const pinned = createHostKeyVerifier(
+      trustOf({ hostKeys }, [file]),
+      endpoint,
+      (text) => warnings.push(text),
     );
     assert.equal(pinned.verify(blob(ed25519)), "accepted");
     assert.deepEqual(warnings, [
@@ -234,7 +238,9 @@ describe("the usual files", () => {
     const revoking = join(folder.path, "revoking");
     writeFileSync(revoking, `@revoked * ${ed25519.public}\n`);
     assert.equal(
-      reasonOf(judge(trustOf({ hostKeys }, [file, revoking]), blob(ed25519))),
+      reasonOf(
+        checkHostKey(trustOf({ hostKeys }, [file, revoking]), blob(ed25519)),
+      ),
       "revoked",
     );
     // A pin for another host is none for this one; with knownHosts, no file is read.
@@ -246,25 +252,25 @@ describe("the usual files", () => {
 });
 
 test("algorithms of known keys come first, and the others stay", () => {
-  assert.deepEqual(algorithmsFor(["ssh-rsa"]).slice(0, 4), [
+  assert.deepEqual(hostKeyAlgorithms(["ssh-rsa"]).slice(0, 4), [
     "rsa-sha2-512",
     "rsa-sha2-256",
     "ssh-rsa",
     "ssh-ed25519",
   ]);
-  assert.equal(algorithmsFor([])[0], "ssh-ed25519");
+  assert.equal(hostKeyAlgorithms([])[0], "ssh-ed25519");
   assert.deepEqual(
-    algorithmsFor(["ssh-rsa"]).sort(),
-    algorithmsFor(["unheard-of"]).sort(),
+    hostKeyAlgorithms(["ssh-rsa"]).sort(),
+    hostKeyAlgorithms(["unheard-of"]).sort(),
   );
 });
 
 test("a key and its type must fit", () => {
   const [type = "", base64 = ""] = rsa.public.split(" ");
-  assert.ok(parseKey(type, base64));
-  assert.equal(parseKey("ssh-ed25519", base64), undefined);
-  assert.equal(parseKey(type, base64.slice(0, 4)), undefined);
-  assert.equal(parseKey(type, `${base64}!`), undefined);
+  assert.ok(parseHostKey(type, base64));
+  assert.equal(parseHostKey("ssh-ed25519", base64), undefined);
+  assert.equal(parseHostKey(type, base64.slice(0, 4)), undefined);
+  assert.equal(parseHostKey(type, `${base64}!`), undefined);
 });
 
 test("no part of a key passes as a key", () => {
@@ -274,23 +280,28 @@ test("no part of a key passes as a key", () => {
     ...["256", "384", "521"].map((bits) => makeKey("ecdsa", "", ["-b", bits])),
   ];
   for (const { public: line } of keys) {
-    assert.ok("key" in parsePin(line), line);
+    assert.ok("key" in parseHostKeyPin(line), line);
     const start = line.indexOf(" ") + 1;
     for (let end = start; end < line.length; end++)
-      assert.ok("problem" in parsePin(line.slice(0, end)), line.slice(0, end));
+      assert.ok(
+        "problem" in parseHostKeyPin(line.slice(0, end)),
+        line.slice(0, end),
+      );
     // Whole characters of base64, but bytes after the key.
     const [type = "", base64 = ""] = line.split(" ");
     const longer = Buffer.concat([
       Buffer.from(base64, "base64"),
       Buffer.alloc(4),
     ]);
-    assert.ok("problem" in parsePin(`${type} ${longer.toString("base64")}`));
+    assert.ok(
+      "problem" in parseHostKeyPin(`${type} ${longer.toString("base64")}`),
+    );
   }
 });
 
 test("what cannot be pinned says what would be right", () => {
   const problem = (text: string) => {
-    const pin = parsePin(text);
+    const pin = parseHostKeyPin(text);
     return "problem" in pin ? pin.problem : assert.fail(`"${text}" was taken`);
   };
   assert.match(problem("SHA256:short"), /43 characters/);

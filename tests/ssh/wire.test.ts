@@ -4,8 +4,8 @@ import dns from "node:dns";
 import { once } from "node:events";
 import { connect } from "node:net";
 import { Worker } from "node:worker_threads";
-import { socketFailure } from "../../provider/src/ssh/failures";
-import { tcpWire } from "../../provider/src/ssh/wire";
+import { socketError } from "../../provider/src/ssh/failures";
+import { openTcpWire } from "../../provider/src/ssh/wire";
 import { SHORT } from "./support";
 
 /** A server whose queue is full for a while, so that a connection takes a second: the kernel drops the first attempt. */
@@ -35,7 +35,7 @@ test("a name with two addresses, of which the one that works is far away", async
   });
   const endpoint = { host: "node-01", port, user: "root", label: "node-01" };
   try {
-    (await tcpWire(endpoint, SHORT)).stream.destroy();
+    (await openTcpWire(endpoint, SHORT)).stream.destroy();
   } finally {
     for (const socket of queued) socket.destroy();
     await worker.terminate();
@@ -46,7 +46,7 @@ test("an error without words, as for a name with several addresses, gets some", 
   const error = Object.assign(new AggregateError([]), { code: "EACCES" });
   const endpoint = { host: "a", port: 22, user: "root", label: "a:22" };
   assert.equal(
-    socketFailure(endpoint, "connect", error).message,
+    socketError(endpoint, "connect", error).message,
     "a:22: no connection (EACCES). Check the address and the network.",
   );
 });

@@ -1,15 +1,16 @@
 import test from "node:test";
 import assert from "node:assert/strict";
 import { observe } from "../../provider/src/cluster/cibReader";
-import { lookAround } from "../../provider/src/diagnosis/inspectCluster";
-import { clusterOf, memberOn } from "../../provider/src/cluster/nodes/nodeSet";
+import { inspectCluster } from "../../provider/src/diagnosis/inspectCluster";
+import { memberOn } from "../../provider/src/cluster/nodes/nodeSet";
 import {
   PacemakerError,
   type ErrorKind,
 } from "../../provider/src/common/errors";
 import { FakeCluster, failed, type FakeNode } from "./fakeCluster";
+import { sessionFor } from "../support/deployment";
 
-const handle = (fake: FakeCluster) => clusterOf(fake.connection, fake.open);
+const handle = (fake: FakeCluster) => sessionFor(fake.connection, fake.open);
 
 /** The node that was asked. */
 async function asked(fake: FakeCluster): Promise<string> {
@@ -123,7 +124,7 @@ test("a designated controller that goes while it is asked is looked for again", 
 test("the order of hosts is the program's", async () => {
   const fake = new FakeCluster();
   const [one, two] = fake.connection.hosts;
-  const cluster = clusterOf({ hosts: [two!, one!] }, fake.open);
+  const cluster = sessionFor({ hosts: [two!, one!] }, fake.open);
   assert.equal((await observe(cluster)).member.node, "node-02");
 });
 
@@ -303,7 +304,7 @@ test("a login shell that prints something of its own", async () => {
 
 test("a node is found by its name, and one that no host reaches is not", async () => {
   const fake = new FakeCluster();
-  const cluster = clusterOf(
+  const cluster = sessionFor(
     { hosts: fake.connection.hosts.slice(0, 2) },
     fake.open,
   );
@@ -369,6 +370,6 @@ test("without quorum, a host that lets nobody in does not hide what the others s
   const [one, ...others] = fake.nodes;
   one!.openFails = connectError(one!, "auth");
   for (const node of others) answersMon(node, partitions[0]![1], fake);
-  const { from, status } = await lookAround(handle(fake));
+  const { from, status } = await inspectCluster(handle(fake));
   assert.deepEqual([from, status.quorate], ["node-02", false]);
 });

@@ -2,15 +2,15 @@
 import test from "node:test";
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 import {
   changeBegins,
   expectChange,
 } from "../../provider/src/cluster/transaction/batchWindow";
 import { transact } from "../../provider/src/cluster/transaction/transact";
 import { FakeCluster } from "./fakeCluster";
+import { sessionFor } from "../support/deployment";
 
-const handle = (fake: FakeCluster) => clusterOf(fake.connection, fake.open);
+const handle = (fake: FakeCluster) => sessionFor(fake.connection, fake.open);
 
 const make = (fake: FakeCluster, id: string) =>
   transact(handle(fake), id, ({ cib }) =>

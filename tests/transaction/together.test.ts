@@ -1,7 +1,6 @@
 /** A change that needs what another one makes travels with it. */
 import test from "node:test";
 import assert from "node:assert/strict";
-import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 import type { Plan } from "../../provider/src/cluster/transaction/changes";
 import {
   transact,
@@ -9,8 +8,9 @@ import {
 } from "../../provider/src/cluster/transaction/transact";
 import { PacemakerError } from "../../provider/src/common/errors";
 import { FakeCluster } from "./fakeCluster";
+import { sessionFor } from "../support/deployment";
 
-const handle = (fake: FakeCluster) => clusterOf(fake.connection, fake.open);
+const handle = (fake: FakeCluster) => sessionFor(fake.connection, fake.open);
 
 const agent = "ocf:heartbeat:Dummy";
 

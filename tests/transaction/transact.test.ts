@@ -1,7 +1,6 @@
 import test from "node:test";
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 import { announce } from "../../provider/src/cluster/transaction/batchSlots";
 import type { Plan } from "../../provider/src/cluster/transaction/changes";
 import {
@@ -12,8 +11,9 @@ import {
 import { transact } from "../../provider/src/cluster/transaction/transact";
 import { PacemakerError } from "../../provider/src/common/errors";
 import { FakeCluster, failed, type FakeNode } from "./fakeCluster";
+import { sessionFor } from "../support/deployment";
 
-const handle = (fake: FakeCluster) => clusterOf(fake.connection, fake.open);
+const handle = (fake: FakeCluster) => sessionFor(fake.connection, fake.open);
 
 /** A cluster that holds one resource, `a`. */
 function withResource(): FakeCluster {

@@ -4,11 +4,11 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
 import { lookAt } from "../../provider/src/cluster/files/script";
-import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 import { observe } from "../../provider/src/cluster/cibReader";
 import type { ExecResult } from "../../provider/src/ssh";
 import { fixture, suites } from "../model/fixtures";
 import { FakeCluster } from "./fakeCluster";
+import { sessionFor } from "../support/deployment";
 
 const old = (name: string) =>
   readFileSync(join(__dirname, "fixtures/pacemaker-2.0.5", name), "utf8");
@@ -23,7 +23,7 @@ function clusterWith(status: ExecResult, version = "", nodes = ["node-01"]) {
       return option === "--version" ? ok(version) : status;
     };
   return {
-    observed: observe(clusterOf(fake.connection, fake.open)),
+    observed: observe(sessionFor(fake.connection, fake.open)),
     commands: () => fake.log.map((line) => line.replace(/^.*\/sbin\//, "")),
   };
 }

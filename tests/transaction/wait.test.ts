@@ -1,6 +1,5 @@
 import { describe, test } from "node:test";
 import assert from "node:assert/strict";
-import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 import { waitFor } from "../../provider/src/cluster/await/wait";
 import { cloneSettles } from "../../provider/src/cluster/await/clone";
 import { untilQuiet } from "../../provider/src/cluster/await/idle";
@@ -19,6 +18,7 @@ import { setMeta } from "../../provider/src/pcs/commands";
 import { PacemakerError } from "../../provider/src/common/errors";
 import type { ClusterStatus } from "../../provider/src/model/status";
 import { FakeCluster, failed } from "./fakeCluster";
+import { sessionFor } from "../support/deployment";
 
 function withResource(): FakeCluster {
   const fake = new FakeCluster();
@@ -51,7 +51,7 @@ const wait = {
   explain: () => "- a is Stopped",
 };
 
-const handle = (fake: FakeCluster) => clusterOf(fake.connection, fake.open);
+const handle = (fake: FakeCluster) => sessionFor(fake.connection, fake.open);
 
 // At the same time, because most of each is waiting.
 describe("waiting", { concurrency: true }, () => {
@@ -401,7 +401,7 @@ describe("what was observed", () => {
 
   test("what is changed by one connection is seen by another one to the same cluster", async () => {
     const fake = withResource();
-    const other = clusterOf({ ...fake.connection, user: "other" }, fake.open);
+    const other = sessionFor({ ...fake.connection, user: "other" }, fake.open);
     await observeShared(other);
     await transact(handle(fake), "a", () => [setMeta("a", { priority: "1" })]);
     const { cib } = await observeShared(other);

@@ -40,7 +40,7 @@ interface FilteredValues {
 }
 
 /** Removes the node attributes or cluster properties that agents maintain. */
-export function withoutAgents(values: Values): FilteredValues {
+export function withoutAgentValues(values: Values): FilteredValues {
   return omitAgentValues(
     values,
     Object.keys(values).filter((name) =>
@@ -50,7 +50,10 @@ export function withoutAgents(values: Values): FilteredValues {
 }
 
 /** Removes the measured attributes from a node's utilization if the cluster has a NodeUtilization resource. */
-export function withoutMeasured(cib: Cib, utilization: Values): FilteredValues {
+export function withoutMeasuredNodeUtilization(
+  cib: Cib,
+  utilization: Values,
+): FilteredValues {
   const isMeasured = [...cib.primitives.values()].some(
     ({ agent }) => agent === "ocf:heartbeat:NodeUtilization",
   );
@@ -63,7 +66,7 @@ export function withoutMeasured(cib: Cib, utilization: Values): FilteredValues {
 }
 
 /** Removes the attributes from a resource's utilization that its virtual machine agent sets or unsets automatically. */
-export function withoutOwnMeasured(
+export function withoutMeasuredResourceUtilization(
   { agent, options }: Primitive,
   utilization: Values,
 ): FilteredValues {

@@ -10,7 +10,7 @@ export type Code =
 const printWidth = 80;
 
 /** Returns a string literal for the text, with the kind of quotes that needs fewer escapes. */
-export function quoted(text: string): string {
+export function stringLiteral(text: string): string {
   const count = (quote: string) => text.split(quote).length;
   const json = JSON.stringify(text)
     .replace(/\u2028/g, "\\u2028")
@@ -21,7 +21,7 @@ export function quoted(text: string): string {
 }
 
 /** Turns the text into `//` comments. Splits at every JavaScript line terminator, so no text can escape the comment. */
-export function commented(text: string): string {
+export function lineComment(text: string): string {
   return text
     .split(/\r\n|[\n\r\u2028\u2029]/)
     .map((line) => `// ${line}`.trimEnd())
@@ -29,7 +29,7 @@ export function commented(text: string): string {
 }
 
 /** Prints `const VARIABLE = new CLASS(ARGUMENTS);`, or only the `new` expression if there is no variable. */
-export function construction(
+export function printNewStatement(
   variable: string | undefined,
   className: string,
   args: readonly Code[],
@@ -121,7 +121,7 @@ const definedEntries = (
 const printKey = (name: string): string =>
   name === "..."
     ? name
-    : `${/^[A-Za-z_$][\w$]*$/.test(name) ? name : quoted(name)}: `;
+    : `${/^[A-Za-z_$][\w$]*$/.test(name) ? name : stringLiteral(name)}: `;
 
 /**
  * Whether Prettier breaks this array even if it fits on one line. It does so for two or more arrays, or two or more

@@ -1,29 +1,32 @@
 /** Converts the constraints in a CIB to declarations. */
 import type { Cib, Constraint } from "../model/cib";
-import { temporary } from "../model/constraints";
+import { asTemporaryConstraint } from "../model/constraints";
 import { parseBoolean } from "../model/values";
-import { spellRule } from "../model/ruleText";
+import { formatRule } from "../model/ruleText";
 import { child, children } from "../model/xml";
 import {
   constraintDifferences,
-  sameAttribute,
-  usual,
-  usualBeside,
-  usualOfSet,
+  sameConstraintAttribute,
+  constraintDefaults,
+  constraintDefaultsFor,
+  resourceSetDefaults,
 } from "../plan/constraint";
 import {
   constraintInputs,
   declaredConstraint,
   setInputs,
 } from "../resources/constraints/inputs";
-import type { ProviderName } from "../sdk/providerText";
-import { isDeclaration, type Found, type Inputs } from "./declaration";
+import {
+  isDeclaration,
+  type ConvertedObject,
+  type Inputs,
+} from "./declaration";
 import { fitted } from "./fit";
-import { plainValue } from "./spelling";
+import { toTypedValue } from "./spelling";
 
 type Values = Readonly<Record<string, string>>;
 
-export function constraintsIn(cib: Cib): Found[] {
+export function constraintDeclarations(cib: Cib): ConvertedObject[] {
   return cib.constraints.map(convertConstraint);
 }
 
@@ -31,9 +34,9 @@ export function constraintsIn(cib: Cib): Found[] {
  * Converts one constraint. It is reported as undeclared if it is temporary, or if the inputs of its resource type
  * cannot reproduce it exactly.
  */
-function convertConstraint(constraint: Constraint): Found {
+function convertConstraint(constraint: Constraint): ConvertedObject {
   const { kind, id, attributes, element } = constraint;
-  const temporaryInfo = temporary(constraint);
+  const temporaryInfo = asTemporaryConstraint(constraint);
   // Pulumi would recreate a declared temporary constraint after its removal. A recreated DRBD fencing constraint would
   // prevent promotion on a healthy node.
   if (temporaryInfo)
@@ -59,28 +62,28 @@ function convertConstraint(constraint: Constraint): Found {
   const { score, ...attributeInputs } = attributesToInputs(
     {
       // Old order constraints have a score instead of a kind.
-      ...(kind === "order" ? { kind: usualBeside(kind, attributes).kind } : {}),
+      ...(kind === "order"
+        ? { kind: constraintDefaultsFor(kind, attributes).kind }
+        : {}),
       ...attributes,
       ...rule?.attributes,
     },
     attributeNames,
-    usual[kind],
+    constraintDefaults[kind],
   );
   const inputs = {
     ...attributeInputs,
-    rule: rule && spellRule(rule),
+    rule: rule && formatRule(rule),
     sets: sets.map((set) => ({
       resources: children(set, "resource_ref").map(
         (reference) => reference.attributes.id,
       ),
-      ...attributesToInputs(set.attributes, setInputs, usualOfSet),
+      ...attributesToInputs(set.attributes, setInputs, resourceSetDefaults),
     })),
     // The LocationConstraint schema has no default score, so INFINITY would not be dropped with the other defaults.
     score: kind === "location" && score === "INFINITY" ? undefined : score,
   };
-  const declaration = fitted(id, [
-    { kind: `${kind}Constraint` as ProviderName, inputs },
-  ]);
+  const declaration = fitted(id, [{ kind: `${kind}Constraint`, inputs }]);
   if (!isDeclaration(declaration)) return declaration;
   const differences = constraintDifferences(
     constraint,
@@ -130,10 +133,13 @@ function isDefaultValue(
   defaults: Values,
 ): boolean {
   const defaultValue = defaults[name];
-  if (defaultValue === undefined || !sameAttribute(name, value, defaultValue))
+  if (
+    defaultValue === undefined ||
+    !sameConstraintAttribute(name, value, defaultValue)
+  )
     return false;
   const hasDefaultValue = (other: string) =>
-    sameAttribute(
+    sameConstraintAttribute(
       other,
       attributes[other] ?? defaults[other],
       defaults[other]!,
@@ -158,9 +164,10 @@ function toInputValue(name: string, value: string): unknown {
   if (["symmetrical", "sequential", "require-all"].includes(name))
     return parseBoolean(value);
   if (name === "score")
-    return plainValue(value.toUpperCase().replace(/^\+/, ""));
+    return toTypedValue(value.toUpperCase().replace(/^\+/, ""));
   return (
-    canonicalKeywords.find((keyword) => sameAttribute(name, value, keyword)) ??
-    value
+    canonicalKeywords.find((keyword) =>
+      sameConstraintAttribute(name, value, keyword),
+    ) ?? value
   );
 }

@@ -1,5 +1,4 @@
 /** The types that describe how `adopt` declares the objects of a CIB in a program. */
-import type { ProviderName } from "../sdk/providerText";
 
 /**
  * The inputs of a resource as plain values, the way its handlers receive them, without `connection` and `resourceId`.
@@ -9,7 +8,7 @@ export type Inputs = Readonly<Record<string, unknown>>;
 /** A CIB object, or a set of cluster settings, expressed as one resource of this package. */
 export interface Declaration {
   /** The resource type. */
-  readonly kind: ProviderName;
+  readonly kind: string;
   /** Both the `resourceId` and the Pulumi name of the resource. */
   readonly id: string;
   readonly inputs: Inputs;
@@ -27,8 +26,10 @@ export interface Undeclared {
 }
 
 /** The result of converting one CIB object. */
-export type Found = Declaration | Undeclared;
+export type ConvertedObject = Declaration | Undeclared;
 
-export function isDeclaration(converted: Found): converted is Declaration {
+export function isDeclaration(
+  converted: ConvertedObject,
+): converted is Declaration {
   return "kind" in converted;
 }

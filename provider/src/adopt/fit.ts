@@ -1,10 +1,8 @@
 /** Inputs as a kind of resource takes them: the kind's own schema says what they may be, and what is the default. */
 import { isDeepStrictEqual } from "node:util";
-import "../provider";
 import { withDefaults } from "../lifecycle/define";
-import { kindNamed } from "../lifecycle/registry";
-import type { ProviderName } from "../sdk/providerText";
-import type { Declaration, Found, Inputs } from "./declaration";
+import type { Declaration, ConvertedObject, Inputs } from "./declaration";
+import { resourceTypes } from "../resources/registry";
 
 /** No node is asked: any connection does. */
 const connection = { hosts: ["localhost"] };
@@ -21,11 +19,11 @@ const namesAndValues =
 export function fitted(
   id: string,
   ways: readonly {
-    readonly kind: ProviderName;
+    readonly kind: string;
     readonly inputs: Inputs;
     readonly left?: readonly string[];
   }[],
-): Found {
+): ConvertedObject {
   let why = "";
   for (const { kind, inputs, left = [] } of ways) {
     const found = fit(kind, id, withoutNothing(inputs) as Inputs, left);
@@ -36,12 +34,12 @@ export function fitted(
 }
 
 function fit(
-  kind: ProviderName,
+  kind: string,
   id: string,
   inputs: Inputs,
   left: readonly string[],
 ): Declaration | { readonly why: string } {
-  const { schema } = kindNamed(kind)!;
+  const { schema } = resourceTypes.get(kind)!;
   const { error } = schema.safeParse({ ...inputs, resourceId: id, connection });
   if (!error)
     return { kind, id, inputs: withoutDefaults(schema, inputs), left };

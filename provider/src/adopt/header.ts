@@ -3,7 +3,7 @@ import type { Connection } from "../common/connection";
 import { portOf, userOf } from "../common/connection";
 import { endpointOf } from "../ssh/endpoint";
 import { quoteArgv } from "../ssh/quote";
-import type { Secret } from "./program";
+import type { ConfigSecret } from "./program";
 
 /** The SSH host keys of each host. */
 export type KnownKeys = Readonly<Record<string, string | readonly string[]>>;
@@ -21,7 +21,7 @@ export interface SshConfigUse {
 }
 
 /** The options and results of the `adopt` command that affect the header. */
-export interface Told {
+export interface HeaderOptions {
   /** The path of the private key file. */
   readonly identity?: string | undefined;
   /** The path of the known_hosts file. */
@@ -37,11 +37,11 @@ export interface Told {
  *
  * @param hostKeysOf Returns the SSH host keys for the hosts of a connection.
  */
-export function headOf(
+export function programHeader(
   connection: Connection,
-  secrets: readonly Secret[],
+  secrets: readonly ConfigSecret[],
   hostKeysOf: (connection: Connection) => KnownKeys,
-  headerOptions: Told = {},
+  headerOptions: HeaderOptions = {},
 ): string {
   const secretCommands = [
     ...passwordCommands(connection),
@@ -183,8 +183,8 @@ const withPromptLabel = (label: string, command: string): string =>
  */
 function setSecretCommand(
   connection: Connection,
-  { key, id, name, isOption }: Secret,
-  { identity, knownHosts, sshConfig }: Told,
+  { key, id, name, isOption }: ConfigSecret,
+  { identity, knownHosts, sshConfig }: HeaderOptions,
 ): string {
   const setCommand = `pulumi config set --secret ${key}`;
   if (!isOption) return withPromptLabel(`${name} of ${id}`, setCommand);

@@ -2,17 +2,17 @@
 import { isDeepStrictEqual } from "node:util";
 import { validateHealthCheck } from "../sdk/components/healthCheck";
 import {
-  banConstraint,
-  checkAgent,
+  healthCheckBanConstraint,
+  healthCheckAgent,
   healthCheckDefaults,
 } from "../model/healthCheck";
-import { checkOperations } from "../model/healthCheckOperations";
+import { healthCheckOperations } from "../model/healthCheckOperations";
 import type { Lookup } from "../model/lookup";
-import { cloneOf } from "../model/hotStandby";
+import { hotStandbyCloneId } from "../model/hotStandby";
 import type { Declaration, Inputs } from "./declaration";
 import { omit } from "./spelling";
 
-export interface HealthCheck {
+export interface AdoptedHealthCheck {
   readonly id: string;
   /** The value of the `healthCheck` input. Fields that have their default value are omitted. */
   readonly inputs: Inputs;
@@ -23,12 +23,16 @@ export interface HealthCheck {
 const defaults: Inputs = { ...healthCheckDefaults, port: 25 };
 
 /** Whether the declaration is the primitive that runs our health check agent. */
-export function isCheck({ kind, id, inputs }: Declaration): boolean {
-  return kind === "primitive" && inputs.agent === checkAgent(id);
+export function isHealthCheckDeclaration({
+  kind,
+  id,
+  inputs,
+}: Declaration): boolean {
+  return kind === "primitive" && inputs.agent === healthCheckAgent(id);
 }
 
 /** Returns the id of the service that a health check monitors. */
-export function checkedBy({ inputs }: Declaration): string {
+export function checkedServiceId({ inputs }: Declaration): string {
   return String((inputs.options as Inputs | undefined)?.service);
 }
 
@@ -40,7 +44,7 @@ export function asHealthCheck(
   check: Declaration,
   address: Declaration,
   lookUpById: Lookup<Declaration>,
-): HealthCheck | undefined {
+): AdoptedHealthCheck | undefined {
   const { options = {}, operations = {} } = check.inputs as {
     options?: { port?: number; timeout?: number; failures?: number };
     operations?: { monitor?: { interval?: string } };
@@ -49,21 +53,21 @@ export function asHealthCheck(
   const interval = operations.monitor?.interval ?? "";
   const settings = { interval, timeout: `${timeout}s`, failures, port };
   if (!areValidSettings(settings)) return undefined;
-  const { id: banId, rule, score } = banConstraint(check.id);
+  const { id: banId, rule, score } = healthCheckBanConstraint(check.id);
   const expected: Record<string, Inputs> = {
     [check.id]: {
-      agent: checkAgent(check.id),
+      agent: healthCheckAgent(check.id),
       options: {
-        service: checkedBy(check),
+        service: checkedServiceId(check),
         address: address.id,
         ip: address.inputs.ip,
         port,
         timeout,
         failures,
       },
-      operations: checkOperations({ interval, timeout, failures }),
+      operations: healthCheckOperations({ interval, timeout, failures }),
     },
-    [cloneOf(check.id)]: { resource: check.id },
+    [hotStandbyCloneId(check.id)]: { resource: check.id },
     [banId]: { resource: address.id, rule, score },
   };
   const parts = lookUpById(Object.keys(expected)).filter(({ id, inputs }) =>
@@ -93,11 +97,11 @@ const advisedTimeout = "60s";
  * SmtpStack. A monitored service gets `reportCrashes`, and a check loses the start and stop timeouts that its agent
  * advises anyway.
  */
-export function withHealthChecks(
+export function createHealthCheckAdjuster(
   declarations: readonly Declaration[],
 ): (declaration: Declaration) => Declaration {
   const checkedServiceIds = new Set(
-    declarations.filter(isCheck).map(checkedBy),
+    declarations.filter(isHealthCheckDeclaration).map(checkedServiceId),
   );
   return (declaration) => {
     if (
@@ -108,7 +112,10 @@ export function withHealthChecks(
         ...declaration,
         inputs: { ...declaration.inputs, reportCrashes: true },
       };
-    if (!isCheck(declaration) || declaration.inputs.operations === undefined)
+    if (
+      !isHealthCheckDeclaration(declaration) ||
+      declaration.inputs.operations === undefined
+    )
       return declaration;
     const operations = Object.entries(
       declaration.inputs.operations as Record<string, Inputs>,
@@ -131,10 +138,10 @@ export function withHealthChecks(
 /**
  * Adds a note to a health check that is declared outside an SmtpStack: only an SmtpStack installs its agent's files.
  */
-export function withAgentLeft(declaration: Declaration): Declaration {
+export function withAgentFilesNote(declaration: Declaration): Declaration {
   const note =
     "the files of its agent on the nodes, which only the input healthCheck of an SmtpStack installs and removes";
-  return isCheck(declaration)
+  return isHealthCheckDeclaration(declaration)
     ? { ...declaration, left: [...declaration.left, note] }
     : declaration;
 }

@@ -2,15 +2,19 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Cib } from "../model/cib";
 import { indexById } from "../model/lookup";
-import { bindingsOf, cloneOf, isBinding } from "../model/hotStandby";
-import { utilizationOf } from "../plan/primitive";
-import { hotMeta } from "../postfix/hotStandby";
-import type { Found } from "./declaration";
+import {
+  desiredStandbyConstraints,
+  hotStandbyCloneId,
+  matchesStandbyConstraint,
+} from "../model/hotStandby";
+import { primitiveUtilization } from "../plan/primitive";
+import { hotStandbyMeta } from "../postfix/hotStandby";
+import type { ConvertedObject } from "./declaration";
 import { fitted } from "./fit";
 import type { AgentActions } from "./operations";
-import { partsLeft } from "./parts";
-import { specialOf } from "./resources";
-import { plainValues } from "./spelling";
+import { describeUndeclaredParts } from "./parts";
+import { asAddressOrService } from "./resources";
+import { toTypedValues } from "./spelling";
 
 export interface HotStack {
   /** The CIB ids of the address, the service, the clone and the constraints. */
@@ -18,14 +22,17 @@ export interface HotStack {
   /** The id of the clone. The stack's declarations take the clone's position in the program. */
   readonly clone: string;
   /** The address, the service and the group that declare the stack. */
-  readonly declarations: readonly Found[];
+  readonly declarations: readonly ConvertedObject[];
 }
 
 /**
  * Finds the clones whose ids, meta attributes and constraints match what an SmtpStack with `standby: "hot"` creates.
  * Each is declared as an address, a service and a hot-standby ResourceGroup, although the CIB has no such group.
  */
-export function hotStacksIn(cib: Cib, agentActions: AgentActions): HotStack[] {
+export function findHotStacks(
+  cib: Cib,
+  agentActions: AgentActions,
+): HotStack[] {
   const constraintsById = indexById(cib.constraints);
   return [...cib.clones.values()].flatMap((cloneResource) => {
     const { id: clone, content, meta } = cloneResource;
@@ -33,27 +40,27 @@ export function hotStacksIn(cib: Cib, agentActions: AgentActions): HotStack[] {
     const service = cib.primitives.get(content);
     const address = cib.primitives.get(`${name}_ip`);
     if (name === undefined || !service || !address?.isAlone) return [];
-    const bindings = bindingsOf([address.id], clone);
+    const bindings = desiredStandbyConstraints([address.id], clone);
     const matchesSmtpStack =
-      clone === cloneOf(content) &&
-      isDeepStrictEqual(plainValues(meta), { interleave: true }) &&
+      clone === hotStandbyCloneId(content) &&
+      isDeepStrictEqual(toTypedValues(meta), { interleave: true }) &&
       service.agent.startsWith("systemd:postfix") &&
-      isDeepStrictEqual(plainValues(service.meta), hotMeta) &&
+      isDeepStrictEqual(toTypedValues(service.meta), hotStandbyMeta) &&
       Object.keys(address.meta).length === 0 &&
       bindings.every((binding) =>
         constraintsById([binding.id]).some((constraint) =>
-          isBinding(constraint, binding),
+          matchesStandbyConstraint(constraint, binding),
         ),
       );
     const [addressCandidate, serviceCandidate] = [address, service].map(
       (primitive) => {
-        const candidate = specialOf(cib, primitive, agentActions);
+        const candidate = asAddressOrService(cib, primitive, agentActions);
         return (
           candidate && {
             ...candidate,
             left: [
-              ...[...candidate.left, ...partsLeft(primitive)],
-              ...Object.keys(utilizationOf(primitive)).map(
+              ...[...candidate.left, ...describeUndeclaredParts(primitive)],
+              ...Object.keys(primitiveUtilization(primitive)).map(
                 (name) => `utilization.${name}`,
               ),
             ],
@@ -66,7 +73,7 @@ export function hotStacksIn(cib: Cib, agentActions: AgentActions): HotStack[] {
     const standby = "hot";
     const members = [address.id, content];
     const hotInputs = {
-      meta: hotMeta,
+      meta: hotStandbyMeta,
       addresses: [addressCandidate.inputs.ip],
       standby,
     };
@@ -83,7 +90,7 @@ export function hotStacksIn(cib: Cib, agentActions: AgentActions): HotStack[] {
             {
               kind: "resourceGroup",
               inputs: { members, standby },
-              left: partsLeft(cloneResource),
+              left: describeUndeclaredParts(cloneResource),
             },
           ]),
         ],
@@ -93,6 +100,6 @@ export function hotStacksIn(cib: Cib, agentActions: AgentActions): HotStack[] {
 }
 
 const withInputs = (
-  candidate: NonNullable<ReturnType<typeof specialOf>>,
+  candidate: NonNullable<ReturnType<typeof asAddressOrService>>,
   inputs: object,
 ) => ({ ...candidate, inputs: { ...candidate.inputs, ...inputs } });

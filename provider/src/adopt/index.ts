@@ -1,42 +1,42 @@
 /** Converts a CIB to the declarations of a Pulumi program, for the `adopt` command and for `pulumi import`. */
 import type { Cib } from "../model/cib";
 import { indexBy } from "../model/lookup";
-import { constraintsIn } from "./constraints";
+import { constraintDeclarations } from "./constraints";
 import {
   isDeclaration,
   type Declaration,
-  type Found,
+  type ConvertedObject,
   type Undeclared,
 } from "./declaration";
-import { withHealthChecks } from "./healthCheck";
-import { hotStacksIn } from "./hotStack";
+import { createHealthCheckAdjuster } from "./healthCheck";
+import { findHotStacks } from "./hotStack";
 import type { AgentActions } from "./operations";
 import {
   alertDeclarations,
   roleDeclarations,
   tagDeclarations,
 } from "./skipped";
-import type { Section } from "./program";
-import { resourcesIn } from "./resources";
+import type { ProgramSection } from "./program";
+import { resourceDeclarations } from "./resources";
 import {
   defaultsDeclarations,
   levelDeclarations,
   nodeDeclarations,
   propertyDeclarations,
 } from "./settings";
-import { asStacks } from "./stack";
+import { createSmtpStackAdjuster } from "./stack";
 
 /** The content of an adopted program, before it is printed. */
-export interface Adopted {
+export interface AdoptedProgram {
   /** The sections in program order: an object comes before the objects that refer to it. */
-  readonly sections: readonly Section[];
+  readonly sections: readonly ProgramSection[];
   readonly undeclared: readonly Undeclared[];
 }
 
 /** Converts every object in the CIB separately, and groups the results by the title of their program section. */
-export function objectsIn(cib: Cib, agentActions: AgentActions) {
-  const resources = resourcesIn(cib, agentActions);
-  const isFenceDevice = (object: Found) =>
+export function convertObjects(cib: Cib, agentActions: AgentActions) {
+  const resources = resourceDeclarations(cib, agentActions);
+  const isFenceDevice = (object: ConvertedObject) =>
     isDeclaration(object) && object.kind === "stonithDevice";
   return {
     Fencing: [...resources.filter(isFenceDevice), ...levelDeclarations(cib)],
@@ -47,7 +47,7 @@ export function objectsIn(cib: Cib, agentActions: AgentActions) {
     ],
     Resources: resources.filter((object) => !isFenceDevice(object)),
     Tags: tagDeclarations(cib),
-    Constraints: constraintsIn(cib),
+    Constraints: constraintDeclarations(cib),
     Alerts: alertDeclarations(cib),
     "Access control": roleDeclarations(cib),
   };
@@ -57,18 +57,20 @@ export function objectsIn(cib: Cib, agentActions: AgentActions) {
  * Converts the CIB to a program's declarations. Postfix, its address and its health check get the inputs that an
  * SmtpStack would give them, so that they can be printed as one component.
  */
-export function adopted(cib: Cib, agentActions: AgentActions): Adopted {
+export function adoptCib(cib: Cib, agentActions: AgentActions): AdoptedProgram {
   const hotStacksById = indexBy(
-    hotStacksIn(cib, agentActions),
+    findHotStacks(cib, agentActions),
     ({ ids }) => ids,
   );
-  const mergeHotStacks = (converted: readonly Found[]): Found[] =>
+  const mergeHotStacks = (
+    converted: readonly ConvertedObject[],
+  ): ConvertedObject[] =>
     converted.flatMap((object) => {
       const [stack] = hotStacksById([object.id]);
       if (!stack) return [object];
       return object.id === stack.clone ? stack.declarations : [];
     });
-  const objects = objectsIn(cib, agentActions);
+  const objects = convertObjects(cib, agentActions);
   const objectsBySection = {
     ...objects,
     Resources: mergeHotStacks(objects.Resources),
@@ -83,25 +85,25 @@ export function adopted(cib: Cib, agentActions: AgentActions): Adopted {
       .flat()
       .filter((object): object is Undeclared => !isDeclaration(object)),
   };
-  const withChecksAdjusted = changing(
+  const withChecksAdjusted = mapDeclarations(
     program,
-    withHealthChecks(declarationsOf(program)),
+    createHealthCheckAdjuster(allDeclarations(program)),
   );
-  return changing(
+  return mapDeclarations(
     withChecksAdjusted,
-    asStacks(declarationsOf(withChecksAdjusted)),
+    createSmtpStackAdjuster(allDeclarations(withChecksAdjusted)),
   );
 }
 
-export function declarationsOf({ sections }: Adopted): Declaration[] {
+export function allDeclarations({ sections }: AdoptedProgram): Declaration[] {
   return sections.flatMap(({ declarations }) => declarations);
 }
 
 /** Returns a copy of the program with `transform` applied to every declaration. */
-export function changing(
-  { sections, undeclared }: Adopted,
+export function mapDeclarations(
+  { sections, undeclared }: AdoptedProgram,
   transform: (declaration: Declaration) => Declaration,
-): Adopted {
+): AdoptedProgram {
   return {
     sections: sections.map(({ title, declarations }) => ({
       title,
@@ -112,11 +114,11 @@ export function changing(
 }
 
 /** Returns a copy of the program with only the declarations that pass `isKept`, and with `moreUndeclared` appended. */
-export function keeping(
-  { sections, undeclared }: Adopted,
+export function filterDeclarations(
+  { sections, undeclared }: AdoptedProgram,
   isKept: (declaration: Declaration) => boolean,
   moreUndeclared: readonly Undeclared[] = [],
-): Adopted {
+): AdoptedProgram {
   return {
     sections: sections.map(({ title, declarations }) => ({
       title,

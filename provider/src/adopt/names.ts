@@ -30,7 +30,9 @@ export function camelCase(...words: readonly string[]): string {
  * Returns a function that allocates unique names. It picks the first unused candidate, or appends a number to the first
  * candidate if all are in use.
  */
-export function nameGiver(): (...candidates: readonly string[]) => string {
+export function createNameAllocator(): (
+  ...candidates: readonly string[]
+) => string {
   const usedNames = new Set(reservedNames);
   return (...candidates) => {
     let name = candidates.find((candidate) => !usedNames.has(candidate));

@@ -2,26 +2,30 @@
  * Converts the operations of a primitive to inputs. pcs writes the operations that the agent advises into the CIB by
  * itself, so the program declares only those that differ.
  */
-import type { Cib, Operation, Primitive } from "../model/cib";
+import type { Cib, ConfiguredOperation, Primitive } from "../model/cib";
 import { parseDuration, sameDuration } from "../model/duration";
-import type { Action } from "../model/metadata";
+import type { AgentAction } from "../model/metadata";
 import { configurationOf } from "../model/settings";
 import { child, descendants } from "../model/xml";
 import {
-  checkLevel,
+  checkLevelAttribute,
   checkLevelOf,
-  monitorOf,
-  operationOf,
-  usualTimeout,
+  findOperation,
+  impliedOperationTimeout,
   withCheckLevel,
 } from "../plan/operations";
-import { monitorRole, recurringMonitors, sameRole } from "../plan/monitors";
+import {
+  canonicalMonitorRole,
+  recurringMonitors,
+  sameRole,
+  findMonitor,
+} from "../plan/monitors";
 import type { Inputs } from "./declaration";
-import { partsOfOperation } from "./parts";
-import { plainValues, spelledDuration } from "./spelling";
+import { describeOperationSets } from "./parts";
+import { toTypedValues, durationWithUnit } from "./spelling";
 
 /** The actions in the metadata of each agent, keyed by the agent's name as pcs spells it. */
-export type AgentActions = ReadonlyMap<string, readonly Action[]>;
+export type AgentActions = ReadonlyMap<string, readonly AgentAction[]>;
 
 interface OperationInputs {
   readonly inputs: Inputs;
@@ -30,7 +34,7 @@ interface OperationInputs {
 }
 
 /** Builds the `operations` input of a Primitive or a StonithDevice. */
-export function operationsInput(
+export function convertOperations(
   primitive: Primitive,
   agentActions: AgentActions,
 ): OperationInputs {
@@ -48,8 +52,8 @@ export function operationsInput(
   );
   const declared = customized.filter(
     (operation) =>
-      operationOf(primitive, operation.name, operation.attributes.role)?.id ===
-      operation.id,
+      findOperation(primitive, operation.name, operation.attributes.role)
+        ?.id === operation.id,
   );
   const inputForName = (name: string): Inputs | Inputs[] => {
     const entries = declared
@@ -80,7 +84,7 @@ export function operationsInput(
               }
             : operation,
         )
-        .flatMap(partsOfOperation),
+        .flatMap(describeOperationSets),
     ],
   };
 }
@@ -90,27 +94,29 @@ export function operationsInput(
  *
  * @returns undefined if the primitive has no recurring monitor, which these inputs cannot express.
  */
-export function timesInput(
+export function convertMonitorAndTimeouts(
   cib: Cib,
   primitive: Primitive,
   agentActions: AgentActions,
 ): OperationInputs | undefined {
-  const monitor = monitorOf(primitive);
+  const monitor = findMonitor(primitive);
   if (!monitor) return undefined;
   const advised = advisedActions(primitive, agentActions);
   const supported = ["start", "stop", "monitor"].map((name) =>
-    operationOf(primitive, name),
+    findOperation(primitive, name),
   );
   const timeouts = supported.flatMap((operation) => {
     const timeout = operation?.attributes.timeout;
     if (!operation || timeout === undefined) return [];
     // A monitor that is created without a timeout gets the timeout from op_defaults, if one is set.
     const isDefault =
-      sameDuration(timeout, usualTimeout(primitive.agent, operation.name)) &&
-      !(operation.name === "monitor" && hasDefaultTimeout(cib));
+      sameDuration(
+        timeout,
+        impliedOperationTimeout(primitive.agent, operation.name),
+      ) && !(operation.name === "monitor" && hasDefaultTimeout(cib));
     return isDefault
       ? []
-      : [[operation.name, spelledDuration(timeout)] as const];
+      : [[operation.name, durationWithUnit(timeout)] as const];
   });
   const unsupported = primitive.operations.filter(
     (operation) =>
@@ -120,12 +126,12 @@ export function timesInput(
   );
   return {
     inputs: {
-      monitorInterval: spelledDuration(monitor.interval),
+      monitorInterval: durationWithUnit(monitor.interval),
       timeouts: Object.fromEntries(timeouts),
     },
     left: [
       ...unsupported.map(describeOperation),
-      ...primitive.operations.flatMap(partsOfOperation),
+      ...primitive.operations.flatMap(describeOperationSets),
     ],
   };
 }
@@ -142,18 +148,22 @@ function hasDefaultTimeout(cib: Cib): boolean {
 }
 
 /** Converts an operation to an entry of the `operations` input. */
-function toOperationInput({ interval, attributes, nested }: Operation): Inputs {
+function toOperationInput({
+  interval,
+  attributes,
+  nested,
+}: ConfiguredOperation): Inputs {
   const { timeout, role, ...others } = attributes;
   const level = checkLevelOf({ nested });
   return {
-    ...(role === undefined ? {} : { role: monitorRole(role) ?? role }),
+    ...(role === undefined ? {} : { role: canonicalMonitorRole(role) ?? role }),
     ...((parseDuration(interval) ?? 0) > 0
-      ? { interval: spelledDuration(interval) }
+      ? { interval: durationWithUnit(interval) }
       : {}),
-    ...(timeout === undefined ? {} : { timeout: spelledDuration(timeout) }),
-    ...plainValues({
+    ...(timeout === undefined ? {} : { timeout: durationWithUnit(timeout) }),
+    ...toTypedValues({
       ...others,
-      ...(level === undefined ? {} : { [checkLevel]: level }),
+      ...(level === undefined ? {} : { [checkLevelAttribute]: level }),
     }),
   };
 }
@@ -162,7 +172,7 @@ function toOperationInput({ interval, attributes, nested }: Operation): Inputs {
 function advisedActions(
   { agent }: Primitive,
   agentActions: AgentActions,
-): Action[] {
+): AgentAction[] {
   return (agentActions.get(agent) ?? []).filter(({ name }) =>
     agent.startsWith("stonith:")
       ? name === "monitor"
@@ -172,8 +182,8 @@ function advisedActions(
 
 /** Whether the operation equals one that the agent advises, so that pcs would create it without being told to. */
 function isAdvised(
-  { id, name, interval, attributes, nested = [] }: Operation,
-  advised: readonly Action[],
+  { id, name, interval, attributes, nested = [] }: ConfiguredOperation,
+  advised: readonly AgentAction[],
 ): boolean {
   const { timeout = "0s", role, ...others } = attributes;
   const defaultInterval = name === "monitor" ? "60s" : "0s";
@@ -193,7 +203,11 @@ function isAdvised(
 }
 
 /** Describes an operation for a note, such as "the operation start (interval=0s timeout=30s)". */
-function describeOperation({ name, interval, attributes }: Operation): string {
+function describeOperation({
+  name,
+  interval,
+  attributes,
+}: ConfiguredOperation): string {
   const settings = { interval, ...attributes };
   const pairs = Object.entries(settings).map((pair) => pair.join("="));
   return `the operation ${name} (${pairs.join(" ")})`;

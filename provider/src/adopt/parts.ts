@@ -3,10 +3,15 @@
  * recreate them, so it lists them in a comment.
  */
 import type { AttributeSet } from "../model/attributes";
-import type { Clone, Group, Operation, Primitive } from "../model/cib";
-import { readSet } from "../model/settings";
+import type {
+  Clone,
+  Group,
+  ConfiguredOperation,
+  Primitive,
+} from "../model/cib";
+import { parseSettingSet } from "../model/settings";
 import { children, type XmlElement } from "../model/xml";
-import { pairsInWords } from "../model/secrets";
+import { formatRedactedPairs } from "../model/secrets";
 
 type Values = Readonly<Record<string, string>>;
 
@@ -19,7 +24,7 @@ interface SetSummary {
 }
 
 /** Returns a note for each of `names` that is set in `values`. These are temporary settings that operators control. */
-export function operatorsIn(
+export function describeOperatorSettings(
   values: Values,
   names: readonly string[],
 ): string[] {
@@ -42,7 +47,7 @@ function describeSet(
   return Object.keys(values).length === 0
     ? []
     : [
-        pairsInWords(values) +
+        formatRedactedPairs(values) +
           ownerSuffix +
           (isRuled ? `, which holds only while the rule of ${id} does` : ""),
       ];
@@ -52,7 +57,7 @@ function describeSet(
  * Describes what a primitive, group or clone has that cannot be declared: its description, attribute sets with a rule,
  * and the instance attributes of a group or clone.
  */
-export function partsLeft({
+export function describeUndeclaredParts({
   kind,
   source,
 }: Primitive | Group | Clone): string[] {
@@ -65,7 +70,7 @@ export function partsLeft({
       describeSet({ ...set, isRuled: isRuled(set) }, ownerSuffix),
     );
   return [
-    ...(description === "" ? [] : [pairsInWords({ description })]),
+    ...(description === "" ? [] : [formatRedactedPairs({ description })]),
     ...(kind === "primitive"
       ? describeSets(optionSets.filter(isRuled))
       : describeSets(optionSets, " of all that it holds")),
@@ -74,13 +79,13 @@ export function partsLeft({
 }
 
 /** Describes the attribute sets nested in an operation, such as the one that holds OCF_CHECK_LEVEL. */
-export function partsOfOperation({
+export function describeOperationSets({
   name,
   interval,
   nested = [],
-}: Operation): string[] {
+}: ConfiguredOperation): string[] {
   return nested
-    .map(readSet)
+    .map(parseSettingSet)
     .flatMap((set) =>
       describeSet(set, ` of the operation ${name} (interval=${interval})`),
     );
@@ -90,9 +95,12 @@ export function partsOfOperation({
  * Describes the attribute sets of an alert or recipient that are not declared. Only the first set of instance
  * attributes and the first set of meta attributes without a rule are declared.
  */
-export function partsOfAlert(element: XmlElement, ownerSuffix = ""): string[] {
+export function describeUndeclaredAlertSets(
+  element: XmlElement,
+  ownerSuffix = "",
+): string[] {
   return ["instance_attributes", "meta_attributes"].flatMap((elementName) => {
-    const sets = children(element, elementName).map(readSet);
+    const sets = children(element, elementName).map(parseSettingSet);
     const declared = sets.find(({ isRuled }) => !isRuled);
     return sets
       .filter((set) => set !== declared)

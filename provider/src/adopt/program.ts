@@ -1,18 +1,23 @@
 /** Prints the TypeScript source of an adopted program. */
-import { commented, construction, quoted, type Code } from "./code";
+import {
+  lineComment,
+  printNewStatement,
+  stringLiteral,
+  type Code,
+} from "./code";
 import type { Declaration, Inputs, Undeclared } from "./declaration";
-import { camelCase, nameGiver } from "./names";
-import { isSecret } from "../model/secrets";
-import { statementsOf, type Statement } from "./statements";
+import { camelCase, createNameAllocator } from "./names";
+import { isSecretInput } from "../model/secrets";
+import { buildStatements, type Statement } from "./statements";
 
 /** A titled part of the program, such as "Constraints". */
-export interface Section {
+export interface ProgramSection {
   readonly title: string;
   readonly declarations: readonly Declaration[];
 }
 
 /** A secret value that the program reads from the stack's configuration. */
-export interface Secret {
+export interface ConfigSecret {
   /** The configuration key. */
   readonly key: string;
   /** The Pulumi name of the resource that has the secret. If `isOption` is true, this is also its CIB id. */
@@ -42,15 +47,15 @@ const freeFormInputs =
  * @param undeclared The objects that the program leaves out. They are listed in a comment at its end.
  * @param header Returns the text of the opening comment, given the secrets that the program reads.
  */
-export function programText(
-  sections: readonly Section[],
+export function printProgram(
+  sections: readonly ProgramSection[],
   undeclared: readonly Undeclared[],
-  header: (secrets: readonly Secret[]) => string,
+  header: (secrets: readonly ConfigSecret[]) => string,
 ): string {
-  const statements = statementsOf(
+  const statements = buildStatements(
     sections.flatMap(({ declarations }) => declarations),
   );
-  const secrets: Secret[] = [];
+  const secrets: ConfigSecret[] = [];
   const printStatement = createStatementPrinter(statements, secrets);
   const sectionTexts = sections.flatMap(({ title, declarations }) => {
     const inSection = new Set(declarations);
@@ -68,10 +73,10 @@ export function programText(
     `import * as pacemaker from "pulumi-pacemaker";`,
   ];
   const undeclaredComments = undeclared.map(({ id, why }) =>
-    commented(`- ${id} ${why}`),
+    lineComment(`- ${id} ${why}`),
   );
   return [
-    commented(header(secrets)),
+    lineComment(header(secrets)),
     imports.join("\n"),
     ...(hasSecrets ? [`const config = new pulumi.Config();`] : []),
     ...sectionTexts,
@@ -124,10 +129,10 @@ function splitIntoBlocks(statements: readonly Statement[]): Statement[][] {
  */
 function createStatementPrinter(
   statements: readonly Statement[],
-  secrets: Secret[],
+  secrets: ConfigSecret[],
 ): (statement: Statement) => string {
-  const allocateVariable = nameGiver();
-  const allocateConfigKey = nameGiver();
+  const allocateVariable = createNameAllocator();
+  const allocateConfigKey = createNameAllocator();
   const referencedIds = findReferencedIds(statements);
   /** Maps the CIB id of each object printed so far to the expression that refers to it, such as `mail.group`. */
   const expressionsById = new Map<string, string>();
@@ -178,14 +183,14 @@ function createStatementPrinter(
     if (reference !== undefined && idReferenceInputs.includes(name))
       return `${reference}.resourceId`;
     if (name === "agent" && statement.isAnyAgent && freeFormInput === undefined)
-      return `${quoted(String(value))} as string`;
-    if (!isSecret(name, value, freeFormInput))
-      return typeof value === "string" ? quoted(value) : String(value);
+      return `${stringLiteral(String(value))} as string`;
+    if (!isSecretInput(name, value, freeFormInput))
+      return typeof value === "string" ? stringLiteral(value) : String(value);
     const key = allocateConfigKey(camelCase(statement.name, name));
     const isOption =
       freeFormInput === "options" && statement.className !== "Alert";
     secrets.push({ key, id: statement.name, name, isOption });
-    return `config.requireSecret(${quoted(key)})`;
+    return `config.requireSecret(${stringLiteral(key)})`;
   };
 
   return (statement) => {
@@ -198,7 +203,7 @@ function createStatementPrinter(
       dependsOn = [],
     } = statement;
     const args = [
-      quoted(name),
+      stringLiteral(name),
       toCode(inputs, statement),
       ...(dependsOn.length > 0
         ? [{ dependsOn: dependsOn.map((id) => expressionsById.get(id)!) }]
@@ -215,9 +220,9 @@ function createStatementPrinter(
         expressionsById.set(id, `${variable}${accessPath}`);
     return [
       ...(left.length > 0
-        ? [commented(`Left as it is: ${left.join("; ")}.`)]
+        ? [lineComment(`Left as it is: ${left.join("; ")}.`)]
         : []),
-      construction(variable, `pacemaker.${className}`, args),
+      printNewStatement(variable, `pacemaker.${className}`, args),
     ].join("\n");
   };
 }

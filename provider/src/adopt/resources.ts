@@ -3,20 +3,27 @@ import type { Cib, Clone, Group, Primitive } from "../model/cib";
 import { configurationOf } from "../model/settings";
 import { parseBoolean, parsePrefix } from "../model/values";
 import { child, type XmlElement } from "../model/xml";
-import { shortAgent, shortName } from "../model/unit";
-import { utilizationOf } from "../plan/primitive";
-import { withoutOwnMeasured } from "./agentValues";
-import type { Found, Inputs } from "./declaration";
+import { shortAgentName, shortUnitName } from "../model/unit";
+import { primitiveUtilization } from "../plan/primitive";
+import { withoutMeasuredResourceUtilization } from "./agentValues";
+import type { ConvertedObject, Inputs } from "./declaration";
 import { fitted } from "./fit";
-import { operationsInput, timesInput, type AgentActions } from "./operations";
-import { operatorsIn, partsLeft } from "./parts";
-import { omit, plainValue, plainValues } from "./spelling";
+import {
+  convertOperations,
+  convertMonitorAndTimeouts,
+  type AgentActions,
+} from "./operations";
+import { describeOperatorSettings, describeUndeclaredParts } from "./parts";
+import { omit, toTypedValue, toTypedValues } from "./spelling";
 
 /** Meta attributes that operators set temporarily. A program never declares them. */
 const operatorMetaAttributes = ["target-role", "is-managed", "maintenance"];
 
 /** Converts all resources in CIB order. The members of a group or clone come before the group or clone itself. */
-export function resourcesIn(cib: Cib, agentActions: AgentActions): Found[] {
+export function resourceDeclarations(
+  cib: Cib,
+  agentActions: AgentActions,
+): ConvertedObject[] {
   const resources = child(configurationOf(cib), "resources")?.children ?? [];
   return resources.flatMap((element) =>
     convertResourceElement(cib, element, agentActions),
@@ -28,7 +35,7 @@ function convertResourceElement(
   cib: Cib,
   { name, attributes: { id = "" }, children }: XmlElement,
   agentActions: AgentActions,
-): Found[] {
+): ConvertedObject[] {
   const convertChildren = () =>
     children.flatMap((element) =>
       ["primitive", "group"].includes(element.name)
@@ -60,12 +67,12 @@ function convertPrimitive(
   cib: Cib,
   primitive: Primitive,
   agentActions: AgentActions,
-): Found {
+): ConvertedObject {
   const { id, agent, group, meta } = primitive;
   if (agent === "ocf:pacemaker:remote" || "remote-node" in meta)
     return { id, why: "makes a remote node of the cluster" };
   const { declarable, left } = withoutOperatorMeta(primitive);
-  const common = { group, meta: plainValues(declarable) };
+  const common = { group, meta: toTypedValues(declarable) };
   if (agent.startsWith("stonith:"))
     return convertFenceDevice(
       primitive,
@@ -73,12 +80,15 @@ function convertPrimitive(
       { meta: common.meta },
       left,
     );
-  const operations = operationsInput(primitive, agentActions);
-  const utilization = withoutOwnMeasured(primitive, utilizationOf(primitive));
+  const operations = convertOperations(primitive, agentActions);
+  const utilization = withoutMeasuredResourceUtilization(
+    primitive,
+    primitiveUtilization(primitive),
+  );
   // FloatingIp and SystemdResource assume that the resource runs on one node, so they cannot be cloned.
   const specialized = primitive.parent
     ? undefined
-    : specialOf(cib, primitive, agentActions);
+    : asAddressOrService(cib, primitive, agentActions);
   return fitted(id, [
     ...(specialized
       ? [
@@ -97,11 +107,11 @@ function convertPrimitive(
     {
       kind: "primitive",
       inputs: {
-        agent: shortAgent(agent),
-        options: plainValues(primitive.options),
+        agent: shortAgentName(agent),
+        options: toTypedValues(primitive.options),
         ...operations.inputs,
         ...common,
-        utilization: plainValues(utilization.declarable),
+        utilization: toTypedValues(utilization.declarable),
       },
       left: [...left, ...operations.left, ...utilization.left],
     },
@@ -112,7 +122,7 @@ function convertPrimitive(
  * Returns the type and inputs that declare the primitive as a FloatingIp or a SystemdResource. Returns undefined if it
  * has another agent, no recurring monitor, or a netmask that cannot be converted to a prefix length.
  */
-export function specialOf(
+export function asAddressOrService(
   cib: Cib,
   primitive: Primitive,
   agentActions: AgentActions,
@@ -124,14 +134,14 @@ export function specialOf(
     }
   | undefined {
   const { agent, options } = primitive;
-  const timing = timesInput(cib, primitive, agentActions);
+  const timing = convertMonitorAndTimeouts(cib, primitive, agentActions);
   if (!timing) return undefined;
   if (agent.startsWith("systemd:"))
     return {
       kind: "systemdResource",
       ...timing,
       inputs: {
-        unit: shortName(agent.slice("systemd:".length)),
+        unit: shortUnitName(agent.slice("systemd:".length)),
         ...timing.inputs,
       },
     };
@@ -143,7 +153,7 @@ export function specialOf(
     kind: "floatingIp",
     ...timing,
     inputs: {
-      ...{ ip, cidrNetmask, nic, options: plainValues(otherOptions) },
+      ...{ ip, cidrNetmask, nic, options: toTypedValues(otherOptions) },
       ...timing.inputs,
     },
   };
@@ -158,13 +168,13 @@ function convertFenceDevice(
   agentActions: AgentActions,
   common: Inputs,
   left: readonly string[],
-): Found {
+): ConvertedObject {
   const { id, agent, options } = primitive;
   const { pcmk_host_list: hostList, pcmk_host_map: hostMap } = options;
-  const operations = operationsInput(primitive, agentActions);
+  const operations = convertOperations(primitive, agentActions);
   const inputs = {
     agent: agent.slice("stonith:".length),
-    options: plainValues(omit(options, "pcmk_host_list", "pcmk_host_map")),
+    options: toTypedValues(omit(options, "pcmk_host_list", "pcmk_host_map")),
     ...operations.inputs,
     ...common,
   };
@@ -201,19 +211,19 @@ function parseHostMap(hostMap: string): Inputs {
       .filter((entry) => entry !== "")
       .map((entry) => {
         const [node = "", ...plug] = entry.split(/[:=]/);
-        return [node, plainValue(plug.join(":"))];
+        return [node, toTypedValue(plug.join(":"))];
       }),
   );
 }
 
-function convertGroup(group: Group): Found {
+function convertGroup(group: Group): ConvertedObject {
   const { id, members } = group;
   const { declarable, left } = withoutOperatorMeta(group);
-  const inputs = { members, meta: plainValues(declarable) };
+  const inputs = { members, meta: toTypedValues(declarable) };
   return fitted(id, [{ kind: "resourceGroup", inputs, left }]);
 }
 
-function convertClone(clone: Clone): Found {
+function convertClone(clone: Clone): ConvertedObject {
   const { id, content } = clone;
   const { declarable, left } = withoutOperatorMeta(clone);
   const { promotable, "globally-unique": unique, ...otherMeta } = declarable;
@@ -225,7 +235,7 @@ function convertClone(clone: Clone): Found {
       promotable: trueOrUndefined(promotable),
       unique: trueOrUndefined(unique),
     },
-    meta: plainValues(otherMeta),
+    meta: toTypedValues(otherMeta),
   };
   return fitted(id, [{ kind: "clone", inputs, left }]);
 }
@@ -236,8 +246,8 @@ function withoutOperatorMeta(resource: Primitive | Group | Clone) {
   return {
     declarable: omit(meta, ...operatorMetaAttributes),
     left: [
-      ...operatorsIn(meta, operatorMetaAttributes),
-      ...partsLeft(resource),
+      ...describeOperatorSettings(meta, operatorMetaAttributes),
+      ...describeUndeclaredParts(resource),
     ],
   };
 }

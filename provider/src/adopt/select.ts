@@ -1,38 +1,45 @@
 /** Narrows an adopted program to the ids given on the command line, and to the objects that belong with them. */
 import {
-  contentOf,
+  clonedPrimitives,
   type Cib,
   type Constraint,
   type Reference,
 } from "../model/cib";
 import { isHealthCheck } from "../model/healthCheck";
 import { indexBy, indexById } from "../model/lookup";
-import { cloneOf } from "../model/hotStandby";
-import type { Adopted } from "./index";
+import { hotStandbyCloneId } from "../model/hotStandby";
+import type { AdoptedProgram } from "./index";
 import type { Declaration, Undeclared } from "./declaration";
 
 /**
  * Returns the names by which the user can select the object: its id, and possibly the name of its node, owner or clone.
  */
-export function namesOf(object: Declaration | Undeclared): readonly string[] {
+export function selectableNames(
+  object: Declaration | Undeclared,
+): readonly string[] {
   if (!("kind" in object))
     return object.owner === undefined ? [object.id] : [object.id, object.owner];
   if (object.kind === "nodeAttributes")
     return [object.id, String(object.inputs.node)];
   // A hot-standby group exists in the CIB as a clone, so the clone's id selects it too.
   return object.inputs.standby === "hot" && object.kind === "resourceGroup"
-    ? [object.id, cloneOf((object.inputs.members as string[]).at(-1)!)]
+    ? [
+        object.id,
+        hotStandbyCloneId((object.inputs.members as string[]).at(-1)!),
+      ]
     : [object.id];
 }
 
 /** Returns the ids that match no object of the program, declared or undeclared. */
-export function unknownIn(
-  { sections, undeclared }: Adopted,
+export function findUnknownIds(
+  { sections, undeclared }: AdoptedProgram,
   ids: readonly string[],
 ): string[] {
   const known = new Set([
-    ...sections.flatMap(({ declarations }) => declarations.flatMap(namesOf)),
-    ...undeclared.flatMap(namesOf),
+    ...sections.flatMap(({ declarations }) =>
+      declarations.flatMap(selectableNames),
+    ),
+    ...undeclared.flatMap(selectableNames),
   ]);
   return ids.filter((id) => !known.has(id));
 }
@@ -41,7 +48,7 @@ export function unknownIn(
  * Whether the id exists in the cluster, even if it has nothing to declare, such as a node without attributes or a
  * primitive inside a bundle.
  */
-export function isThere(cib: Cib, id: string): boolean {
+export function existsInCluster(cib: Cib, id: string): boolean {
   return id === "properties" || cib.nodes.includes(id) || cib.ids.has(id);
 }
 
@@ -50,15 +57,18 @@ export function isThere(cib: Cib, id: string): boolean {
  * checks. A constraint or fencing level is kept if it refers to selected resources only. An undeclarable constraint is
  * listed if it refers to any selected resource, because no other program will declare it.
  */
-export function selected(
+export function selectObjects(
   cib: Cib,
-  { sections, undeclared }: Adopted,
+  { sections, undeclared }: AdoptedProgram,
   ids: readonly string[],
-): Adopted {
+): AdoptedProgram {
   const hotStacks = sections
     .flatMap(({ declarations }) => declarations)
     .filter(({ kind, inputs }) => kind === "resourceGroup" && inputs.standby)
-    .map((group) => [...namesOf(group), ...(group.inputs.members as string[])]);
+    .map((group) => [
+      ...selectableNames(group),
+      ...(group.inputs.members as string[]),
+    ]);
   const hotStacksById = indexBy(hotStacks, (stackIds) => stackIds);
   const relatedIds = (id: string): readonly string[] =>
     hotStacksById([id])[0] ?? resourceTreeIds(cib, id);
@@ -74,7 +84,7 @@ export function selected(
   ]);
   const isSelected = (id: string) => selectedIds.has(id);
   const shouldKeep = (declaration: Declaration): boolean => {
-    if (namesOf(declaration).some(isSelected)) return true;
+    if (selectableNames(declaration).some(isSelected)) return true;
     const referencedIds = referencedResources(cib, declaration);
     return referencedIds.length > 0 && referencedIds.every(isSelected);
   };
@@ -84,9 +94,10 @@ export function selected(
       declarations: declarations.filter(shouldKeep),
     })),
     undeclared: undeclared.filter((object) =>
-      [...namesOf(object), ...constrainedResources(cib, object.id)].some(
-        isSelected,
-      ),
+      [
+        ...selectableNames(object),
+        ...constrainedResources(cib, object.id),
+      ].some(isSelected),
     ),
   };
 }
@@ -98,7 +109,7 @@ function resourceTreeIds(cib: Cib, id: string): string[] {
   const outermost = resource?.parent?.id ?? group ?? id;
   const content = cib.clones.get(outermost)?.content;
   const inner = content ?? outermost;
-  return [...new Set([id, outermost, inner, ...contentOf(cib, inner)])];
+  return [...new Set([id, outermost, inner, ...clonedPrimitives(cib, inner)])];
 }
 
 /** Returns the devices of a fencing level, or the resources of a constraint. Other declarations yield none. */

@@ -5,32 +5,35 @@ import type { Cib } from "../model/cib";
 import {
   findProperty,
   propertyNames,
-  withoutOverridden,
+  withoutOverriddenProperties,
 } from "../model/propertyNames";
 import {
   configurationOf,
   nodeSettings,
   propertySets,
-  valuesOf,
+  unconditionalValues,
   type SettingSet,
 } from "../model/settings";
 import { child, children } from "../model/xml";
-import { defaultsIn, ruleOf } from "../plan/defaults";
-import { modes } from "../plan/nodeAttributes";
-import { levelsIn } from "../plan/stonithLevel";
+import { findDefaultsSet, readDefaultsRule } from "../plan/defaults";
+import { nodeModes } from "../plan/nodeAttributes";
+import { readFencingLevels } from "../plan/stonithLevel";
 import { ownProperties } from "../resources/settings/clusterProperties";
 import { id as idSchema } from "../lifecycle/schema";
-import { withoutAgents, withoutMeasured } from "./agentValues";
-import type { Found, Undeclared } from "./declaration";
+import {
+  withoutAgentValues,
+  withoutMeasuredNodeUtilization,
+} from "./agentValues";
+import type { ConvertedObject, Undeclared } from "./declaration";
 import { fitted } from "./fit";
-import { operatorsIn } from "./parts";
-import { omit, plainValue, plainValues } from "./spelling";
+import { describeOperatorSettings } from "./parts";
+import { omit, toTypedValue, toTypedValues } from "./spelling";
 
 const isValidId = (name: string): boolean => idSchema.safeParse(name).success;
 
 /** Declares each level of the fencing topology. */
-export function levelDeclarations(cib: Cib): Found[] {
-  return levelsIn(cib).map(({ id, target, level, devices }) => {
+export function levelDeclarations(cib: Cib): ConvertedObject[] {
+  return readFencingLevels(cib).map(({ id, target, level, devices }) => {
     const targetInputs =
       "attribute" in target
         ? { attribute: { name: target.attribute, value: target.value } }
@@ -47,15 +50,17 @@ export function levelDeclarations(cib: Cib): Found[] {
 const excludedProperties = [...Object.keys(ownProperties), "maintenance-mode"];
 
 /** Declares the cluster properties as one ClusterProperties resource named "properties". */
-export function propertyDeclarations(cib: Cib): Found[] {
+export function propertyDeclarations(cib: Cib): ConvertedObject[] {
   const sets = propertySets(cib);
-  const configured = valuesOf(sets);
-  const effective = withoutOverridden(configured, cib.text);
-  const agentFiltered = withoutAgents(omit(effective, ...excludedProperties));
+  const configured = unconditionalValues(sets);
+  const effective = withoutOverriddenProperties(configured, cib.text);
+  const agentFiltered = withoutAgentValues(
+    omit(effective, ...excludedProperties),
+  );
   const ruleFiltered = withoutRuleBasedValues(sets, agentFiltered.declarable);
-  const properties = plainValues(ruleFiltered.declarable);
+  const properties = toTypedValues(ruleFiltered.declarable);
   const left = [
-    ...operatorsIn(effective, ["maintenance-mode"]),
+    ...describeOperatorSettings(effective, ["maintenance-mode"]),
     ...Object.keys(omit(configured, ...Object.keys(effective))).map(
       (name) =>
         `${name}, which ${findProperty(effective, name).name} overrides`,
@@ -104,8 +109,8 @@ function declareOrReport(
   left: readonly string[],
   id: string,
   hasValues: boolean,
-  declare: () => Found,
-): Found[] {
+  declare: () => ConvertedObject,
+): ConvertedObject[] {
   if (hasValues) return [declare()];
   return left.length > 0 ? [{ id, why: `has ${left.join("; ")}` }] : [];
 }
@@ -116,7 +121,7 @@ const defaultsSections = [
 ] as const;
 
 /** Declares each non-empty set of meta attributes in rsc_defaults and op_defaults. */
-export function defaultsDeclarations(cib: Cib): Found[] {
+export function defaultsDeclarations(cib: Cib): ConvertedObject[] {
   return defaultsSections.flatMap(({ of, section, kind }) =>
     (child(configurationOf(cib), section)?.children ?? []).flatMap(
       ({ name, attributes, children: setChildren }) => {
@@ -125,11 +130,11 @@ export function defaultsDeclarations(cib: Cib): Found[] {
           return [referencedSet(referencedId, section)];
         if (name !== "meta_attributes")
           return [{ id, why: `is a <${name}>, which no resource declares` }];
-        const set = defaultsIn(cib, of, id)!;
+        const set = findDefaultsSet(cib, of, id)!;
         const inputs = {
-          values: plainValues(set.values),
-          rule: ruleOf(set),
-          score: score === undefined ? undefined : plainValue(score),
+          values: toTypedValues(set.values),
+          rule: readDefaultsRule(set),
+          score: score === undefined ? undefined : toTypedValue(score),
         };
         return setChildren.length === 0 ? [] : [fitted(id, [{ kind, inputs }])];
       },
@@ -138,24 +143,27 @@ export function defaultsDeclarations(cib: Cib): Found[] {
 }
 
 /** Declares the attributes and utilization of each node that has any. Remote nodes are reported as undeclared. */
-export function nodeDeclarations(cib: Cib): Found[] {
+export function nodeDeclarations(cib: Cib): ConvertedObject[] {
   const resourceNames = chooseNodeResourceNames(cib.nodes);
   return children(child(configurationOf(cib), "nodes"), "node").flatMap(
     ({ attributes: { id = "", uname: node = id, type = "member" } }) => {
       const { attributes, utilization } = nodeSettings(cib, node)!;
-      const configured = valuesOf(attributes);
-      const agentFiltered = withoutAgents(omit(configured, ...modes));
+      const configured = unconditionalValues(attributes);
+      const agentFiltered = withoutAgentValues(omit(configured, ...nodeModes));
       const ruleFiltered = withoutRuleBasedValues(
         attributes,
         agentFiltered.declarable,
       );
-      const capacity = withoutMeasured(cib, valuesOf(utilization));
+      const capacity = withoutMeasuredNodeUtilization(
+        cib,
+        unconditionalValues(utilization),
+      );
       const inputs = {
-        attributes: plainValues(ruleFiltered.declarable),
-        utilization: plainValues(capacity.declarable),
+        attributes: toTypedValues(ruleFiltered.declarable),
+        utilization: toTypedValues(capacity.declarable),
       };
       const left = [
-        ...operatorsIn(configured, modes),
+        ...describeOperatorSettings(configured, nodeModes),
         ...agentFiltered.left,
         ...ruleFiltered.left,
         ...capacity.left,

@@ -2,14 +2,14 @@
 import type { Cib } from "../model/cib";
 import { configurationOf } from "../model/settings";
 import { child, children, type XmlElement } from "../model/xml";
-import { roleIn } from "../plan/aclRole";
-import { alertIn } from "../plan/alert";
-import { tagIn } from "../plan/tag";
-import type { Found } from "./declaration";
+import { readAclRole } from "../plan/aclRole";
+import { readAlert } from "../plan/alert";
+import { readTagResources } from "../plan/tag";
+import type { ConvertedObject } from "./declaration";
 import { fitted } from "./fit";
-import { partsOfAlert } from "./parts";
-import { holdsSecret } from "../model/secrets";
-import { plainValues } from "./spelling";
+import { describeUndeclaredAlertSets } from "./parts";
+import { containsSecret } from "../model/secrets";
+import { toTypedValues } from "./spelling";
 
 const sectionElements = (
   cib: Cib,
@@ -17,25 +17,27 @@ const sectionElements = (
   name: string,
 ): XmlElement[] => children(child(configurationOf(cib), section), name);
 
-export function tagDeclarations(cib: Cib): Found[] {
+export function tagDeclarations(cib: Cib): ConvertedObject[] {
   return sectionElements(cib, "tags", "tag").map(
     ({ attributes: { id = "" } }) =>
-      fitted(id, [{ kind: "tag", inputs: { resources: tagIn(cib, id) } }]),
+      fitted(id, [
+        { kind: "tag", inputs: { resources: readTagResources(cib, id) } },
+      ]),
   );
 }
 
-export function alertDeclarations(cib: Cib): Found[] {
+export function alertDeclarations(cib: Cib): ConvertedObject[] {
   return sectionElements(cib, "alerts", "alert").map((element) => {
     const { id = "" } = element.attributes;
-    const { path, recipients, ...alert } = alertIn(cib, id)!;
+    const { path, recipients, ...alert } = readAlert(cib, id)!;
     const commonInputs = ({
       description,
       options,
       meta,
     }: Omit<typeof alert, "id">) => ({
       description,
-      options: plainValues(options),
-      meta: plainValues(meta),
+      options: toTypedValues(options),
+      meta: toTypedValues(meta),
     });
     const inputs = {
       path,
@@ -47,21 +49,24 @@ export function alertDeclarations(cib: Cib): Found[] {
     };
     const left = [
       ...(child(element, "select") ? ["the events that it is for"] : []),
-      ...partsOfAlert(element),
+      ...describeUndeclaredAlertSets(element),
       ...children(element, "recipient").flatMap((recipient) => {
         const { id, value } = recipient.attributes;
-        const name = holdsSecret(value) ? id : value;
-        return partsOfAlert(recipient, ` of the recipient ${name}`);
+        const name = containsSecret(value) ? id : value;
+        return describeUndeclaredAlertSets(
+          recipient,
+          ` of the recipient ${name}`,
+        );
       }),
     ];
     return fitted(id, [{ kind: "alert", inputs, left }]);
   });
 }
 
-export function roleDeclarations(cib: Cib): Found[] {
+export function roleDeclarations(cib: Cib): ConvertedObject[] {
   return sectionElements(cib, "acls", "acl_role").map((element) => {
     const { id = "" } = element.attributes;
-    const { description, permissions, users, groups } = roleIn(cib, id)!;
+    const { description, permissions, users, groups } = readAclRole(cib, id)!;
     const inputs = {
       description,
       permissions: permissions.map(

@@ -1,10 +1,10 @@
 /** Converts CIB values, which are all strings, to the form in which a user would write them in a program. */
-import { isPlainDuration, parseDuration } from "../model/duration";
+import { isPcsDuration, parseDuration } from "../model/duration";
 
 type Value = string | number | boolean;
 
 /** Converts the text to a boolean or an integer if that converts back to exactly the same text. Otherwise keeps it. */
-export function plainValue(text: string): Value {
+export function toTypedValue(text: string): Value {
   if (text === "true" || text === "false") return text === "true";
   const number = Number(text);
   return Number.isSafeInteger(number) && String(number) === text
@@ -12,21 +12,21 @@ export function plainValue(text: string): Value {
     : text;
 }
 
-export function plainValues(
+export function toTypedValues(
   values: Readonly<Record<string, string>>,
 ): Record<string, Value> {
   return Object.fromEntries(
-    Object.entries(values).map(([name, value]) => [name, plainValue(value)]),
+    Object.entries(values).map(([name, value]) => [name, toTypedValue(value)]),
   );
 }
 
 /**
  * Returns a duration in a form that pcs accepts, with a unit: "30" becomes "30s". Unparsable text is returned as is.
  */
-export function spelledDuration(text: string): string {
+export function durationWithUnit(text: string): string {
   if (/^\d+$/.test(text)) return `${text}s`;
   const milliseconds = parseDuration(text);
-  if (isPlainDuration(text) || milliseconds === undefined) return text;
+  if (isPcsDuration(text) || milliseconds === undefined) return text;
   return milliseconds % 1000 === 0
     ? `${milliseconds / 1000}s`
     : `${milliseconds}ms`;

@@ -1,18 +1,18 @@
 /** Recognizes groups of a floating IP and Postfix that can be declared as an SmtpStack. */
 import { isDeepStrictEqual } from "node:util";
 import { indexBy, indexById } from "../model/lookup";
-import { hotMeta } from "../postfix/hotStandby";
+import { hotStandbyMeta } from "../postfix/hotStandby";
 import { usualInterval } from "../lifecycle/commonSchema";
 import type { Declaration, Inputs } from "./declaration";
 import {
   asHealthCheck,
-  checkedBy,
-  isCheck,
-  type HealthCheck,
+  checkedServiceId,
+  isHealthCheckDeclaration,
+  type AdoptedHealthCheck,
 } from "./healthCheck";
 
 /** An SmtpStack, and the separate declarations that it replaces. */
-export interface Stack {
+export interface AdoptedSmtpStack {
   /** The Pulumi name of the component, which is also the prefix of its default CIB ids. */
   readonly name: string;
   /** The inputs of the SmtpStack. */
@@ -35,7 +35,7 @@ const isPostfix = ({ inputs }: Declaration) =>
  * Returns a function that gives a service or group the inputs that an SmtpStack would give it (`unit`, `followWrapper`,
  * `listeningPorts`), if an SmtpStack can express its group. Other declarations are returned unchanged.
  */
-export function asStacks(
+export function createSmtpStackAdjuster(
   declarations: readonly Declaration[],
 ): (declaration: Declaration) => Declaration {
   const hasSinglePostfix = declarations.filter(isPostfix).length === 1;
@@ -72,15 +72,16 @@ const withInputs = (declaration: Declaration, inputs: Inputs): Declaration => ({
 
 /** Finds the groups whose first member is a floating IP and that contain a Postfix service, whatever their ids are. */
 function findStackCandidates(declarations: readonly Declaration[]): (Pick<
-  Stack,
+  AdoptedSmtpStack,
   "address" | "service" | "group"
 > & {
-  readonly check: HealthCheck | undefined;
+  readonly check: AdoptedHealthCheck | undefined;
 })[] {
   const lookUpById = indexById(declarations);
-  const checksByService = indexBy(declarations.filter(isCheck), (check) => [
-    checkedBy(check),
-  ]);
+  const checksByService = indexBy(
+    declarations.filter(isHealthCheckDeclaration),
+    (check) => [checkedServiceId(check)],
+  );
   return declarations.flatMap((group) => {
     if (group.kind !== "resourceGroup") return [];
     const members = (group.inputs.members as string[]).map((member) =>
@@ -99,7 +100,9 @@ function findStackCandidates(declarations: readonly Declaration[]): (Pick<
 }
 
 /** Returns an SmtpStack for each group whose declarations are exactly what that component would create. */
-export function stacksIn(declarations: readonly Declaration[]): Stack[] {
+export function findSmtpStacks(
+  declarations: readonly Declaration[],
+): AdoptedSmtpStack[] {
   const groupIds = new Set(
     declarations
       .filter(({ kind }) => kind === "resourceGroup")
@@ -135,7 +138,7 @@ function toSmtpStackInputs(
   address: Declaration,
   service: Declaration,
   group: Declaration,
-  check: HealthCheck | undefined,
+  check: AdoptedHealthCheck | undefined,
 ): Inputs | undefined {
   const {
     ip,
@@ -167,7 +170,7 @@ function toSmtpStackInputs(
       ...(check ? { reportCrashes: true } : {}),
       ...(standby === undefined
         ? {}
-        : { standby, meta: hotMeta, addresses: [ip] }),
+        : { standby, meta: hotStandbyMeta, addresses: [ip] }),
     }) &&
     listeningPorts !== undefined &&
     isDeepStrictEqual(otherGroupInputs, {});

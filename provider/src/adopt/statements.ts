@@ -5,11 +5,11 @@
 import { propertyNames } from "../model/propertyNames";
 import { isDeepStrictEqual } from "node:util";
 import type { Declaration, Inputs } from "./declaration";
-import { withAgentLeft } from "./healthCheck";
-import { typedOptions } from "./typedOptions";
+import { withAgentFilesNote } from "./healthCheck";
+import { makeOptionsCompile } from "./typedOptions";
 import { indexBy } from "../model/lookup";
-import { cloneOf } from "../model/hotStandby";
-import { stacksIn, type Stack } from "./stack";
+import { hotStandbyCloneId } from "../model/hotStandby";
+import { findSmtpStacks, type AdoptedSmtpStack } from "./stack";
 
 /** One `new` statement of the program. */
 export interface Statement {
@@ -32,7 +32,7 @@ export interface Statement {
   readonly left: readonly string[];
 }
 
-export function statementsOf(
+export function buildStatements(
   declarations: readonly Declaration[],
 ): Statement[] {
   return addHotStackDependencies(
@@ -56,7 +56,7 @@ function addHotStackDependencies(
         const [service, group] = [idAtPath(".service"), idAtPath(".group")];
         return service === undefined || group === undefined
           ? []
-          : [[cloneOf(service), group] as const];
+          : [[hotStandbyCloneId(service), group] as const];
       }),
   );
   return statements.map((statement) => {
@@ -108,7 +108,7 @@ function resourceStatement(declaration: Declaration): Statement {
   };
   const typed =
     kind === "primitive" && options !== undefined
-      ? typedOptions(String(agent), options)
+      ? makeOptionsCompile(String(agent), options)
       : undefined;
   const inputs = typed
     ? { ...declaration.inputs, options: typed.options }
@@ -130,7 +130,7 @@ function resourceStatement(declaration: Declaration): Statement {
  * Converts declarations to statements. The parts of an SmtpStack become one statement, at the position of its group.
  */
 function toStatements(declarations: readonly Declaration[]): Statement[] {
-  const stacksByPartId = indexBy(stacksIn(declarations), ({ parts }) =>
+  const stacksByPartId = indexBy(findSmtpStacks(declarations), ({ parts }) =>
     parts.map(({ id }) => id),
   );
   return declarations.flatMap((declaration) => {
@@ -141,7 +141,7 @@ function toStatements(declarations: readonly Declaration[]): Statement[] {
     if (!stack)
       return [
         {
-          ...resourceStatement(withAgentLeft(declaration)),
+          ...resourceStatement(withAgentFilesNote(declaration)),
           parts: [declaration],
         },
       ];
@@ -156,7 +156,7 @@ function smtpStackStatement({
   address,
   service,
   group,
-}: Stack): Statement {
+}: AdoptedSmtpStack): Statement {
   return {
     ...{ className: "SmtpStack", name, inputs, parts },
     objects: {

@@ -4,7 +4,7 @@
  */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { shipped } from "../common/nodeScripts";
+import { readNodeScript } from "../common/nodeScripts";
 import type { Inputs } from "./declaration";
 
 const sdkFolder = join(__dirname, "../sdk");
@@ -28,11 +28,11 @@ interface CompilableOptions {
  * excess properties. If the type lists none of the options, TypeScript rejects the spread too, so `isAnyAgent` is set
  * instead.
  */
-export function typedOptions(
+export function makeOptionsCompile(
   agent: string,
   options: Inputs,
 ): CompilableOptions {
-  const source = shipped(sdkFolder, typesFile);
+  const source = readNodeScript(sdkFolder, typesFile);
   const start = source.indexOf(`"${agent}": {`);
   if (start < 0) return { options, isAnyAgent: false };
   const agentType = source.slice(start, source.indexOf("};", start));

@@ -2,30 +2,36 @@ import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { deferred } from "../common/deferred";
 import { PacemakerError } from "../common/errors";
-import { isFencing, parseCib, parseCibHeader, type Cib } from "../model/cib";
-import { forFencing, type PcsCommand } from "../pcs/commands";
-import { withoutGone } from "../model/resourceHistory";
+import {
+  isFencingDevice,
+  parseCib,
+  parseCibHeader,
+  type Cib,
+} from "../model/cib";
+import { toStonithCommand, type PcsCommand } from "../pcs/commands";
+import { dropOrphanHistory } from "../model/resourceHistory";
 import { versionedPatch } from "../model/patch";
-import { parsePlans, type Plans } from "../model/simulatedActions";
+import {
+  parseSchedulerSnapshot,
+  type SchedulerSnapshot,
+} from "../model/simulatedActions";
 import type { ClusterStatus } from "../model/status";
 import {
   onMember,
   parse,
   read,
   readStatus,
-  type Cluster,
   type Member,
 } from "./nodes/nodeSet";
 import { refusal } from "./nodes/refusal";
-import { noteStatus } from "./await/activeNode";
-import { turns } from "../common/keyedMutex";
-import { shared } from "./sharedRead";
 import {
   readStaged,
   stagingScript,
   warmingScript,
   type Staged,
 } from "./transaction/stage";
+import type { ClusterSession } from "../session/clusterSession";
+import type { Snapshot } from "./cibCache";
 
 /** What the cluster was at one moment, as one member of the quorate partition saw it. */
 export interface Observation {
@@ -47,15 +53,6 @@ const oldCib = 103;
 /** No connection to the CIB's daemon, or none any more; no answer of it in time; ended by a signal. */
 const noAnswer = [102, 124, 137, 143];
 
-interface Snapshot {
-  readonly observation: Promise<Observation>;
-  /** Once it is read: when that ended, and how many characters the CIB has. */
-  read?: { readonly at: number; readonly size: number };
-}
-
-/** By cluster, and by each connection to it: what was read last, until this process changes anything by any of these. */
-const snapshots = new Map<string, WeakMap<Cluster, Snapshot>>();
-
 /** How long what was read serves, in milliseconds. */
 const recentFor = 300;
 const sharedFor = 10_000;
@@ -71,8 +68,8 @@ const charactersPerMillisecond = 300;
  *
  * @throws PacemakerError when no host of the connection is one (kind quorum, or the transport's).
  */
-export async function observe(cluster: Cluster): Promise<Observation> {
-  return snapshot(cluster, 0);
+export async function observe(session: ClusterSession): Promise<Observation> {
+  return snapshot(session, 0);
 }
 
 /**
@@ -80,66 +77,54 @@ export async function observe(cluster: Cluster): Promise<Observation> {
  * out of date, the compare-and-swap refuses what was planned with it. Where there is nothing to do by it, what others have done
  * since counts as done right after us.
  */
-export async function observeRecent(cluster: Cluster): Promise<Observation> {
-  return snapshot(cluster, recentFor);
+export async function observeRecent(
+  session: ClusterSession,
+): Promise<Observation> {
+  return snapshot(session, recentFor);
 }
 
 /** What one read found serves every resource that is read at about the same time, until this process changes anything. */
-export async function observeShared(cluster: Cluster): Promise<Observation> {
-  return snapshot(cluster, sharedFor);
+export async function observeShared(
+  session: ClusterSession,
+): Promise<Observation> {
+  return snapshot(session, sharedFor);
 }
 
-function snapshot(cluster: Cluster, maxAge: number): Promise<Observation> {
-  const last = snapshots.get(cluster.key) ?? new WeakMap<Cluster, Snapshot>();
-  snapshots.set(cluster.key, last);
-  const known = last.get(cluster);
+function snapshot(
+  session: ClusterSession,
+  maxAge: number,
+): Promise<Observation> {
+  const { cibCache } = session;
+  const known = cibCache.snapshot;
   // A copy on paper changes only through this process, which then forgets its snapshot.
   if (
     known &&
-    (maxAge > 0 || cluster.isPaper) &&
-    serves(cluster, known, maxAge)
+    (maxAge > 0 || session.isShadow) &&
+    serves(session, known, maxAge)
   )
     return known.observation;
-  const current: Snapshot = { observation: readAll(cluster) };
-  last.set(cluster, current);
+  const current: Snapshot = { observation: readAll(session) };
+  cibCache.snapshot = current;
   current.observation.then(
     ({ whole }) => (current.read = { at: Date.now(), size: whole.length }),
     () => {
-      if (last.get(cluster) === current) last.delete(cluster);
+      if (cibCache.snapshot === current) cibCache.snapshot = undefined;
     },
   );
   return current.observation;
 }
 
 /** Its age counts from the end of the read: a slow one would serve nobody otherwise, and each further one makes all of them slower. */
-function serves(cluster: Cluster, { read }: Snapshot, maxAge: number): boolean {
+function serves(
+  session: ClusterSession,
+  { read }: Snapshot,
+  maxAge: number,
+): boolean {
   // Nobody else changes a cluster on paper.
-  if (!read || cluster.isPaper) return true;
+  if (!read || session.isShadow) return true;
   const bySize = Math.min(sharedFor, read.size / charactersPerMillisecond);
   // A clock that was set back makes nothing younger.
   return Math.abs(Date.now() - read.at) < Math.max(maxAge, bySize);
-}
-
-/** Makes the next observation a new one. */
-export function forgetObservations({ key }: Cluster): void {
-  snapshots.delete(key);
-}
-
-/** By cluster: how often this process has pushed, and who wants to know of the next time. */
-const pushes = new WeakMap<
-  Cluster,
-  { count: number; readonly bells: (() => void)[] }
->();
-
-function pushesTo(cluster: Cluster) {
-  const found = pushes.get(cluster) ?? { count: 0, bells: [] };
-  pushes.set(cluster, found);
-  return found;
-}
-
-/** How often this process has changed the cluster's configuration, or may have. */
-export function pushCount(cluster: Cluster): number {
-  return pushesTo(cluster).count;
 }
 
 /**
@@ -150,16 +135,15 @@ export function pushCount(cluster: Cluster): number {
  * @param signal ends it at once
  */
 export async function untilPushed(
-  cluster: Cluster,
+  session: ClusterSession,
   count: number,
   longest: number,
   signal: AbortSignal = new AbortController().signal,
 ): Promise<void> {
-  const known = pushesTo(cluster);
-  if (known.count !== count) return;
+  if (session.cibCache.pushCount !== count) return;
   const ended = new AbortController();
   const { promise, resolve } = deferred();
-  known.bells.push(resolve);
+  session.cibCache.pushWaiters.push(resolve);
   await Promise.race([
     promise,
     sleep(longest, undefined, {
@@ -169,29 +153,20 @@ export async function untilPushed(
   ended.abort();
 }
 
-function notePush(cluster: Cluster): void {
-  forgetObservations(cluster);
-  const known = pushesTo(cluster);
-  known.count += 1;
-  for (const ring of known.bells.splice(0)) ring();
-}
-
-/** The designated controller as it was seen last: it is the same one for days. */
-const controllers = new WeakMap<Cluster, string>();
-
-async function readAll(cluster: Cluster): Promise<Observation> {
-  return onMember(cluster, async (member, seen) => {
+async function readAll(session: ClusterSession): Promise<Observation> {
+  return onMember(session, async (member, seen) => {
     const query = (dc: string | undefined): Promise<string> =>
       read(member, [cibadmin, "--query", ...atDc(member, { dc })]);
-    const expected = seen ? undefined : controllers.get(cluster);
+    const expected = seen ? undefined : session.cibCache.lastDc;
     const early = expected === undefined ? undefined : query(expected);
     // Where another one is found, whatever became of it is of no interest.
     early?.catch(() => undefined);
-    const status = noteStatus(cluster, seen ?? (await readStatus(member)));
+    const status = seen ?? (await readStatus(member));
+    session.cibCache.lastStatus = status;
     const text = await (early && status.dc === expected
       ? early
       : query(status.dc));
-    if (status.dc !== undefined) controllers.set(cluster, status.dc);
+    if (status.dc !== undefined) session.cibCache.lastDc = status.dc;
     const cib = parse(member, "cibadmin", text, parseCib);
     return { member, status, cib, whole: text };
   });
@@ -214,38 +189,49 @@ function atDc(
 }
 
 /** Reads the status alone. */
-export const observeStatus = shared(async (cluster) =>
-  noteStatus(cluster, await onMember(cluster, readStatus)),
-);
+export function observeStatus(session: ClusterSession): Promise<ClusterStatus> {
+  const { cibCache } = session;
+  return cibCache.statusReads.run(
+    async () => (cibCache.lastStatus = await onMember(session, readStatus)),
+  );
+}
 
 /**
  * What the cluster would still do if nothing else changed, computed from the designated controller's copy of the CIB: another
  * node's may not have heard of our change yet.
  */
-export const observePlans = shared((cluster, status: ClusterStatus) =>
-  onMember(cluster, async (member, seen) => {
-    const stdin = await read(member, [
-      cibadmin,
-      "--query",
-      // Where that one was lost, the next member knows who has taken its place.
-      ...atDc(member, seen ?? status),
-    ]);
-    return simulate(member, stdin);
-  }),
-);
-
-const planned = new WeakMap<Observation, Promise<Plans>>();
+export const observePlans = (
+  session: ClusterSession,
+  status: ClusterStatus,
+): Promise<SchedulerSnapshot> =>
+  session.cibCache.scheduledActionReads.run(() =>
+    onMember(session, async (member, seen) => {
+      const stdin = await read(member, [
+        cibadmin,
+        "--query",
+        // Where that one was lost, the next member knows who has taken its place.
+        ...atDc(member, seen ?? status),
+      ]);
+      return simulate(member, stdin);
+    }),
+  );
 
 /** The same of what was observed: computed once, for all who ask. */
-export function plansIn(cluster: Cluster, seen: Observation): Promise<Plans> {
+export function plansIn(
+  session: ClusterSession,
+  seen: Observation,
+): Promise<SchedulerSnapshot> {
   const plans =
-    planned.get(seen) ??
-    onMember(cluster, (member) => simulate(member, seen.whole));
-  planned.set(seen, plans);
+    session.cibCache.scheduledActions.get(seen) ??
+    onMember(session, (member) => simulate(member, seen.whole));
+  session.cibCache.scheduledActions.set(seen, plans);
   return plans;
 }
 
-async function simulate(member: Member, stdin: string): Promise<Plans> {
+async function simulate(
+  member: Member,
+  stdin: string,
+): Promise<SchedulerSnapshot> {
   const text = await read(
     member,
     [
@@ -253,18 +239,21 @@ async function simulate(member: Member, stdin: string): Promise<Plans> {
       "--xml-pipe",
       // The one plans, and the other also acts that out, which alone tells of memories that are still to go. For 300 resources
       // to start, that takes a minute of a processor.
-      withoutGone(stdin) === stdin ? "--run" : "--simulate",
+      dropOrphanHistory(stdin) === stdin ? "--run" : "--simulate",
       "--output-as=xml",
     ],
     { stdin, rights: "none" },
   );
-  return parse(member, "crm_simulate", text, parsePlans);
+  return parse(member, "crm_simulate", text, parseSchedulerSnapshot);
 }
 
 /** Whether the designated controller has carried out all that it planned. One that does not answer has not, for all we know. */
-export const isIdle = shared(
-  (cluster, status: ClusterStatus): Promise<boolean> =>
-    onMember(cluster, async (member, seen) => {
+export const isIdle = (
+  session: ClusterSession,
+  status: ClusterStatus,
+): Promise<boolean> =>
+  session.cibCache.idleReads.run(() =>
+    onMember(session, async (member, seen) => {
       const { dc } = seen ?? status;
       if (dc === undefined) return false;
       const { code, stdout } = await member.host.exec(
@@ -273,24 +262,18 @@ export const isIdle = shared(
       );
       return code === 0 && stdout.includes("S_IDLE");
     }),
-);
-
-/** The runner of this process, on every node where it stages. */
-const runner = randomBytes(12).toString("hex");
-
-/** By host: a script uses its runner when no other does. Two would start it twice, each in the other's way. */
-const inTurn = turns();
+  );
 
 /** Where it takes longer, what is being started goes on without us. */
 const warmUpSeconds = 10;
 
 /** Starts what stages, ahead of time: most of what the first staging costs is that start. */
-export async function warmUp(cluster: Cluster): Promise<void> {
-  const { member } = await observeShared(cluster);
+export async function warmUp(session: ClusterSession): Promise<void> {
+  const { member } = await observeShared(session);
   const boundary = `warm-${randomBytes(12).toString("hex")}`;
-  await inTurn(member.host.label, () =>
+  await session.deployment.pcsRunner.lock.run(member.host.label, () =>
     member.host.exec(["/bin/sh", "-s"], {
-      stdin: warmingScript(boundary, runner),
+      stdin: warmingScript(boundary, session.deployment.pcsRunner.id),
       timeoutSeconds: warmUpSeconds,
       reads: true,
     }),
@@ -299,39 +282,50 @@ export async function warmUp(cluster: Cluster): Promise<void> {
 
 /** Applies pcs commands to a copy of the observed CIB on the node. The cluster itself is not touched. */
 export async function stage(
+  session: ClusterSession,
   { member, cib }: Observation,
   commands: readonly PcsCommand[],
 ): Promise<Staged> {
-  return stageText(member, cib.text, spelled(cib, commands), false);
+  return stageText(session, member, cib.text, spelled(cib, commands), false);
 }
 
 /** The same, and simulates there what the cluster would do. */
 export async function foresee(
+  session: ClusterSession,
   { member, cib, whole }: Observation,
   commands: readonly PcsCommand[],
 ): Promise<Staged> {
-  return stageText(member, whole, spelled(cib, commands), true);
+  return stageText(session, member, whole, spelled(cib, commands), true);
 }
 
 function spelled(cib: Cib, commands: readonly PcsCommand[]): PcsCommand[] {
   return commands.map((command) =>
-    forFencing(command, (id) => isFencing(cib.primitives.get(id))),
+    toStonithCommand(command, (id) => isFencingDevice(cib.primitives.get(id))),
   );
 }
 
 async function stageText(
+  session: ClusterSession,
   member: Member,
   text: string,
   commands: readonly PcsCommand[],
   foresees: boolean,
 ): Promise<Staged> {
   const boundary = `stage-${randomBytes(12).toString("hex")}`;
-  const result = await inTurn(member.host.label, () =>
-    member.host.exec(["/bin/sh", "-s"], {
-      stdin: stagingScript(text, commands, boundary, runner, foresees),
-      timeoutSeconds: 40 + 2 * commands.length,
-      reads: true,
-    }),
+  const result = await session.deployment.pcsRunner.lock.run(
+    member.host.label,
+    () =>
+      member.host.exec(["/bin/sh", "-s"], {
+        stdin: stagingScript(
+          text,
+          commands,
+          boundary,
+          session.deployment.pcsRunner.id,
+          foresees,
+        ),
+        timeoutSeconds: 40 + 2 * commands.length,
+        reads: true,
+      }),
   );
   return readStaged(
     result.stdout + result.stderr,
@@ -347,7 +341,7 @@ async function stageText(
  * @returns false when the CIB has moved on meanwhile; nothing was changed then.
  */
 export async function push(
-  cluster: Cluster,
+  session: ClusterSession,
   { member, cib }: Observation,
   diff: string,
 ): Promise<boolean> {
@@ -359,14 +353,14 @@ export async function push(
       rights: "cluster",
     })
     .catch((error: unknown) => {
-      notePush(cluster);
+      session.cibCache.recordPush();
       throw isTimeout(error)
         ? new PacemakerError("unknown-outcome", error.message, error.host)
         : error;
     })
-    .finally(() => forgetObservations(cluster));
+    .finally(() => session.cibCache.invalidate());
   // What the cluster has not taken brings nothing that anybody waits for.
-  if (result.code !== oldCib) notePush(cluster);
+  if (result.code !== oldCib) session.cibCache.recordPush();
   if (result.code === 0) return true;
   if (result.code === oldCib) return false;
   const { kind, message, host } = await refusal(
@@ -411,15 +405,15 @@ export async function sameConfiguration(
 
 /** Forgets the failures of a resource, on every node or on one. Nothing else is changed, so a repeat does no harm. */
 export async function cleanUp(
-  cluster: Cluster,
+  session: ClusterSession,
   id: string,
   node?: string,
 ): Promise<void> {
-  const { cib } = await observeRecent(cluster);
+  const { cib } = await observeRecent(session);
   const found = cib.primitives.get(id);
   // Of a member, all of its group would be forgotten otherwise, and the group could go back to where another member has failed.
   const isMember = found?.group !== undefined && found.parent === undefined;
-  await onMember(cluster, (member) =>
+  await onMember(session, (member) =>
     read(
       member,
       [
@@ -429,5 +423,5 @@ export async function cleanUp(
       ],
       { reads: false },
     ),
-  ).finally(() => forgetObservations(cluster));
+  ).finally(() => session.cibCache.invalidate());
 }

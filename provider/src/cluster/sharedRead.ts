@@ -1,47 +1,39 @@
+/** Lets many waiting resources share one poll of the cluster. */
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Cluster } from "./nodes/nodeSet";
 
-interface Looks<Result> {
-  current?: Promise<Result>;
-  next?: Promise<Result>;
-  /** When the next one may begin, in milliseconds since the epoch. */
-  notBefore: number;
-}
+/** After each read, pause for this multiple of its duration. A node then spends at most a fifth of one core on polls. */
+const pauseFactor = 4;
 
-/** A node spends at most a fifth of one core on showing us what it does. */
-const restAfterLook = 4;
+/** The longest pause. A read that an unreachable host has delayed must not delay the next one as well. */
+const maxPauseMs = 1000;
 
-/** A look that a lost host has held up must not hold up the next one for long, in milliseconds. */
-const longestRest = 1000;
+/** Runs one read at a time. Callers share a read only if it starts after their call, so none gets an outdated result. */
+export class SharedRead<Result> {
+  private current?: Promise<Result>;
+  private next?: Promise<Result>;
+  /** The earliest start of the next read, in milliseconds since the epoch. */
+  private notBefore = 0;
 
-/**
- * Makes a look at a cluster one that all who wait for something share, if it began after they asked for it. The larger the
- * cluster, the more a look costs its node: each is followed by a rest in proportion.
- */
-export function shared<Rest extends unknown[], Result>(
-  look: (cluster: Cluster, ...rest: Rest) => Promise<Result>,
-): (cluster: Cluster, ...rest: Rest) => Promise<Result> {
-  const all = new WeakMap<Cluster, Looks<Result>>();
-  return (cluster, ...rest) => {
-    const looks = all.get(cluster) ?? { notBefore: 0 };
-    all.set(cluster, looks);
-    const start = async (): Promise<Result> => {
-      // The clock may have been set back since.
-      const left = Math.min(longestRest, looks.notBefore - Date.now());
-      await sleep(Math.max(0, left));
-      delete looks.next;
-      const began = Date.now();
-      const current = look(cluster, ...rest);
-      looks.current = current;
-      try {
-        return await current;
-      } finally {
-        const rest = restAfterLook * (Date.now() - began);
-        looks.notBefore = Date.now() + Math.min(longestRest, rest);
-        if (looks.current === current) delete looks.current;
-      }
-    };
-    const before: Promise<unknown> = looks.current ?? Promise.resolve();
-    return (looks.next ??= before.then(start, start));
-  };
+  /** @param read is not called if another caller's read is already waiting to start */
+  run(read: () => Promise<Result>): Promise<Result> {
+    const start = (): Promise<Result> => this.start(read);
+    const previous: Promise<unknown> = this.current ?? Promise.resolve();
+    return (this.next ??= previous.then(start, start));
+  }
+
+  private async start(read: () => Promise<Result>): Promise<Result> {
+    // The limit also protects against a clock that was set back.
+    await sleep(Math.max(0, Math.min(maxPauseMs, this.notBefore - Date.now())));
+    delete this.next;
+    const startedAt = Date.now();
+    const current = read();
+    this.current = current;
+    try {
+      return await current;
+    } finally {
+      const pauseMs = pauseFactor * (Date.now() - startedAt);
+      this.notBefore = Date.now() + Math.min(maxPauseMs, pauseMs);
+      if (this.current === current) delete this.current;
+    }
+  }
 }

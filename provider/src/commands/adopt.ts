@@ -1,46 +1,51 @@
 /** `pulumi-pacemaker adopt`: the program that declares a cluster as it stands. */
 import {
-  adopted,
-  changing,
-  declarationsOf,
-  keeping,
-  type Adopted,
+  adoptCib,
+  mapDeclarations,
+  allDeclarations,
+  filterDeclarations,
+  type AdoptedProgram,
 } from "../adopt";
-import { headOf, type Told } from "../adopt/header";
+import { programHeader, type HeaderOptions } from "../adopt/header";
 import type { Declaration } from "../adopt/declaration";
-import { isCheck } from "../adopt/healthCheck";
-import { programText } from "../adopt/program";
-import { isThere, selected, unknownIn } from "../adopt/select";
-import { stacksIn } from "../adopt/stack";
+import { isHealthCheckDeclaration } from "../adopt/healthCheck";
+import { printProgram } from "../adopt/program";
+import {
+  existsInCluster,
+  selectObjects,
+  findUnknownIds,
+} from "../adopt/select";
+import { findSmtpStacks } from "../adopt/stack";
 import { dropInPath } from "../cluster/crashReport/dropIn";
 import {
   dropInsOn,
   nodesWithOtherAgent,
 } from "../cluster/nodes/installedFiles";
 import { unitIn } from "../postfix/remote/strandedMail";
-import { clusterOf, reachEach, type Cluster } from "../cluster/nodes/nodeSet";
+import { reachEach } from "../cluster/nodes/nodeSet";
 import { listensNow } from "../cluster/await/serviceCheck";
 import { disabledBy, runsTogether } from "../cluster/await/start";
 import { actionsOf } from "../cluster/preflight/actions";
-import { expectQuestions } from "../preview/warmUp";
-import { reportBy } from "../common/reporter";
+import type { MessageSink } from "../common/reporter";
 import { observeShared, type Observation } from "../cluster/cibReader";
 import type { Connection } from "../common/connection";
 import { parseCib, type Cib } from "../model/cib";
 import { isDisabled } from "../model/staging";
-import { shortAgent } from "../model/unit";
-import { kindNamed } from "../lifecycle/registry";
+import { shortAgentName } from "../model/unit";
 import {
   rehearseProgram,
   type Operation,
   type Rehearsal,
 } from "../preview/dryRun";
-import { knownKeys } from "../ssh/knownKeys";
+import { trustedHostKeys } from "../ssh/knownKeys";
 import { quoteArgv } from "../ssh/quote";
-import { command, type Output } from "./command";
+import { command, type Output, type Cli } from "./command";
 import { connectionOptions, findConnectionWithOrigin } from "./connection";
 import { checkOutFile, writeOutFile } from "./outFile";
 import { WrongUsage } from "./usage";
+import type { ClusterSession } from "../session/clusterSession";
+import { resourceTypes } from "../resources/registry";
+import { Deployment } from "../session/deployment";
 
 export const adoptCommand = command({
   usage: "[--out FILE [--force]] [CONNECTION] [ID...]",
@@ -63,13 +68,17 @@ output is redirected, it prints a program that throws.
     force: { type: "boolean" },
   },
   takesWords: true,
-  run: async (values, output, ids) => {
+  run: async ({ values, output, words: ids, cli }) => {
     const { force = false, identity, "known-hosts": knownHosts } = values;
     const file = values.out === "-" ? undefined : values.out;
     if (file !== undefined) checkOutFile(file, force);
     else if (force) throw new WrongUsage("--force needs --out FILE");
-    const { connection, sshConfig } = await findConnectionWithOrigin(values);
+    const { connection, sshConfig } = await findConnectionWithOrigin(
+      cli,
+      values,
+    );
     const { program, changes } = await adopt(
+      cli,
       connection,
       ids,
       { identity, knownHosts, sshConfig },
@@ -92,28 +101,33 @@ output is redirected, it prints a program that throws.
 
 /** Returns the program, and what "pulumi up" of it would change or cannot take over. */
 async function adopt(
+  cli: Cli,
   connection: Connection,
   ids: readonly string[],
-  files: Omit<Told, "hasChanges">,
+  files: Omit<HeaderOptions, "hasChanges">,
   { err }: Output,
 ): Promise<{ program: string; changes: readonly string[] }> {
   const told = new Set<string>();
   // What a handler foretells of a change says nothing here: there is to be none.
-  reportBy(({ isWarning, text }) => {
+  const sink: MessageSink = ({ isWarning, text }) => {
     if (isWarning && !told.has(text)) err(`warning: ${text}\n`);
     told.add(text);
     return Promise.resolve();
-  });
-  expectQuestions();
-  const cluster = clusterOf(connection);
+  };
+  cli.pool.readInSessions();
+  const session = new Deployment({
+    transport: cli.pool,
+    resourceTypes,
+    sink,
+  }).session(connection);
   // Every node will be asked, by many at once.
-  await Promise.all(reachEach(cluster));
-  const seen = await observeShared(cluster);
+  await Promise.all(reachEach(session));
+  const seen = await observeShared(session);
   const { cib, member } = seen;
   const agents = [...cib.primitives.values()].map(({ agent }) => agent);
-  const all = adopted(cib, await actionsOf(member, agents));
-  const unknown = unknownIn(all, ids);
-  const bare = unknown.filter((id) => isThere(cib, id));
+  const all = adoptCib(cib, await actionsOf(member, agents));
+  const unknown = findUnknownIds(all, ids);
+  const bare = unknown.filter((id) => existsInCluster(cib, id));
   if (bare.length > 0)
     throw new WrongUsage(
       `${bare.join(", ")}: the cluster has it, but nothing of it that a program could declare by itself. Leave it out`,
@@ -122,14 +136,14 @@ async function adopt(
     throw new WrongUsage(
       `the cluster has no ${unknown.join(", ")}: "pcs config" shows what there is`,
     );
-  const wanted = ids.length === 0 ? all : selected(cib, all, ids);
+  const wanted = ids.length === 0 ? all : selectObjects(cib, all, ids);
   const { result, changes: inCluster } = await proved(
-    connection,
-    await asItListens(cluster, seen, await withCrashReports(seen, wanted)),
+    session,
+    await asItListens(session, seen, await withCrashReports(seen, wanted)),
   );
-  const changes = [...inCluster, ...(await agentChanges(cluster, result))];
-  const program = programText(result.sections, result.undeclared, (secrets) =>
-    headOf(connection, secrets, knownKeys, {
+  const changes = [...inCluster, ...(await agentChanges(session, result))];
+  const program = printProgram(result.sections, result.undeclared, (secrets) =>
+    programHeader(connection, secrets, trustedHostKeys, {
       ...files,
       hasChanges: changes.length > 0,
     }),
@@ -140,13 +154,13 @@ async function adopt(
 /** The CIB does not show `reportCrashes`: a service has it if the node has its drop-in. */
 async function withCrashReports(
   { cib, member }: Observation,
-  wanted: Adopted,
-): Promise<Adopted> {
+  wanted: AdoptedProgram,
+): Promise<AdoptedProgram> {
   const isService = ({ kind }: Declaration): boolean =>
     kind === "systemdResource";
-  if (!declarationsOf(wanted).some(isService)) return wanted;
+  if (!allDeclarations(wanted).some(isService)) return wanted;
   const dropIns = await dropInsOn(member);
-  return changing(wanted, (one) =>
+  return mapDeclarations(wanted, (one) =>
     isService(one) && dropIns.has(dropInPath(one.id, unitIn(cib, one.id)!))
       ? { ...one, inputs: { ...one.inputs, reportCrashes: true } }
       : one,
@@ -155,15 +169,15 @@ async function withCrashReports(
 
 /** Names the nodes where `pulumi up` would install the agent of a health check. The CIB does not show these files. */
 async function agentChanges(
-  cluster: Cluster,
-  result: Adopted,
+  session: ClusterSession,
+  result: AdoptedProgram,
 ): Promise<string[]> {
-  const checks = stacksIn(declarationsOf(result)).flatMap(({ parts }) =>
-    parts.filter(isCheck),
+  const checks = findSmtpStacks(allDeclarations(result)).flatMap(({ parts }) =>
+    parts.filter(isHealthCheckDeclaration),
   );
   const found = await Promise.all(
     checks.map(async ({ id }) => {
-      const nodes = await nodesWithOtherAgent(cluster, id);
+      const nodes = await nodesWithOtherAgent(session, id);
       return nodes.length === 0
         ? []
         : [
@@ -176,10 +190,10 @@ async function agentChanges(
 
 /** An update looks at the ports that a group declares: of one where nothing listens there today, none are declared. */
 async function asItListens(
-  cluster: Cluster,
+  session: ClusterSession,
   { cib, status }: Observation,
-  wanted: Adopted,
-): Promise<Adopted> {
+  wanted: AdoptedProgram,
+): Promise<AdoptedProgram> {
   const silent = new Set<string>();
   for (const { id, inputs } of wanted.sections.flatMap(
     ({ declarations }) => declarations,
@@ -193,9 +207,9 @@ async function asItListens(
       return ip === undefined ? [] : [{ resource: member, ip }];
     });
     const expected = { resource: id, node, addresses, ports };
-    if (!(await listensNow(cluster, expected))) silent.add(id);
+    if (!(await listensNow(session, expected))) silent.add(id);
   }
-  return changing(wanted, (one) =>
+  return mapDeclarations(wanted, (one) =>
     silent.has(one.id) && "listeningPorts" in one.inputs
       ? { ...one, inputs: { ...one.inputs, listeningPorts: [] } }
       : one,
@@ -205,16 +219,16 @@ async function asItListens(
 /** Where several instances stand behind Postfix's usual unit, the one that the cluster runs must be named. */
 function withRealUnits(
   cib: Cib,
-  wanted: Adopted,
+  wanted: AdoptedProgram,
   refused: ReadonlyMap<string, unknown>,
-): Adopted | undefined {
+): AdoptedProgram | undefined {
   const isMeant = (one: Declaration): boolean =>
     refused.has(urnOf(one)) && one.inputs.followWrapper === true;
   if (!wanted.sections.some((one) => one.declarations.some(isMeant)))
     return undefined;
-  return changing(wanted, (one) => {
+  return mapDeclarations(wanted, (one) => {
     const agent = cib.primitives.get(one.id)?.agent ?? "";
-    const unit = shortAgent(agent).replace(/^systemd:/, "");
+    const unit = shortAgentName(agent).replace(/^systemd:/, "");
     return isMeant(one)
       ? { ...one, inputs: { ...one.inputs, unit, followWrapper: false } }
       : one;
@@ -223,22 +237,20 @@ function withRealUnits(
 
 interface Proved {
   /** Without what would be refused. */
-  readonly result: Adopted;
+  readonly result: AdoptedProgram;
   /** What would not be taken over untouched, in words. */
   readonly changes: readonly string[];
 }
 
 /** Takes all of it over on paper; where something is refused, once more without that, since others may rely on it. */
 async function proved(
-  connection: Connection,
-  wanted: Adopted,
+  session: ClusterSession,
+  wanted: AdoptedProgram,
   before: readonly string[] = [],
 ): Promise<Proved> {
-  const rehearsal = await rehearseProgram(
-    connection,
-    operationsOf(wanted),
-    true,
-  );
+  const rehearsal = await rehearseProgram(session, operationsOf(wanted), {
+    runsPreflight: true,
+  });
   const refused = new Map(
     rehearsal.results.flatMap(
       ({ operation: { urn, name }, outcome, why = "" }) =>
@@ -249,13 +261,13 @@ async function proved(
   );
   if (refused.size === 0)
     return { result: wanted, changes: [...before, ...changesIn(rehearsal)] };
-  const { cib } = await observeShared(clusterOf(connection));
+  const { cib } = await observeShared(session);
   const named = withRealUnits(cib, wanted, refused);
-  if (named) return proved(connection, named, before);
+  if (named) return proved(session, named, before);
   const others = [...refused.values()];
   return proved(
-    connection,
-    keeping(wanted, (one) => !refused.has(urnOf(one)), others),
+    session,
+    filterDeclarations(wanted, (one) => !refused.has(urnOf(one)), others),
     [...before, ...others.map(({ id, why }) => `${id} ${why}`)],
   );
 }
@@ -263,12 +275,17 @@ async function proved(
 const urnOf = ({ kind, id }: { kind: string; id: string }): string =>
   `${kind} ${id}`;
 
-function operationsOf({ sections }: Adopted): Operation[] {
+function operationsOf({ sections }: AdoptedProgram): Operation[] {
   return sections
     .flatMap(({ declarations }) => declarations)
     .map((one) => ({
-      ...{ urn: urnOf(one), name: one.id, kind: one.kind, verb: "create" },
-      inputs: kindNamed(one.kind)!.normalise({
+      ...{
+        urn: urnOf(one),
+        name: one.id,
+        type: resourceTypes.get(one.kind)!,
+        verb: "create",
+      },
+      inputs: resourceTypes.get(one.kind)!.normalize({
         ...one.inputs,
         resourceId: one.id,
       }),

@@ -1,13 +1,21 @@
 /** What each command of ours is: its words, and what it does with them. */
 import { parseArgs, type ParseArgsConfig } from "node:util";
-import { bindSshConfig, looksLikeFile } from "./sshConfig/option";
+import { addSshConfigPlaceholder, looksLikeFile } from "./sshConfig/option";
 import { WrongUsage } from "./usage";
+import type { Pool } from "../ssh/pool";
+import type { Deployment } from "../session/deployment";
 
 export interface Output {
   out(text: string): void;
   err(text: string): void;
   /** Called when `adopt` has written its program to a file instead of to `out`. */
   readonly onFileWritten?: () => void;
+}
+
+/** What a command uses to reach the cluster. */
+export interface Cli {
+  readonly pool: Pool;
+  readonly deployment: Deployment;
 }
 
 type Options = NonNullable<ParseArgsConfig["options"]>;
@@ -25,11 +33,12 @@ interface Definition<Own extends Options> {
   /** Whether it takes words that are no options. Default: it does not. */
   readonly takesWords?: boolean;
   /** Returns the exit code. */
-  readonly run: (
-    values: Values<Own>,
-    output: Output,
-    words: readonly string[],
-  ) => Promise<number>;
+  readonly run: (request: {
+    values: Values<Own>;
+    output: Output;
+    words: readonly string[];
+    cli: Cli;
+  }) => Promise<number>;
 }
 
 export interface Command extends Pick<
@@ -41,6 +50,7 @@ export interface Command extends Pick<
     name: string,
     args: readonly string[],
     output: Output,
+    cli: Cli,
   ) => Promise<number>;
 }
 
@@ -51,14 +61,17 @@ export function command<const Own extends Options>({
 }: Definition<Own>): Command {
   return {
     ...own,
-    run: (name, args, output) => {
+    run: (name, args, output, cli) => {
       const { values, positionals } = parse(
-        bindSshConfig(args, (word) => !takesWords || looksLikeFile(word)),
+        addSshConfigPlaceholder(
+          args,
+          (word) => !takesWords || looksLikeFile(word),
+        ),
         own.options,
       );
       if (!takesWords && positionals.length > 0)
         throw new WrongUsage(`${name} takes no "${positionals[0]}"`);
-      return run(values, output, positionals);
+      return run({ values, output, words: positionals, cli });
     },
   };
 }

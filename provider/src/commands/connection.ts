@@ -1,16 +1,17 @@
 /** How a command of ours reaches the cluster: by its own options, or as the Pulumi stack in this folder does. */
 import type { SshConfigUse } from "../adopt/header";
-import { shareNode, type Connection } from "../common/connection";
+import { haveCommonHost, type Connection } from "../common/connection";
 import { connectionSchema } from "../common/connectionSchema";
 import { hasTooManyJumpHosts, tooManyJumpHosts } from "../common/jumpHostLimit";
 import { failuresOf } from "../lifecycle/schema";
 import { readTextAsync } from "./files";
 import { kindOf } from "./preview/steps";
 import { configuredIn, pulumi } from "./pulumiCli";
-import { connectionTo } from "./sshConfig/connection";
+import { buildSshConfigConnection } from "./sshConfig/connection";
 import { sshConfigFile, sshConfigOption } from "./sshConfig/option";
 import { resolveHost, sshArguments } from "./sshConfig/resolve";
 import { WrongUsage } from "./usage";
+import type { Cli } from "./command";
 
 /** The options, as `parseArgs` takes them. */
 export const connectionOptions = {
@@ -60,9 +61,10 @@ export interface ConnectionValues {
  * @throws WrongUsage where there is none, or it is not one.
  */
 export async function findConnection(
+  cli: Cli,
   values: ConnectionValues,
 ): Promise<Connection> {
-  return (await findConnectionWithOrigin(values)).connection;
+  return (await findConnectionWithOrigin(cli, values)).connection;
 }
 
 export interface FoundConnection {
@@ -73,6 +75,7 @@ export interface FoundConnection {
 
 /** Like `findConnection`, for a command that also needs to know where the values come from. */
 export async function findConnectionWithOrigin(
+  cli: Cli,
   values: ConnectionValues,
 ): Promise<FoundConnection> {
   const { host: hosts, connection, "ssh-config": sshConfig } = values;
@@ -80,7 +83,7 @@ export async function findConnectionWithOrigin(
     throw new WrongUsage(
       "--host and --connection are two ways to name the nodes: give one of them",
     );
-  if (sshConfig !== undefined) return fromSshConfig(sshConfig, values);
+  if (sshConfig !== undefined) return fromSshConfig(cli, sshConfig, values);
   const given = hosts
     ? { hosts, ...(await byOptions(values)) }
     : withOptions(
@@ -93,6 +96,7 @@ export async function findConnectionWithOrigin(
 }
 
 async function fromSshConfig(
+  cli: Cli,
   option: string,
   values: ConnectionValues,
 ): Promise<FoundConnection> {
@@ -109,7 +113,11 @@ async function fromSshConfig(
   const hosts = await Promise.all(
     aliases.map((alias) => resolveHost(alias, options)),
   );
-  const { connection, keySources } = await connectionTo(hosts, overrides);
+  const { connection, keySources } = await buildSshConfigConnection(
+    cli,
+    hosts,
+    overrides,
+  );
   const firstNode = ["-T", ...sshArguments(options), aliases[0]!];
   return { connection, sshConfig: { keySources, firstNode } };
 }
@@ -132,10 +140,11 @@ function parseConnection(given: unknown): Connection {
 
 /** Finds the connection, and works with it. */
 export async function withConnection(
+  cli: Cli,
   values: ConnectionValues,
   work: (connection: Connection) => Promise<number>,
 ): Promise<number> {
-  return work(await findConnection(values));
+  return work(await findConnection(cli, values));
 }
 
 /** What the options say of a connection, but for its hosts. */
@@ -215,7 +224,7 @@ function connectionIn(state: unknown): unknown {
     if (kindOf(type) === undefined || inputs?.connection === undefined)
       continue;
     const connection = revealed(inputs.connection) as Connection;
-    if (!clusters.some((known) => shareNode(connection, known)))
+    if (!clusters.some((known) => haveCommonHost(connection, known)))
       clusters.push(connection);
   }
   if (clusters.length > 1)

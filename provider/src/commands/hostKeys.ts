@@ -1,14 +1,13 @@
 import type { Connection } from "../common/connection";
 import { connectionSchema } from "../common/connectionSchema";
 import { PacemakerError } from "../common/errors";
-import { wireTo } from "../ssh";
-import { BOUNDS } from "../ssh/timeouts";
+import { DEFAULT_SSH_TIMEOUTS } from "../ssh/timeouts";
 import { endpointOf } from "../ssh/endpoint";
-import { presentedKey, type PresentedKey } from "../ssh/presentedKeys";
+import { fetchHostKey, type PresentedKey } from "../ssh/presentedKeys";
 import { quoteArgv } from "../ssh/quote";
-import { showOnNode } from "../ssh/trust";
-import { command, wholeNumber, type Output } from "./command";
-import { routeTo } from "./sshConfig/connection";
+import { hostKeyFingerprintCommand } from "../ssh/trust";
+import { command, wholeNumber, type Output, type Cli } from "./command";
+import { buildSshConfigRoute } from "./sshConfig/connection";
 import { sshConfigFile, sshConfigOption } from "./sshConfig/option";
 import { resolveHost } from "./sshConfig/resolve";
 import { WrongUsage } from "./usage";
@@ -31,14 +30,23 @@ fingerprint with what the node's own console shows before you use its key.
 `,
   options: { port: { type: "string" }, ...sshConfigOption },
   takesWords: true,
-  run: async ({ port, "ssh-config": sshConfig }, output, hosts) => {
+  run: async ({
+    values: { port, "ssh-config": sshConfig },
+    output,
+    words: hosts,
+    cli,
+  }) => {
     if (hosts.length === 0)
       throw new WrongUsage("host-keys needs at least one HOST");
     if (sshConfig !== undefined) {
       if (port !== undefined) wholeNumber("port", port, 1, 65535);
       const options = { file: sshConfigFile(sshConfig), port };
       const resolved = hosts.map((host) => resolveHost(host, options));
-      return hostKeys(await routeTo(await Promise.all(resolved)), output);
+      return hostKeys(
+        cli,
+        await buildSshConfigRoute(cli, await Promise.all(resolved)),
+        output,
+      );
     }
     const connection = connectionSchema.safeParse({
       hosts,
@@ -54,7 +62,7 @@ fingerprint with what the node's own console shows before you use its key.
           )
           .join("\n"),
       );
-    return hostKeys(connection.data, output);
+    return hostKeys(cli, connection.data, output);
   },
 });
 
@@ -64,6 +72,7 @@ type Answer =
 
 /** Prints the hostKeys of the connection's hosts; the exit code is 1 where one has not answered. */
 async function hostKeys(
+  cli: Cli,
   connection: Connection,
   { out, err }: Output,
 ): Promise<number> {
@@ -71,8 +80,8 @@ async function hostKeys(
     connection.hosts.map(async (host): Promise<Answer> => {
       try {
         const endpoint = endpointOf(connection, host);
-        const key = await presentedKey(endpoint, BOUNDS, () =>
-          wireTo(connection, endpoint),
+        const key = await fetchHostKey(endpoint, DEFAULT_SSH_TIMEOUTS, () =>
+          cli.pool.wireTo(connection, endpoint),
         );
         return { host, key };
       } catch (error) {
@@ -126,7 +135,7 @@ function warning(found: Found): string {
     "or a login that you trust already) before you use the key:",
     ...found.map(
       ({ host, key }) =>
-        `  ${host.padEnd(width)}  ${showOnNode(key.type)}  must print  ${key.fingerprint}`,
+        `  ${host.padEnd(width)}  ${hostKeyFingerprintCommand(key.type)}  must print  ${key.fingerprint}`,
     ),
   ].join("\n");
 }

@@ -1,11 +1,15 @@
 /** `pulumi-pacemaker lint`: what an expert would remark about the cluster. */
 import { z } from "zod";
 import { lookAtCluster } from "../lint/collect/collect";
-import { clusterOf } from "../cluster/nodes/nodeSet";
 import type { Connection } from "../common/connection";
-import { outageIn, type Evidence } from "../lint/evidence";
-import { findingsIn, recommendationsIn, rules, type Finding } from "../lint";
-import { command, type Output } from "./command";
+import { parsePromisedOutage, type LintEvidence } from "../lint/evidence";
+import {
+  runLintRules,
+  runRecommendationRules,
+  lintRules,
+  type Finding,
+} from "../lint";
+import { command, type Output, type Cli } from "./command";
 import {
   connectionOptions,
   withConnection,
@@ -34,16 +38,16 @@ part for each name. Recommendations do not count for the exit code.
     ignore: { type: "string", multiple: true },
     "longest-outage": { type: "string" },
   },
-  run: async (values, output) => {
+  run: async ({ values, output, cli }) => {
     const [ignored, longestOutage] = await Promise.all([
       ignoredNames(values),
       promisedOutage(values),
     ]);
     const json = values.json === true;
-    return withConnection(values, async (connection) => {
+    return withConnection(cli, values, async (connection) => {
       const perNode = await perNodeInStack(values, connection);
       const options = { json, ignored, longestOutage, perNode };
-      return lint(connection, options, output);
+      return lint(cli, connection, options, output);
     });
   },
 });
@@ -52,18 +56,21 @@ interface LintOptions {
   readonly json: boolean;
   readonly ignored: readonly string[];
   readonly longestOutage: number | undefined;
-  readonly perNode: NonNullable<Evidence["perNode"]>;
+  readonly perNode: NonNullable<LintEvidence["perNode"]>;
 }
 
 /** The exit code is 0 where nothing is found, and every node was looked at. */
 async function lint(
+  cli: Cli,
   connection: Connection,
   { json, ignored, ...declared }: LintOptions,
   { out, err }: Output,
 ): Promise<number> {
-  const { evidence, unseen } = await lookAtCluster(clusterOf(connection));
-  const findings = findingsIn({ ...evidence, ...declared }, ignored);
-  const recommendations = recommendationsIn(evidence, ignored);
+  const { evidence, unseen } = await lookAtCluster(
+    cli.deployment.session(connection),
+  );
+  const findings = runLintRules({ ...evidence, ...declared }, ignored);
+  const recommendations = runRecommendationRules(evidence, ignored);
   if (json)
     out(
       `${JSON.stringify({ findings, recommendations, ignored }, undefined, 2)}\n`,
@@ -118,17 +125,17 @@ async function promisedOutage(
 }
 
 function checkedOutage(from: string, text: string): number {
-  const outage = outageIn(text);
+  const outage = parsePromisedOutage(text);
   if (outage === undefined)
     throw new WrongUsage(`${from} ${text}: must be a time, such as 60s`);
   return outage;
 }
 
 function check(from: string, names: readonly string[]): void {
-  const unknown = names.find((name) => !Object.hasOwn(rules, name));
+  const unknown = names.find((name) => !Object.hasOwn(lintRules, name));
   if (unknown !== undefined)
     throw new WrongUsage(
-      `${from} ${unknown}: there is no such finding. There are ${Object.keys(rules).join(", ")}`,
+      `${from} ${unknown}: there is no such finding. There are ${Object.keys(lintRules).join(", ")}`,
     );
 }
 

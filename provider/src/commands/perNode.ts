@@ -1,9 +1,13 @@
 /** The parameters of main.cf that the stack declares with a value for each node. */
 import type { Connection } from "../common/connection";
-import { folderOf, instanceOf, usualInstance } from "../postfix/instance";
+import {
+  postfixConfigFolder,
+  postfixInstanceOfUnit,
+  defaultPostfixInstance,
+} from "../postfix/instance";
 import type { MainChanges } from "../postfix/mainCf";
 import type { PerNodeValues } from "../postfix/sync";
-import { mainOn, type MainValue } from "../postfix/desiredFiles";
+import { mainParametersForNode, type MainValue } from "../postfix/desiredFiles";
 import type { Declared } from "./status/drift";
 import type { ConnectionValues } from "./connection";
 import { declaredIn } from "./stackState";
@@ -32,14 +36,20 @@ export function perNodeIn(
       unit?: string;
       main?: Record<string, MainValue>;
     };
-    const folder = folderOf(instanceOf(unit) ?? usualInstance);
+    const folder = postfixConfigFolder(
+      postfixInstanceOfUnit(unit) ?? defaultPostfixInstance,
+    );
     const byNode = byFolder.get(folder) ?? new Map<string, MainChanges>();
     byFolder.set(folder, byNode);
     for (const [name, value] of Object.entries(main))
       for (const node of nodesOf(value))
         byNode.set(node, {
           ...byNode.get(node),
-          ...mainOn(resource, { folder, main: { [name]: value } }, node),
+          ...mainParametersForNode(
+            resource,
+            { folder, main: { [name]: value } },
+            node,
+          ),
         });
   }
   return byFolder;

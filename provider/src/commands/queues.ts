@@ -1,19 +1,22 @@
 import { drain, type Drained } from "../postfix/remote/drain";
 import { readQueues, type Queues } from "../postfix/remote/queues";
-import { clusterOf } from "../cluster/nodes/nodeSet";
 import type { Connection } from "../common/connection";
-import { byHand, instanceOption, isInstance } from "../postfix/instance";
+import {
+  formatPostfixCommand,
+  instanceOption,
+  isValidInstanceName,
+} from "../postfix/instance";
 import {
   describeAge,
   describeQueue,
-  sizeOf,
-  withoutState,
+  countQueuedMessages,
+  toQueueCounts,
 } from "../postfix/queues";
-import { command, wholeNumber, type Output } from "./command";
+import { command, wholeNumber, type Output, type Cli } from "./command";
 import { connectionOptions, withConnection } from "./connection";
 import { untilInterrupted } from "./interrupt";
 import { WrongUsage } from "./usage";
-import { table } from "./format/table";
+import { formatTable } from "./format/table";
 
 export const queuesCommand = command({
   usage: "[--json] [--drain NODE [--seconds N]] [CONNECTION]",
@@ -34,16 +37,16 @@ export const queuesCommand = command({
     seconds: { type: "string" },
     instance: { type: "string" },
   },
-  run: (values, output) => {
+  run: ({ values, output, cli }) => {
     const { drain: node, json = false, instance = "-" } = values;
-    if (!isInstance(instance))
+    if (!isValidInstanceName(instance))
       throw new WrongUsage(`--instance ${instance}: is no instance of Postfix`);
     const given = values.seconds ?? "300";
     const seconds = wholeNumber("seconds", given, 1, 86_400);
-    return withConnection(values, (connection) =>
+    return withConnection(cli, values, (connection) =>
       node === undefined
-        ? queues(connection, { instance, json }, output)
-        : drainNode(connection, { node, instance, json, seconds }, output),
+        ? queues(cli, connection, { instance, json }, output)
+        : drainNode(cli, connection, { node, instance, json, seconds }, output),
     );
   },
 });
@@ -55,11 +58,12 @@ interface QueuesOptions {
 
 /** Shows the mail queue of each node; the exit code is 1 where one could not be read. */
 async function queues(
+  cli: Cli,
   connection: Connection,
   { instance, json }: QueuesOptions,
   { out, err }: Output,
 ): Promise<number> {
-  const read = await readQueues(clusterOf(connection), instance);
+  const read = await readQueues(cli.deployment.session(connection), instance);
   if (json) out(`${JSON.stringify(asJson(read), undefined, 2)}\n`);
   else out(asTable(read));
   for (const { error } of read.unknown)
@@ -72,7 +76,7 @@ function asJson({ found, unknown }: Queues) {
     nodes: Object.fromEntries(
       inOrder(found).map(([node, look]) => [
         node,
-        { postfix: look.runs ? "running" : "stopped", ...withoutState(look) },
+        { postfix: look.runs ? "running" : "stopped", ...toQueueCounts(look) },
       ]),
     ),
     unknown: unknown.map(({ address, node, error }) => ({
@@ -93,7 +97,7 @@ export function asTable({ instance, found, unknown }: Queues): string {
     ...inOrder(found).map(([node, look]) => [
       ...[node, look.runs ? "runs" : "stopped"],
       ...[look.active, look.deferred, look.hold, look.incoming].map(String),
-      sizeOf(look) > 0 ? describeAge(look.oldestSeconds) : "-",
+      countQueuedMessages(look) > 0 ? describeAge(look.oldestSeconds) : "-",
     ]),
     ...unknown.map(({ address, node }) => [
       ...[node ?? address, "unknown", "?", "?", "?", "?", "?"],
@@ -101,13 +105,13 @@ export function asTable({ instance, found, unknown }: Queues): string {
   ];
   const header = ["NODE", "POSTFIX", "ACTIVE", "DEFERRED", "HOLD", "INCOMING"];
   const hints = inOrder(found)
-    .filter(([, look]) => !look.runs && sizeOf(look) > 0)
+    .filter(([, look]) => !look.runs && countQueuedMessages(look) > 0)
     .map(
       ([node]) =>
         `Mail lies on ${node}, where Postfix does not run: npx pulumi-pacemaker queues --drain ${node}${instanceOption(instance)}\n`,
     );
   return (
-    table([...header, "OLDEST"], rows) +
+    formatTable([...header, "OLDEST"], rows) +
     (hints.length > 0 ? `\n${hints.join("")}` : "")
   );
 }
@@ -119,21 +123,24 @@ interface DrainArguments extends QueuesOptions {
 
 /** Delivers what lies on a node; the exit code is 1 where something remains. */
 async function drainNode(
+  cli: Cli,
   connection: Connection,
   { node, instance, seconds, json }: DrainArguments,
   { out, err }: Output,
 ): Promise<number> {
   const drained = await untilInterrupted(err, (signal) =>
-    drain(clusterOf(connection), node, {
+    drain(cli.deployment.session(connection), node, {
       instance,
       seconds,
       tell: (queue) =>
-        err(`${node}: ${sizeOf(queue) > 0 ? describeQueue(queue) : "empty"}\n`),
+        err(
+          `${node}: ${countQueuedMessages(queue) > 0 ? describeQueue(queue) : "empty"}\n`,
+        ),
       signal,
     }),
   );
   const { folder, ...told } = drained;
-  const release = byHand(instance, folder, "postsuper -H ALL");
+  const release = formatPostfixCommand(instance, folder, "postsuper -H ALL");
   out(
     json ? `${JSON.stringify(told, undefined, 2)}\n` : describe(told, release),
   );
@@ -161,7 +168,7 @@ function describe(
   const parts = [
     `${delivered} delivered`,
     ...(bounced > 0 ? [`${bounced} returned to the sender`] : []),
-    remaining > 0 && sizeOf(after) > 0
+    remaining > 0 && countQueuedMessages(after) > 0
       ? `what remains: ${describeQueue(after)}`
       : `${remaining} left`,
   ];

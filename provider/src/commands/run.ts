@@ -10,9 +10,12 @@ import { hostKeysCommand } from "./hostKeys";
 import { lintCommand } from "./lintCommand";
 import { previewCommand } from "./preview/command";
 import { queuesCommand } from "./queues";
-import { bindSshConfig } from "./sshConfig/option";
+import { addSshConfigPlaceholder } from "./sshConfig/option";
 import { statusCommand } from "./status/command";
 import { WrongUsage } from "./usage";
+import { type Pool, createPool } from "../ssh/pool";
+import { Deployment } from "../session/deployment";
+import { resourceTypes } from "../resources/registry";
 
 const commands: Readonly<Record<string, Command>> = {
   status: statusCommand,
@@ -57,6 +60,7 @@ const usage = 2;
 export async function run(
   argv: readonly string[],
   output: Output,
+  pool: Pool = createPool(),
 ): Promise<number> {
   try {
     const [name, ...rest] = commandFirst(argv);
@@ -68,14 +72,15 @@ export async function run(
     }
     if (name === undefined) {
       parse(
-        bindSshConfig(argv, () => true),
+        addSshConfigPlaceholder(argv, () => true),
         allOptions,
       );
       throw new WrongUsage(`a command is missing: ${inWords(all)}`);
     }
     const found = named(name);
     if (!found) throw new WrongUsage(`there is no command "${name}"`);
-    return await found.run(name, rest, output);
+    const deployment = new Deployment({ transport: pool, resourceTypes });
+    return await found.run(name, rest, output, { pool, deployment });
   } catch (error) {
     if (error instanceof WrongUsage) {
       output.err(
@@ -107,7 +112,7 @@ export function commandName(argv: readonly string[]): string | undefined {
 
 /** The command and the other words: options may stand before it. */
 function commandFirst(argv: readonly string[]): readonly string[] {
-  const args = bindSshConfig(argv, (word) => !named(word));
+  const args = addSshConfigPlaceholder(argv, (word) => !named(word));
   const { tokens } = parseArgs({
     args,
     allowPositionals: true,

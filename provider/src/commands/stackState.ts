@@ -1,6 +1,6 @@
 /** What the state of the stack in a folder holds of resources of this package. */
 import { z } from "zod";
-import { shareNode, type Connection } from "../common/connection";
+import { haveCommonHost, type Connection } from "../common/connection";
 import type { Declared } from "./status/drift";
 import { withMonitorsInOperations } from "../lifecycle/storedMonitors";
 import { isSecret, revealed } from "./connection";
@@ -45,7 +45,10 @@ export function readState(text: string, connection: Connection): Declared[] {
       };
     })
     .filter(({ state }) =>
-      shareNode((state.connection ?? {}) as Partial<Connection>, connection),
+      haveCommonHost(
+        (state.connection ?? {}) as Partial<Connection>,
+        connection,
+      ),
     )
     .map((one) => ({ ...one, state: { ...one.state, connection } }));
 }

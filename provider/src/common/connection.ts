@@ -55,13 +55,13 @@ export function agentSocketOf(connection: Connection): string | undefined {
  * Whether two connections have a host in common. If both use jump hosts, they must also have a jump host in common,
  * because the same private address can be a different machine behind another jump host.
  */
-export function shareNode(
+export function haveCommonHost(
   { hosts = [], proxy }: Partial<Connection>,
   other: Connection,
 ): boolean {
   return (
     hosts.some((host) => other.hosts.includes(host)) &&
-    (!proxy || !other.proxy || shareNode(proxy, other.proxy))
+    (!proxy || !other.proxy || haveCommonHost(proxy, other.proxy))
   );
 }
 
@@ -81,6 +81,6 @@ export function isSameCluster(
     2 * remainingHosts.length > previous.hosts.length &&
     portOf(previous) === portOf(current) &&
     (previous.proxy === undefined) === (current.proxy === undefined) &&
-    shareNode(previous, current)
+    haveCommonHost(previous, current)
   );
 }

@@ -2,7 +2,7 @@
 import { isIP } from "node:net";
 import { z } from "zod";
 import type { Connection } from "./connection";
-import { parsePin } from "../ssh/hostKey";
+import { parseHostKeyPin } from "../ssh/hostKey";
 
 const hostnamePattern =
   /^(?=.{1,253}\.?$)([A-Za-z0-9_]([A-Za-z0-9_-]{0,61}[A-Za-z0-9_])?\.)*[A-Za-z0-9_]([A-Za-z0-9_-]{0,61}[A-Za-z0-9_])?\.?$/;
@@ -32,7 +32,7 @@ const hostKeySchema = z
   .superRefine((value: unknown, context) => {
     const parsed =
       typeof value === "string"
-        ? parsePin(value)
+        ? parseHostKeyPin(value)
         : {
             problem:
               "must be the text of a key line or of a fingerprint, or a list of such texts",

@@ -24,7 +24,7 @@ export function deferred<Value = void>(): Deferred<Value> {
  * Returns the result of `work`, or the result of `onTimeout` if `work` takes longer than `timeoutMs`. The work is not
  * cancelled.
  */
-export async function within<Value, Fallback>(
+export async function withTimeoutFallback<Value, Fallback>(
   timeoutMs: number,
   work: Promise<Value>,
   onTimeout: () => Fallback | Promise<Fallback>,

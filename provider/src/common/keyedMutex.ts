@@ -1,15 +1,12 @@
-/** Runs a task once those that came before it under the same key have ended, however they ended. */
-export type InTurn = <Result>(
-  key: string,
-  task: () => Promise<Result>,
-) => Promise<Result>;
+/** Runs tasks that have the same key one after the other, in the order in which they were submitted. */
+export class KeyedMutex {
+  private readonly lastTasks = new Map<string, Promise<unknown>>();
 
-/** Queues of their own, one for each key. */
-export function turns(): InTurn {
-  const last = new Map<string, Promise<unknown>>();
-  return (key, task) => {
-    const turn = (last.get(key) ?? Promise.resolve()).then(task, task);
-    last.set(key, turn);
-    return turn;
-  };
+  /** Runs the task when the earlier tasks with this key have ended, whether they succeeded or failed. */
+  run<Result>(key: string, task: () => Promise<Result>): Promise<Result> {
+    const previous = this.lastTasks.get(key) ?? Promise.resolve();
+    const result = previous.then(task, task);
+    this.lastTasks.set(key, result);
+    return result;
+  }
 }

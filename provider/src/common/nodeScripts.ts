@@ -10,7 +10,7 @@ const scriptCache = new Map<string, string>();
  *
  * @param folder The `__dirname` of the calling module.
  */
-export function shipped(folder: string, name: string): string {
+export function readNodeScript(folder: string, name: string): string {
   const path = join(folder, name);
   const text =
     scriptCache.get(path) ??

@@ -1,124 +1,124 @@
-import { AsyncLocalStorage } from "node:async_hooks";
+/** Messages for the user that are not errors: warnings, preview lines and progress. */
 
-/** Something that a person at `pulumi up` is told. */
 export interface Message {
   readonly isWarning: boolean;
-  /** It names what it is about. */
+  /** The text names the resource, because stderr is not shown under one. */
   readonly text: string;
-  /** Pulumi's name of the resource that it is about, where that is known. */
+  /** The URN under which Pulumi shows the message, if it is known. */
   readonly urn?: string | undefined;
 }
 
-/** The way to the person that sets a message under its resource, where there is one. */
-let reporter: ((message: Message) => Promise<void>) | undefined;
+/** Delivers a message to Pulumi's engine. It rejects if the engine does not take it. */
+export type MessageSink = (message: Message) => Promise<void>;
 
-/** By the ids in the cluster: Pulumi's names. One that several clusters have is nobody's. */
-const urns = new Map<string, string | undefined>();
+/** Reports a text about the resource with the given CIB id. */
+export type Warn = (resource: string, text: string) => void;
 
-const underway = new Set<Promise<void>>();
+/** Discards a warning. A preflight check uses it for warnings that the change itself will report. */
+export const ignoreWarning: Warn = () => undefined;
 
-const unheard = new AsyncLocalStorage<true>();
+/** The output of one deployment. Messages go to the sink, or to stderr if there is none or it fails. */
+export class MessageLog {
+  /** URNs by CIB id. An id that is used in several clusters maps to undefined. */
+  private readonly urns = new Map<string, string | undefined>();
+  private readonly pending = new Set<Promise<void>>();
 
-/** Does work of which nobody is told anything: whoever has it done speaks of what came of it. */
-export function withoutWords<Result>(
-  work: () => Promise<Result>,
-): Promise<Result> {
-  return unheard.run(true, work);
+  constructor(private readonly sink?: MessageSink) {}
+
+  registerUrn(id: string, urn: string): void {
+    const isAmbiguous = this.urns.has(id) && this.urns.get(id) !== urn;
+    this.urns.set(id, isAmbiguous ? undefined : urn);
+  }
+
+  urnOf(id: string): string | undefined {
+    return this.urns.get(id);
+  }
+
+  send({ isWarning, text, urn }: Message): void {
+    const write = (): void => {
+      process.stderr.write(`${isWarning ? "warning: " : ""}${text}\n`);
+    };
+    if (!this.sink) return write();
+    const delivery = this.sink({ isWarning, text, urn })
+      .catch(write)
+      .finally(() => this.pending.delete(delivery));
+    this.pending.add(delivery);
+  }
+
+  /** Waits until every message is delivered. Pulumi may end the process as soon as a handler returns. */
+  async flush(): Promise<void> {
+    while (this.pending.size > 0) await Promise.all(this.pending);
+  }
 }
 
-/** Sends messages another way than by stderr; what it does not take goes there. */
-export function reportBy(
-  way: ((message: Message) => Promise<void>) | undefined,
-): void {
-  reporter = way;
-}
+/** Formats the messages of one cluster session, and remembers which were reported already. */
+export class Reporter {
+  private readonly reported = new Set<string>();
 
-/** Notes how Pulumi calls a resource of the cluster. */
-export function nameResource(id: string, urn: string): void {
-  const known = urns.get(id);
-  urns.set(id, urns.has(id) && known !== urn ? undefined : urn);
-}
+  /** @param log the destination. Without one, the reporter is muted, as it is in a dry run. */
+  constructor(private readonly log?: MessageLog) {}
 
-/** Waits until all that was said has arrived: Pulumi may end the process after a handler's answer. */
-export async function allSaid(): Promise<void> {
-  while (underway.size > 0) await Promise.all(underway);
-}
+  /** Returns true the first time that it is called with a key, so that the caller reports something only once. */
+  isFirst(...key: readonly string[]): boolean {
+    const text = JSON.stringify(key);
+    if (this.reported.has(text)) return false;
+    this.reported.add(text);
+    return true;
+  }
 
-/** What the provider process writes to stderr is shown beside the resources, without a urn: the text names its own. */
-function say(isWarning: boolean, resource: string, text: string): void {
-  // Of several resources that are told of together, it stands under the first.
-  send({ isWarning, text, urn: urns.get(resource.split(", ")[0]!) });
-}
+  readonly warn: Warn = (resource, text) =>
+    this.send(true, resource, `${resource}: ${text}`);
 
-/** Says something under the resource that Pulumi knows by this urn. */
-export function send({ isWarning, text, urn }: Message): void {
-  if (unheard.getStore()) return;
-  const write = () => {
-    process.stderr.write(`${isWarning ? "warning: " : ""}${text}\n`);
+  /** Like `warn`, but drops repeats: the preflight check and the change itself often find the same problem. */
+  readonly warnOnce: Warn = (resource, text) => {
+    if (this.isFirst("warning", resource, text)) this.warn(resource, text);
   };
-  if (!reporter) return write();
-  const said = reporter({ isWarning, text, urn })
-    .catch(write)
-    .finally(() => underway.delete(said));
-  underway.add(said);
+
+  /** Reports what a change will do to the cluster, before it is made. */
+  preview(resource: string, text: string): void {
+    this.send(false, resource, `foreseen: ${resource}: ${text}`);
+  }
+
+  /** Like `preview`, but drops repeats: Pulumi checks a resource a second time when it replaces it. */
+  previewOnce(resource: string, text: string): void {
+    if (this.isFirst("preview", resource, text)) this.preview(resource, text);
+  }
+
+  /** Reports a lint finding. docs/lint.md describes each rule under its name. */
+  finding(finding: {
+    readonly name: string;
+    readonly object: string;
+    readonly why: string;
+    readonly command?: string;
+    readonly otherwise?: string;
+  }): void {
+    const { name, object, why, command, otherwise } = finding;
+    const remedies = [command && `"${command}" ends it.`, otherwise];
+    const remedy = remedies.filter(Boolean).join(" ");
+    this.send(false, object, `lint: ${object}: ${why} ${remedy} (${name})`);
+  }
+
+  /** Reports that a long wait continues, with the current state of what is awaited. */
+  progress(
+    awaited: string,
+    elapsedSeconds: number,
+    timeoutSeconds: number,
+    state: string,
+  ): void {
+    if (!this.log) return;
+    process.stderr.write(
+      `still waiting for ${awaited} (${Math.round(elapsedSeconds)} s of at most ${timeoutSeconds} s): ${state}\n`,
+    );
+  }
+
+  /** @param resources one CIB id, or several separated by ", ". The message is shown under the first. */
+  private send(isWarning: boolean, resources: string, text: string): void {
+    const urn = this.log?.urnOf(resources.split(", ")[0]!);
+    this.log?.send({ isWarning, text, urn });
+  }
 }
 
-/** Tells the person at `pulumi up` something that is no error. */
-export function warn(resource: string, text: string): void {
-  say(true, resource, `${resource}: ${text}`);
-}
-
-/** How a person is told of a resource. */
-export type Tell = (resource: string, text: string) => void;
-
-const warned = new WeakMap<object, Set<string>>();
-
-/** Warns of each thing once as long as this process lives: for what is looked at in preview, and again by the change. */
-export function warnOnce(of: object): Tell {
-  const said = warned.get(of) ?? new Set<string>();
-  warned.set(of, said);
-  return (resource, text) => {
-    if (said.has(`${resource} ${text}`)) return;
-    said.add(`${resource} ${text}`);
-    warn(resource, text);
-  };
-}
-
-/** For who only looks: the change itself will say it. */
-export const sayNothing: Tell = () => undefined;
-
-/** Tells what a change will do to the cluster, before it is made. */
-export function tellForesight(what: string, text: string): void {
-  say(false, what, `foreseen: ${what}: ${text}`);
-}
-
-/** Tells what tends to go wrong with a resource as it stands: docs/lint.md has more about each name. */
-export function tellFinding(finding: {
-  readonly name: string;
-  readonly object: string;
-  readonly why: string;
-  readonly command?: string;
-  readonly otherwise?: string;
-}): void {
-  const { name, object, why, command, otherwise } = finding;
-  const ways = [command && `"${command}" ends it.`, otherwise].filter(Boolean);
-  say(false, object, `lint: ${object}: ${why} ${ways.join(" ")} (${name})`);
-}
-
-/** Shows a person that a longer wait goes on, and how things stand. */
-export function tellOfWait(
-  what: string,
-  seconds: number,
-  bound: number,
-  state: string,
-): void {
-  if (unheard.getStore()) return;
-  process.stderr.write(
-    `still waiting for ${what} (${Math.round(seconds)} s of at most ${bound} s): ${state}\n`,
-  );
-}
-
-/** The words of a tool, set off from ours. */
+/** Indents a tool's output, to set it apart from the message that quotes it. */
 export function indent(text: string): string {
   return text
     .trimEnd()

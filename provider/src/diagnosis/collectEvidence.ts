@@ -1,19 +1,20 @@
 /** Reads the evidence with which a failed wait explains why a resource is not running. */
 import { parsePlacement } from "../model/placement";
-import { parseSimulated } from "../model/simulatedStatus";
-import { onMember, read, type Cluster } from "../cluster/nodes/nodeSet";
+import { parseSimulatedStatus } from "../model/simulatedStatus";
+import { onMember, read } from "../cluster/nodes/nodeSet";
 import type { Evidence } from "./causes/evidence";
+import type { ClusterSession } from "../session/clusterSession";
 
 /**
  * Reads the complete CIB, including its status section, and the scheduler's scores.
  *
  * @returns Undefined if they cannot be read, so that a second error does not hide the error that is being explained.
  */
-export async function lookForCauses(
-  cluster: Cluster,
+export async function collectEvidence(
+  session: ClusterSession,
 ): Promise<Evidence | undefined> {
   try {
-    return await onMember(cluster, async (member) => {
+    return await onMember(session, async (member) => {
       const [cib, simulation] = await Promise.all([
         read(member, ["/usr/sbin/cibadmin", "--query"]),
         read(member, [
@@ -26,7 +27,7 @@ export async function lookForCauses(
       ]);
       return {
         placement: parsePlacement(cib),
-        simulated: parseSimulated(simulation),
+        simulated: parseSimulatedStatus(simulation),
         now: Date.now(),
       };
     });

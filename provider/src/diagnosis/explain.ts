@@ -1,6 +1,6 @@
 /** Collects the diagnostics that explain why resources have not started or stopped. */
 import { isDisabled } from "../model/staging";
-import { isFencing, type Cib } from "../model/cib";
+import { isFencingDevice, type Cib } from "../model/cib";
 import { indexByResource } from "../model/lookup";
 import { parsePlacement } from "../model/placement";
 import { diagnoseAbsentNodes, diagnoseCluster } from "./causes/clusterState";
@@ -10,16 +10,16 @@ import type {
   ResourceStatus,
 } from "../model/status";
 import {
-  declaredAs,
-  pcsFor,
-  type Configured,
+  configuredIdOf,
+  pcsCommandFor,
+  type ConfigurationEvidence,
   type Evidence,
 } from "./causes/evidence";
-import { reasonsNotStarted } from "./causes/notStarted";
+import { findReasonsNotStarted } from "./causes/notStarted";
 import {
   disabledDiagnostic,
   nodeMaintenanceDiagnostic,
-  unmanagedBy,
+  findUnmanagedSource,
   unmanagedDiagnostic,
 } from "./causes/settings";
 import { deleteLocationsRemedy } from "./causes/location";
@@ -54,7 +54,7 @@ export interface Findings {
  * @param evidence The complete CIB and the scheduler's scores. Without it, the only reasons found are plain bans and
  *   disabled resources.
  */
-export function findingsOf(
+export function collectFindings(
   status: ClusterStatus,
   cib: Cib,
   resources: readonly string[],
@@ -66,20 +66,20 @@ export function findingsOf(
     cluster: diagnoseCluster(status, cib),
     absent: diagnoseAbsentNodes(status, evidence),
     reasons: evidence
-      ? reasonsNotStarted(evidence, resources)
+      ? findReasonsNotStarted(evidence, resources)
       : [
           ...diagnosePlainBans(cib, resources),
           ...resources.flatMap((id) => diagnoseDisabled(cib, id)),
         ],
-    failures: resources.flatMap((id) => failuresOf(status, cib, id)),
+    failures: resources.flatMap((id) => diagnoseFailures(status, cib, id)),
   };
 }
 
 /** Returns the findings of `collectFindings` as one list. It begins with the state of each resource. */
 export function diagnoseNotStarted(
-  ...args: Parameters<typeof findingsOf>
+  ...args: Parameters<typeof collectFindings>
 ): Diagnostic[] {
-  const { states, holds, cluster, absent, reasons, failures } = findingsOf(
+  const { states, holds, cluster, absent, reasons, failures } = collectFindings(
     ...args,
   );
   return [states, holds, cluster, absent, reasons, failures].flat();
@@ -87,29 +87,29 @@ export function diagnoseNotStarted(
 
 /** Returns the result of `diagnoseNotStarted` as a bulleted list for an error or a warning. */
 export function explainNotStarted(
-  ...args: Parameters<typeof findingsOf>
+  ...args: Parameters<typeof collectFindings>
 ): string {
   return formatDiagnostics(diagnoseNotStarted(...args));
 }
 
 /** An operator's setting that keeps Pacemaker from starting and stopping resources: maintenance mode or unmanaged. */
-export interface Held {
+export interface OperatorHold {
   /** Describes the setting. */
   readonly why: string;
   /** The command that removes the setting. */
-  readonly wayOut: string;
+  readonly remedy: string;
 }
 
 /** Converts the diagnostic of a hold, which always has exactly one command. */
-function toHold({ text, remedy }: Diagnostic): Held {
-  return { why: text, wayOut: remedy!.commands[0]! };
+function toHold({ text, remedy }: Diagnostic): OperatorHold {
+  return { why: text, remedy: remedy!.commands[0]! };
 }
 
 /** Returns the hold if the cluster, or a node that runs one of the resources, is in maintenance mode. */
-export function inMaintenance(
+export function findMaintenanceHold(
   status: ClusterStatus,
   resources: readonly string[],
-): Held | undefined {
+): OperatorHold | undefined {
   const diagnostic = diagnoseMaintenance(status, resources);
   return diagnostic && toHold(diagnostic);
 }
@@ -125,7 +125,7 @@ function diagnoseMaintenance(
       text: "the cluster is in maintenance mode",
       remedy: commandRemedy("pcs property set maintenance-mode=false"),
     };
-  const unmanaged = unmanagedAmong(status, resources);
+  const unmanaged = findUnmanagedResources(status, resources);
   const nodes = status.nodes
     .filter(
       ({ name, maintenance }) =>
@@ -139,7 +139,7 @@ function diagnoseMaintenance(
 /**
  * Returns the resources that an operator has made unmanaged. Resources that are blocked after a failure are omitted.
  */
-export function unmanagedAmong(
+export function findUnmanagedResources(
   status: ClusterStatus,
   resources: readonly string[],
 ): ResourceStatus[] {
@@ -155,12 +155,12 @@ export function unmanagedAmong(
  *
  * @param configuration The parsed configuration, if the caller has it. Otherwise the CIB is parsed.
  */
-export function heldByOperator(
+export function findOperatorHold(
   status: ClusterStatus,
   cib: Cib,
   resources: readonly string[],
-  configuration?: Configured,
-): Held | undefined {
+  configuration?: ConfigurationEvidence,
+): OperatorHold | undefined {
   const diagnostic = diagnoseHold(status, cib, resources, configuration);
   return diagnostic && toHold(diagnostic);
 }
@@ -170,11 +170,11 @@ function diagnoseHold(
   status: ClusterStatus,
   cib: Cib,
   resources: readonly string[],
-  configuration?: Configured,
+  configuration?: ConfigurationEvidence,
 ): Diagnostic | undefined {
   const maintenance = diagnoseMaintenance(status, resources);
   if (maintenance) return maintenance;
-  const unmanaged = unmanagedAmong(status, resources);
+  const unmanaged = findUnmanagedResources(status, resources);
   if (unmanaged.length === 0) return undefined;
   const evidence = configuration ?? {
     placement: parsePlacement(cib.text),
@@ -182,17 +182,19 @@ function diagnoseHold(
   };
   // pcs accepts the ID of a bundle, but not the IDs of its containers.
   const ids = [
-    ...new Set(unmanaged.map(({ id }) => declaredAs(evidence.placement, id))),
+    ...new Set(
+      unmanaged.map(({ id }) => configuredIdOf(evidence.placement, id)),
+    ),
   ];
   // "pcs resource manage" only removes a plain is-managed=false from the resource or its parents.
-  const [source] = ids.flatMap((id) => unmanagedBy(evidence, id) ?? []);
+  const [source] = ids.flatMap((id) => findUnmanagedSource(evidence, id) ?? []);
   return source
     ? unmanagedDiagnostic(ids, source.command, source.holder)
     : unmanagedDiagnostic(ids, manageCommand(evidence, ids));
 }
 
 /** Returns the hold for nodes that are known to be in maintenance mode. */
-export function nodesInMaintenance(nodes: readonly string[]): Held {
+export function nodeMaintenanceHold(nodes: readonly string[]): OperatorHold {
   return toHold(nodeMaintenanceDiagnostic(nodes));
 }
 
@@ -201,11 +203,11 @@ export function nodesInMaintenance(nodes: readonly string[]): Held {
  * its arguments, "pcs resource manage" changes nothing at all.
  */
 function manageCommand(
-  { placement }: Configured,
+  { placement }: ConfigurationEvidence,
   ids: readonly string[],
 ): string {
   const isDevice = (id: string): boolean =>
-    pcsFor(placement, id) === "pcs stonith";
+    pcsCommandFor(placement, id) === "pcs stonith";
   const others = ids.filter((id) => !isDevice(id));
   return [
     ...(others.length > 0 ? [`pcs resource manage ${others.join(" ")}`] : []),
@@ -214,8 +216,8 @@ function manageCommand(
 }
 
 /** Returns the command that enables a disabled resource or fencing device. */
-export function enabling(cib: Cib, id: string): string {
-  const isDevice = isFencing(cib.primitives.get(id));
+export function enableResourceCommand(cib: Cib, id: string): string {
+  const isDevice = isFencingDevice(cib.primitives.get(id));
   return `pcs ${isDevice ? "stonith" : "resource"} enable ${id}`;
 }
 
@@ -224,7 +226,7 @@ function diagnoseAllHolds(
   status: ClusterStatus,
   cib: Cib,
   resources: readonly string[],
-  configuration?: Configured,
+  configuration?: ConfigurationEvidence,
 ): Diagnostic[] {
   const hold = diagnoseHold(status, cib, resources, configuration);
   if (!hold) return [];
@@ -256,7 +258,7 @@ export function diagnoseNotStopped(
   return resources
     .flatMap((id) => [
       diagnoseState(status, id),
-      ...failuresOf(status, cib, id),
+      ...diagnoseFailures(status, cib, id),
     ])
     .concat(diagnoseAllHolds(status, cib, resources));
 }
@@ -332,14 +334,14 @@ function diagnoseDisabled(cib: Cib, id: string): Diagnostic[] {
       ? disabledDiagnostic(
           resource.id,
           resource.meta["target-role"] ?? "",
-          enabling(cib, resource.id),
+          enableResourceCommand(cib, resource.id),
         )
       : [],
   );
 }
 
 /** Returns a diagnostic for each failed operation of the resource that crm_mon lists. */
-export function failuresOf(
+export function diagnoseFailures(
   status: ClusterStatus,
   cib: Cib,
   id: string,

@@ -1,9 +1,9 @@
 /** Reads the state of a cluster for the commands `explain`, `status` and `graph`. */
 import { PacemakerError, type ErrorKind } from "../common/errors";
 import { parseCib, type Cib } from "../model/cib";
-import { parseHistory, type PastOperation } from "../model/history";
+import { parseOperationHistory, type PastOperation } from "../model/history";
 import { parsePlacement } from "../model/placement";
-import { parseSimulated } from "../model/simulatedStatus";
+import { parseSimulatedStatus } from "../model/simulatedStatus";
 import type { ClusterStatus } from "../model/status";
 import {
   onMember,
@@ -12,13 +12,13 @@ import {
   read,
   readStatus,
   readView,
-  type Cluster,
   type Member,
 } from "../cluster/nodes/nodeSet";
 import type { Evidence } from "./causes/evidence";
+import type { ClusterSession } from "../session/clusterSession";
 
 /** The state of a cluster at one moment, with everything that is needed to diagnose it. */
-export interface Situation {
+export interface ClusterInspection {
   /** The node from which the data was read. */
   readonly from: string;
   readonly cib: Cib;
@@ -42,15 +42,18 @@ const noQuorumErrorKinds: readonly ErrorKind[] = [
  *
  * @throws PacemakerError if Pacemaker answers on no node.
  */
-export async function lookAround(cluster: Cluster): Promise<Situation> {
+export async function inspectCluster(
+  session: ClusterSession,
+): Promise<ClusterInspection> {
   try {
-    return await onMember(cluster, async (member, knownStatus) =>
+    return await onMember(session, async (member, knownStatus) =>
       inspectFromNode(member, knownStatus ?? (await readStatus(member))),
     );
   } catch (error) {
-    const wasReached = error instanceof PacemakerError && cluster.isReached;
+    const wasReached =
+      error instanceof PacemakerError && session.nodes.isReached;
     if (!wasReached || !noQuorumErrorKinds.includes(error.kind)) throw error;
-    const [largest] = await readPartitions(cluster);
+    const [largest] = await readPartitions(session);
     if (!largest) throw error;
     return inspectFromNode(largest.member, largest.status);
   }
@@ -71,11 +74,11 @@ export function simulateScores(member: Member, cib: string): Promise<string> {
 async function inspectFromNode(
   member: Member,
   status: ClusterStatus,
-): Promise<Situation> {
+): Promise<ClusterInspection> {
   const cibXml = await read(member, ["/usr/sbin/cibadmin", "--query"]);
   const simulation = await simulateScores(member, cibXml);
   return parse(member, "cibadmin or crm_simulate", cibXml, () =>
-    situationFrom(member.node, status, cibXml, simulation),
+    parseInspection(member.node, status, cibXml, simulation),
   );
 }
 
@@ -86,18 +89,23 @@ async function inspectFromNode(
  * @param simulation The output of `crm_simulate --run --show-scores --output-as=xml` for that CIB.
  * @throws Error if either text cannot be parsed.
  */
-export function situationFrom(
+export function parseInspection(
   from: string,
   status: ClusterStatus,
   cibXml: string,
   simulation: string,
   now = Date.now(),
-): Situation {
+): ClusterInspection {
   return {
-    ...{ from, status, cib: parseCib(cibXml), history: parseHistory(cibXml) },
+    ...{
+      from,
+      status,
+      cib: parseCib(cibXml),
+      history: parseOperationHistory(cibXml),
+    },
     evidence: {
       placement: parsePlacement(cibXml),
-      simulated: parseSimulated(simulation),
+      simulated: parseSimulatedStatus(simulation),
       now,
     },
   };
@@ -109,9 +117,9 @@ interface Partition {
 }
 
 /** Returns each reachable node's view of the cluster. The view with the most online nodes comes first. */
-async function readPartitions(cluster: Cluster): Promise<Partition[]> {
+async function readPartitions(session: ClusterSession): Promise<Partition[]> {
   const views = await Promise.all(
-    reachEach(cluster).map(async (attempt) => {
+    reachEach(session).map(async (attempt) => {
       const outcome = await attempt;
       if (!("member" in outcome)) return [];
       const { member } = outcome;

@@ -1,11 +1,11 @@
 /** Detects failovers from a lost node. Such a node records no stop operation, so the move has to be inferred. */
-import { whyIdle } from "./causes/otherNodes";
-import type { Situation } from "./inspectCluster";
+import { diagnoseIdleNode } from "./causes/otherNodes";
+import type { ClusterInspection } from "./inspectCluster";
 import type { PastOperation } from "../model/history";
 import { formatSummary } from "./diagnostic";
-import { firstOperationOn } from "./operationHistory";
+import { oldestOperationTime } from "./operationHistory";
 
-export interface Lost {
+export interface LostNode {
   readonly node: string;
   /** When the resource began to start on the new node, in epoch milliseconds. The time of the loss is not recorded. */
   readonly began: number;
@@ -16,7 +16,7 @@ export interface Lost {
  * The longest delay between two events that are assumed to be related: a failure and the resulting stop, or a start and
  * the operation that it waited for.
  */
-export const reaction = 60_000;
+export const reactionWindowMs = 60_000;
 
 /**
  * Returns the node on which a resource ran before its current node, if that node went offline or was fenced.
@@ -25,12 +25,12 @@ export const reaction = 60_000;
  * @param startsAndStops The successful starts and stops among these operations.
  * @param currentNode The node on which the resource runs now.
  */
-export function lostBefore(
-  inspection: Situation,
+export function findLostNode(
+  inspection: ClusterInspection,
   operations: readonly PastOperation[],
   startsAndStops: readonly PastOperation[],
   currentNode: string,
-): Lost | undefined {
+): LostNode | undefined {
   const { evidence, status } = inspection;
   const arrival = startsAndStops.find(
     ({ node, task }) => node === currentNode && task === "start",
@@ -46,14 +46,14 @@ export function lostBefore(
     const isOffline = evidence.simulated.nodes.some(
       ({ name, online }) => name === node && !online,
     );
-    const [diagnostic] = whyIdle(evidence, node);
+    const [diagnostic] = diagnoseIdleNode(evidence, node);
     return isOffline && diagnostic && ended <= began
       ? { node, began, cause: formatSummary(diagnostic) }
       : undefined;
   }
   // Fencing erases the history of the node, so only the timing links a fencing to this start.
   const isJustBefore = (time: number): boolean =>
-    time <= began + 1000 && time >= began - reaction;
+    time <= began + 1000 && time >= began - reactionWindowMs;
   const hasFailedHere = operations.some(
     (operation) =>
       operation.isFailure &&
@@ -63,12 +63,12 @@ export function lostBefore(
   );
   if (
     hasFailedHere ||
-    (lastElsewhere && lastElsewhere.ended >= began - reaction)
+    (lastElsewhere && lastElsewhere.ended >= began - reactionWindowMs)
   )
     return undefined;
   // Right after the whole cluster has started, the previous location of the resource is unknown.
   const wasClusterUp =
-    firstOperationOn(inspection, currentNode) < began - reaction;
+    oldestOperationTime(inspection, currentNode) < began - reactionWindowMs;
   if (!wasClusterUp) return undefined;
   const fenced = (status.fencings ?? [])
     .filter(

@@ -1,6 +1,6 @@
 /** Detects software that is missing on a node. The probe reports it, but crm_mon lists no failure for it. */
-import { listed, pcsFor } from "./causes/evidence";
-import type { Situation } from "./inspectCluster";
+import { joinWithAnd, pcsCommandFor } from "./causes/evidence";
+import type { ClusterInspection } from "./inspectCluster";
 import { pastOperationsOf } from "./operationHistory";
 import { commandRemedy, type Diagnostic } from "./diagnostic";
 
@@ -12,8 +12,8 @@ const notInstalledExitCode = 5;
  *
  * @param nodes The nodes to consider. Defaults to all.
  */
-export function missingOn(
-  inspection: Situation,
+export function diagnoseNotInstalled(
+  inspection: ClusterInspection,
   id: string,
   nodes?: readonly string[],
 ): Diagnostic | undefined {
@@ -37,10 +37,10 @@ export function missingOn(
     subject: id,
     nodes: affected,
     text:
-      `${id} lacks something on ${listed(affected)} that it needs (not installed, exit code 5); once that is ` +
+      `${id} lacks something on ${joinWithAnd(affected)} that it needs (not installed, exit code 5); once that is ` +
       `there, Pacemaker has to look again`,
     remedy: commandRemedy(
-      `${pcsFor(inspection.evidence.placement, id)} refresh ${id}`,
+      `${pcsCommandFor(inspection.evidence.placement, id)} refresh ${id}`,
       "",
     ),
   };

@@ -1,10 +1,13 @@
 /** Checks whether any node could run a service that is not in the cluster yet. */
 import { parseCib, type Cib } from "../model/cib";
-import { metaOf } from "../model/inherited";
+import { resolveMeta } from "../model/inherited";
 import { isFalse, isTrue, parsePlacement } from "../model/placement";
-import { parseSimulated } from "../model/simulatedStatus";
-import { parseSimulation } from "../model/simulatedActions";
-import { supposeService, type SupposedService } from "../model/hypothetical";
+import { parseSimulatedStatus } from "../model/simulatedStatus";
+import { parseSimulatedActions } from "../model/simulatedActions";
+import {
+  withHypotheticalService,
+  type HypotheticalService,
+} from "../model/hypothetical";
 import { read } from "../cluster/nodes/nodeSet";
 import type { Observation } from "../cluster/cibReader";
 import { optInRemedy } from "./causes/location";
@@ -17,13 +20,13 @@ import type { Evidence } from "./causes/evidence";
  *
  * @returns The reasons why the service would not start, one for each line. Empty if it would start.
  */
-export async function whyNowhere(
+export async function explainNoEligibleNode(
   { member, status, cib }: Observation,
-  service: SupposedService,
+  service: HypotheticalService,
 ): Promise<string[]> {
   const { id } = service;
   const liveCib = await read(member, ["/usr/sbin/cibadmin", "--query"]);
-  const hypotheticalCib = supposeService(liveCib, service);
+  const hypotheticalCib = withHypotheticalService(liveCib, service);
   const simulation = await read(
     member,
     [
@@ -34,10 +37,10 @@ export async function whyNowhere(
   );
   const evidence = {
     placement: parsePlacement(hypotheticalCib),
-    simulated: parseSimulated(simulation),
+    simulated: parseSimulatedStatus(simulation),
     now: Date.now(),
   };
-  const actions = parseSimulation(simulation).filter(
+  const actions = parseSimulatedActions(simulation).filter(
     ({ resource, blocked }) => resource === id && !blocked,
   );
   const instances = evidence.simulated.instances.get(id) ?? [];
@@ -73,7 +76,7 @@ function explainUnmanaged({ placement, now }: Evidence, id: string): string[] {
     ["is-managed", isFalse],
     ["maintenance", isTrue],
   ] as const) {
-    const setting = metaOf(placement, id, name, now);
+    const setting = resolveMeta(placement, id, name, now);
     if (setting && makesUnmanaged(setting.value))
       return [
         `${setting.holder} says ${name}=${setting.value}, so Pacemaker neither starts nor stops it`,

@@ -1,12 +1,12 @@
 /** Looks up the past operations and failures of a resource through indexes, without scanning the whole history. */
-import type { Situation } from "./inspectCluster";
+import type { ClusterInspection } from "./inspectCluster";
 import type { PastOperation } from "../model/history";
 import { indexByResource } from "../model/lookup";
 import type { FailureStatus } from "../model/status";
 
 /** Returns the recorded operations of the resources, in the order in which they ended. */
 export function pastOperationsOf(
-  { cib, history }: Situation,
+  { cib, history }: ClusterInspection,
   resources: readonly string[],
 ): PastOperation[] {
   return cib.memo(indexByResource<PastOperation>, history)(resources);
@@ -14,7 +14,7 @@ export function pastOperationsOf(
 
 /** Returns the failed operations of the resources, in the order in which crm_mon lists them. */
 export function listedFailuresOf(
-  { cib, status }: Situation,
+  { cib, status }: ClusterInspection,
   resources: readonly string[],
 ): FailureStatus[] {
   return cib.memo(indexByResource<FailureStatus>, status.failures)(resources);
@@ -23,15 +23,15 @@ export function listedFailuresOf(
 /**
  * Returns when the oldest recorded operation on the node ended, in epoch milliseconds, or Infinity if there is none.
  */
-export function firstOperationOn(
-  { cib, history }: Situation,
+export function oldestOperationTime(
+  { cib, history }: ClusterInspection,
   node: string,
 ): number {
   return cib.memo(indexOldestOperationTimes, history).get(node) ?? Infinity;
 }
 
 function indexOldestOperationTimes(
-  history: Situation["history"],
+  history: ClusterInspection["history"],
 ): Map<string, number> {
   const oldest = new Map<string, number>();
   for (const { node, ended } of history)

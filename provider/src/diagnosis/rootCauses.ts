@@ -1,14 +1,17 @@
 /** Ranks the findings about a resource that is not running, and separates causes from mere observations. */
-import { failureDiagnostic, failuresOf, type Findings } from "./explain";
+import { failureDiagnostic, diagnoseFailures, type Findings } from "./explain";
 import {
-  listed,
-  madeFor,
-  pcsFor,
+  joinWithAnd,
+  implicitResourcesOf,
+  pcsCommandFor,
   usableNodes,
   type Evidence,
 } from "./causes/evidence";
-import { reasonsNotPromoted, unusable } from "./causes/notStarted";
-import { blockedBy } from "./causes/settings";
+import {
+  findReasonsNotPromoted,
+  diagnoseUnusableNodes,
+} from "./causes/notStarted";
+import { diagnoseMultipleActiveBlock } from "./causes/settings";
 import {
   commandRemedy,
   diagnosticKey,
@@ -17,11 +20,15 @@ import {
   withoutRemedy,
   type Diagnostic,
 } from "./diagnostic";
-import type { Situation } from "./inspectCluster";
-import { chainOf } from "../model/placement";
+import type { ClusterInspection } from "./inspectCluster";
+import { resourceAndAncestors } from "../model/placement";
 import { listedFailuresOf } from "./operationHistory";
-import { missingOn } from "./missingAgent";
-import { isDoubled, lostWith, placesOf } from "./locations";
+import { diagnoseNotInstalled } from "./missingAgent";
+import {
+  isMultipleActive,
+  diagnoseOnOfflineNode,
+  onlineLocationsOf,
+} from "./locations";
 
 export interface RankedCauses {
   /** The causes, the most likely first. */
@@ -38,7 +45,7 @@ export interface RankedCauses {
  *   cause.
  */
 export function rankCauses(
-  inspection: Situation,
+  inspection: ClusterInspection,
   primitives: readonly string[],
   findings: Findings,
   isRequested: boolean,
@@ -63,7 +70,7 @@ export function rankCauses(
   // If no node can run anything, earlier failures are not the cause.
   const hasNoNode =
     usableNodes(inspection.evidence).length === 0 &&
-    primitives.every((id) => placesOf(inspection, id).length === 0);
+    primitives.every((id) => onlineLocationsOf(inspection, id).length === 0);
   // If failures keep the resource from starting, the failed operations say more than the fail count.
   const areFailuresCause =
     hasFailedOnUsableNode ||
@@ -107,11 +114,14 @@ export function rankCauses(
   };
 }
 
-function isFailedOnUsableNode(inspection: Situation, id: string): boolean {
+function isFailedOnUsableNode(
+  inspection: ClusterInspection,
+  id: string,
+): boolean {
   const usable = usableNodes(inspection.evidence);
   return (
     inspection.status.resources.get(id)?.failed === true &&
-    placesOf(inspection, id).some((node) => usable.includes(node))
+    onlineLocationsOf(inspection, id).some((node) => usable.includes(node))
   );
 }
 
@@ -122,7 +132,7 @@ function isFailedOnUsableNode(inspection: Situation, id: string): boolean {
  * @param findings The result of `collectFindings` for these primitives.
  */
 export function rankPromotionCauses(
-  inspection: Situation,
+  inspection: ClusterInspection,
   clone: string,
   primitives: readonly string[],
   findings: Findings,
@@ -141,7 +151,7 @@ export function rankPromotionCauses(
     ...cluster,
     ...unclean,
     ...failures.map((failure) => failureDiagnostic(failure, cib)),
-    ...reasonsNotPromoted(evidence, clone),
+    ...findReasonsNotPromoted(evidence, clone),
     ...(failures.length > 0 ? suggestCleanup(inspection, primitives) : []),
   ];
   return { causes: causes.map(withoutLastResort), observations: [] };
@@ -154,7 +164,7 @@ function withoutLastResort(cause: Diagnostic): Diagnostic {
 
 /** Suggests a cleanup for each primitive with failures, and for each bundle whose implicit resources have failures. */
 function suggestCleanup(
-  inspection: Situation,
+  inspection: ClusterInspection,
   primitives: readonly string[],
 ): Diagnostic[] {
   const { evidence } = inspection;
@@ -171,7 +181,7 @@ function suggestCleanup(
       subject: id,
       text: "once that is fixed, Pacemaker tries again where its failures are forgotten",
       remedy: commandRemedy(
-        `${pcsFor(evidence.placement, id)} cleanup ${id}`,
+        `${pcsCommandFor(evidence.placement, id)} cleanup ${id}`,
         "forgets them",
       ),
     }),
@@ -179,14 +189,16 @@ function suggestCleanup(
 }
 
 function bundleOf({ placement }: Evidence, id: string): string | undefined {
-  return chainOf(placement, id).find(({ kind }) => kind === "bundle")?.id;
+  return resourceAndAncestors(placement, id).find(
+    ({ kind }) => kind === "bundle",
+  )?.id;
 }
 
 /** Returns the resources that Pacemaker creates implicitly for the bundle that contains the given resource. */
 function implicitSiblingsOf(evidence: Evidence, id: string): string[] {
   const bundle = bundleOf(evidence, id);
   if (bundle === undefined) return [];
-  return madeFor(evidence, bundle).filter(
+  return implicitResourcesOf(evidence, bundle).filter(
     (resource) => !evidence.placement.objects.has(resource),
   );
 }
@@ -207,12 +219,12 @@ interface ClassifiedFindings extends Omit<Findings, "reasons"> {
  * software.
  */
 function classifyFindings(
-  inspection: Situation,
+  inspection: ClusterInspection,
   primitives: readonly string[],
   { reasons, ...findings }: Findings,
 ): ClassifiedFindings {
   const { status, cib, evidence } = inspection;
-  const nodeKeys = new Set(unusable(evidence).map(diagnosticKey));
+  const nodeKeys = new Set(diagnoseUnusableNodes(evidence).map(diagnosticKey));
   const isAboutNode = (reason: Diagnostic): boolean =>
     nodeKeys.has(diagnosticKey(reason));
   const nodes = reasons.filter(isAboutNode);
@@ -233,11 +245,11 @@ function classifyFindings(
     );
   const bundleFailures = primitives
     .flatMap((id) => implicitSiblingsOf(evidence, id))
-    .flatMap((id) => failuresOf(status, cib, id));
+    .flatMap((id) => diagnoseFailures(status, cib, id));
   return {
     ...findings,
     states: findings.states.map(
-      (state) => lostWith(inspection, state.subject) ?? state,
+      (state) => diagnoseOnOfflineNode(inspection, state.subject) ?? state,
     ),
     // Several monitors of one resource may have failed in the same way.
     failures: uniqueDiagnostics([...bundleFailures, ...findings.failures]),
@@ -255,35 +267,37 @@ function classifyFindings(
 
 /** Diagnoses missing software. The remedy is omitted if an unavailable node has the software: that node is the fix. */
 function diagnoseMissingSoftware(
-  inspection: Situation,
+  inspection: ClusterInspection,
   id: string,
 ): Diagnostic[] {
   const { evidence } = inspection;
-  const diagnostic = missingOn(inspection, id);
+  const diagnostic = diagnoseNotInstalled(inspection, id);
   if (!diagnostic) return [];
   const usable = usableNodes(evidence);
   const hasUnavailableCandidate = evidence.simulated.nodes.some(
-    ({ name }) => !usable.includes(name) && !missingOn(inspection, id, [name]),
+    ({ name }) =>
+      !usable.includes(name) && !diagnoseNotInstalled(inspection, id, [name]),
   );
   return [hasUnavailableCandidate ? withoutRemedy(diagnostic) : diagnostic];
 }
 
 /** Diagnoses a primitive that is active on several nodes, unless `multiple-active=block` already explains it. */
 function diagnoseMultipleActive(
-  inspection: Situation,
+  inspection: ClusterInspection,
   id: string,
 ): Diagnostic[] {
   const resource = inspection.status.resources.get(id);
-  if (!resource || !isDoubled(inspection, resource)) return [];
-  if (blockedBy(inspection.evidence, id).length > 0) return [];
-  const nodes = placesOf(inspection, id);
+  if (!resource || !isMultipleActive(inspection, resource)) return [];
+  if (diagnoseMultipleActiveBlock(inspection.evidence, id).length > 0)
+    return [];
+  const nodes = onlineLocationsOf(inspection, id);
   return [
     {
       code: "multiple-active",
       nodes,
       ...subjectIs(
         id,
-        `active on ${listed(nodes)} at the same time, and is to run on one node alone`,
+        `active on ${joinWithAnd(nodes)} at the same time, and is to run on one node alone`,
       ),
     },
   ];

@@ -1,11 +1,11 @@
 /** Diagnoses what Pacemaker's status does not show about Postfix: its SMTP greeting and its health check results. */
 import type { SmtpProbe } from "../postfix/remote/greetings";
-import { listed } from "./causes/evidence";
+import { joinWithAnd } from "./causes/evidence";
 import { healthBanDiagnostic } from "./causes/location";
-import type { Situation } from "./inspectCluster";
+import type { ClusterInspection } from "./inspectCluster";
 import { healthCheckOf, isHealthCheck } from "../model/healthCheck";
-import { isClone } from "../model/inherited";
-import { chainOf } from "../model/placement";
+import { isCloneOrBundle } from "../model/inherited";
+import { resourceAndAncestors } from "../model/placement";
 import { commandRemedy, type Diagnostic } from "./diagnostic";
 
 /** The latest result that a health check has published on a node, as a node attribute. */
@@ -20,10 +20,10 @@ export interface HealthVerdict {
 }
 
 /** Returns the latest result of each health check on each online node. */
-export function healthVerdictsIn({
+export function readHealthVerdicts({
   cib,
   evidence,
-}: Situation): HealthVerdict[] {
+}: ClusterInspection): HealthVerdict[] {
   const online = new Set(
     evidence.simulated.nodes
       .filter((node) => node.online)
@@ -45,8 +45,8 @@ export function healthVerdictsIn({
  * Returns the remarks about health checks: one for each ban, with the command that lifts it, and one for each check
  * that is "failing" or has "failed", listing the nodes.
  */
-export function healthRemarks(
-  inspection: Situation,
+export function diagnoseHealthChecks(
+  inspection: ClusterInspection,
   verdicts: readonly HealthVerdict[],
 ): Diagnostic[] {
   return verdicts.flatMap(({ check, service, node, result }): Diagnostic[] => {
@@ -61,9 +61,9 @@ export function healthRemarks(
     if (node !== nodes[0]) return [];
     const consequence =
       result === "failing"
-        ? `is failing on ${listed(nodes)}: if that goes on, the address moves to a node where ${service} answers`
+        ? `is failing on ${joinWithAnd(nodes)}: if that goes on, the address moves to a node where ${service} answers`
         : result === "failed"
-          ? `has failed on ${listed(nodes)}, and no other node is better: ${service} stays where it is`
+          ? `has failed on ${joinWithAnd(nodes)}, and no other node is better: ${service} stays where it is`
           : undefined;
     return consequence === undefined
       ? []
@@ -79,15 +79,17 @@ export function healthRemarks(
 }
 
 /** Diagnoses a Postfix that does not answer the SMTP probe. Returns undefined if the probe shows no fault. */
-export function smtpFault(
-  inspection: Situation,
+export function diagnoseSmtpFault(
+  inspection: ClusterInspection,
   probe: SmtpProbe,
 ): Diagnostic | undefined {
   const symptom = describeSymptom(probe);
   if (symptom === undefined) return undefined;
   const { service, node, from } = probe;
   const { cib, evidence } = inspection;
-  const clone = chainOf(evidence.placement, service).find(isClone);
+  const clone = resourceAndAncestors(evidence.placement, service).find(
+    isCloneOrBundle,
+  );
   const viewpoint = from === node ? "" : ` (seen from ${from})`;
   const healthCheckHint = healthCheckOf(cib, service)
     ? ""
@@ -133,7 +135,7 @@ function describeSymptom(probe: SmtpProbe): string | undefined {
 }
 
 /** Returns a remark if the probe's outcome is notable but not a fault, for example if Postfix is busy. */
-export function smtpRemarks(probe: SmtpProbe): Diagnostic[] {
+export function collectSmtpRemarks(probe: SmtpProbe): Diagnostic[] {
   const text = describeNotableOutcome(probe);
   return text === undefined
     ? []

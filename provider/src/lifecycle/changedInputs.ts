@@ -1,7 +1,8 @@
 /** What differs between the state and the program, and whether the cluster minds. */
 import { isDeepStrictEqual } from "node:util";
-import type { Properties } from "./boundary";
 import { holdsUnknown } from "./schema";
+import type { Properties, ResourceType } from "./resourceType";
+import { asInputs } from "./context";
 
 /** Inputs that say how to work, not what the cluster shall be: a change of these alone does not touch it. */
 const manners = [
@@ -20,15 +21,9 @@ const restrictions = ["hotAddresses"];
 /** In state: the resource exists, but its outcome was not reached. */
 export const incomplete = "incomplete";
 
-/** What has to be known of a kind. */
-interface Described {
-  readonly inputNames: readonly string[];
-  readonly isUnfinished?: (state: never) => boolean;
-}
-
 /** The names of the inputs that differ, or may. */
 export function changedInputs(
-  { inputNames }: Described,
+  { inputNames }: ResourceType,
   olds: Properties,
   news: Properties,
 ): string[] {
@@ -45,8 +40,8 @@ export function touchesCluster(names: readonly string[]): boolean {
 }
 
 /** Whether the state says that something is left to do. Pulumi itself remembers a failed outcome only until the next refresh. */
-export function isUnfinished(kind: Described, state: Properties): boolean {
+export function isUnfinished(kind: ResourceType, state: Properties): boolean {
   return (
-    state[incomplete] === true || kind.isUnfinished?.(state as never) === true
+    state[incomplete] === true || kind.isUnfinished?.(asInputs(state)) === true
   );
 }

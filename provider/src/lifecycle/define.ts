@@ -1,15 +1,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { z } from "zod";
 import type { PlacementName } from "../sdk/placement";
-import { settleUnlessHeld } from "./operatorHold";
-import {
-  handlers,
-  type CommonInputs,
-  type Handlers,
-  type Kind,
-  type Properties,
-} from "./handlers";
-import { acceptingStoredMonitors } from "./storedMonitors";
+import type { CommonInputs, Properties, ResourceType } from "./resourceType";
 
 /** What the class gives where the program does not. */
 type Filled = "connection" | "resourceId";
@@ -57,46 +49,35 @@ export const inputsOf =
   <Shape extends z.ZodRawShape>(shape: Shape & Agreeing<Args, Shape>) =>
     z.strictObject(shape as Shape);
 
-/** What a kind says beside its inputs. */
+/** What a resource type declares. The names of its inputs and their defaults come from the schema. */
 type Definition<Schema extends z.ZodObject, Outputs> =
   z.output<Schema> extends CommonInputs
     ? Omit<
-        Kind<z.output<Schema> & CommonInputs, Partial<Outputs>>,
-        "schema" | "inputNames" | "normalise"
+        ResourceType<z.output<Schema> & CommonInputs, Partial<Outputs>>,
+        "schema" | "inputNames" | "normalize"
       > & {
         readonly schema: Schema;
-        /** The one spelling of what can be spelled in several ways. Unknown values pass untouched. */
-        readonly normalise?: (inputs: Properties) => Properties;
+        /** Converts values to their canonical spelling. It must leave unknown values as they are. */
+        readonly normalize?: (inputs: Properties) => Properties;
       }
     : "a resource has a connection and a resourceId";
 
-/**
- * The handlers of a kind of resource, given its schema and what it does. The names of the inputs and their defaults are the
- * schema's.
- */
+/** Completes a resource type. Its handlers are type-checked against the schema here; the result hides the input type. */
 export const define =
   <Outputs>() =>
-  <Schema extends z.ZodObject>(kind: Definition<Schema, Outputs>): Handlers => {
-    const {
-      schema,
-      normalise = (inputs) => inputs,
-      ...rest
-    } = kind as unknown as Omit<
-      Kind<CommonInputs, object>,
-      "inputNames" | "normalise"
-    > & {
-      schema: z.ZodObject;
-      normalise?: (inputs: Properties) => Properties;
+  <Schema extends z.ZodObject>(
+    definition: Definition<Schema, Outputs>,
+  ): ResourceType => {
+    // This is safe because `check` validates all inputs with this schema before another handler receives them.
+    const { normalize = (inputs) => inputs, ...type } =
+      definition as unknown as Omit<ResourceType, "normalize"> &
+        Partial<Pick<ResourceType, "normalize">>;
+    return {
+      ...type,
+      inputNames: Object.keys(type.schema.shape),
+      normalize: (inputs) =>
+        withDefaults(type.schema, normalize(inputs)) as Properties,
     };
-    const all = handlers<CommonInputs, object>({
-      ...rest,
-      settle: settleUnlessHeld(rest),
-      schema,
-      inputNames: Object.keys(schema.shape) as (keyof CommonInputs)[],
-      normalise: (inputs) =>
-        withDefaults(schema, normalise(inputs)) as Properties,
-    });
-    return "operations" in schema.shape ? acceptingStoredMonitors(all) : all;
   };
 
 /** Fills in what is left out and has a default, at any depth. What is of a wrong type is left for the check. */

@@ -1,16 +1,13 @@
 /** Decides what the dependents of a replaced resource wait for, and ends holds that the program no longer calls for. */
-import { noteReplacementPlan } from "../operations/restore";
-import { isReturning } from "../operations/references";
-import { clusterOf, type Cluster } from "../cluster/nodes/nodeSet";
 import { transact } from "../cluster/transaction/transact";
-import type { Connection } from "../common/connection";
 import type { Cib } from "../model/cib";
 import { deferredConstraints, holdsIn, removeHolds } from "../model/holds";
-import { resourcesOf } from "../model/references";
+import { directResourceIds } from "../model/references";
 import { deleteByXPath } from "../pcs/commands";
-import type { Properties } from "./boundary";
-import { declaredOn, isDeclared } from "../manifest/manifest";
 import { droppedConstraints, idsOf } from "./orphanedWaits";
+import type { ClusterSession } from "../session/clusterSession";
+import type { Properties } from "./resourceType";
+import { declaredOn, isDeclared } from "../manifest/queries";
 
 /**
  * Records that a resource is deleted in order to be replaced, so that its dependents are held until their constraints
@@ -19,7 +16,7 @@ import { droppedConstraints, idsOf } from "./orphanedWaits";
  * @param next the inputs of the replacement
  */
 export function holdDependentsOnReplace(
-  cluster: Cluster,
+  session: ClusterSession,
   state: Properties,
   next: Properties,
 ): void {
@@ -34,20 +31,25 @@ export function holdDependentsOnReplace(
     const found = cib.constraints.find((one) => one.id === lost);
     // A constraint without sets is restored with a resource of the same id, even if the program does not declare it.
     const isRestored =
-      isReturning(cluster, id) &&
+      session.journal.replacements.sameId.has(id) &&
       isInSameGroup &&
       found !== undefined &&
-      resourcesOf(found.element).length > 0;
-    const declared = declaredOn(cluster, namesOf(cib, dependent));
+      directResourceIds(found.element).length > 0;
+    const declared = declaredOn(session.program, namesOf(cib, dependent));
     if (isRestored || declared.includes(lost)) return [lost];
     // With another id, the constraints made by "with" and "after" get other ids too.
     const missing = declared.filter((one) => !cib.ids.has(one));
     if (missing.length > 0) return missing;
-    return stored.includes(lost) || isDeclared(cluster, lost) ? [lost] : [];
+    return stored.includes(lost) || isDeclared(session.program, lost)
+      ? [lost]
+      : [];
   };
   // A rollback removes the replacement again.
   for (const one of [id, String(next.resourceId)])
-    noteReplacementPlan(cluster, one, { isInSameGroup, constraintsToAwait });
+    session.journal.replacements.plans.set(one, {
+      isInSameGroup,
+      constraintsToAwait,
+    });
 }
 
 /** The ids by which the program's constraints can name an object: the CIB names a clone in place of its content. */
@@ -61,14 +63,14 @@ function namesOf(cib: Cib, id: string): string[] {
  * holds, and the constraints whose removal it deferred, when the next program keeps the resource after all.
  */
 export async function releaseDroppedHolds(
+  session: ClusterSession,
   previous: Properties,
   inputs: Properties,
 ): Promise<void> {
-  const cluster = clusterOf(inputs.connection as Connection);
-  const dropped = droppedConstraints(cluster, previous, inputs);
+  const dropped = droppedConstraints(session, previous, inputs);
   if (dropped.length === 0) return;
-  const own = [...idsOf(inputs), ...declaredOn(cluster, idsOf(inputs))];
-  await transact(cluster, `release ${String(inputs.resourceId)}`, ({ cib }) => {
+  const own = [...idsOf(inputs), ...declaredOn(session.program, idsOf(inputs))];
+  await transact(session, `release ${String(inputs.resourceId)}`, ({ cib }) => {
     const holds = holdsIn(cib).filter(
       ({ constraint, resource }) =>
         dropped.includes(constraint) && own.includes(resource),

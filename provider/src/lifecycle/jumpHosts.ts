@@ -1,5 +1,5 @@
 import { hasTooManyJumpHosts, tooManyJumpHosts } from "../common/jumpHostLimit";
-import { marked } from "./boundary";
+import { toCheckFailure } from "./boundary";
 import type { CheckFailure } from "./schema";
 
 /**
@@ -14,5 +14,5 @@ export function jumpHostRefusal(
   if (!hasTooManyJumpHosts(connection, unwrap)) return undefined;
   const property = "connection.proxy";
   const failure = { property, reason: `${property} ${tooManyJumpHosts}` };
-  return { inputs: {}, failures: [marked(failure)] };
+  return { inputs: {}, failures: [toCheckFailure(failure)] };
 }

@@ -4,7 +4,7 @@ import type { Connection } from "../common/connection";
 import { connectionSchema } from "../common/connectionSchema";
 import { disruptions } from "../preview/effects";
 import type { StandbyKind } from "../sdk/args";
-import { isPlainDuration, parseDuration } from "../model/duration";
+import { isPcsDuration, parseDuration } from "../model/duration";
 import { movingMark, stagedMark } from "../model/staging";
 
 /** Pulumi's stand-in for a value that is not known in preview (pulumi.runtime.unknownValue); it is part of its protocol. */
@@ -53,18 +53,10 @@ export function failuresOf(
     );
 }
 
-/** By the connection's text: what is wrong with it. All resources of a program have the same few connections. */
-const connectionIssues = new Map<string, readonly z.core.$ZodIssue[]>();
-
 export const connection = z
   .custom<Connection>()
   .superRefine((value, context) => {
-    const text = JSON.stringify(value) ?? "";
-    let issues = connectionIssues.get(text);
-    if (!issues) {
-      issues = connectionSchema.safeParse(value).error?.issues ?? [];
-      connectionIssues.set(text, issues);
-    }
+    const issues = connectionSchema.safeParse(value).error?.issues ?? [];
     for (const issue of issues)
       // zod writes the way to a value into its issue's own path.
       context.issues.push({ ...issue, path: [...issue.path] } as never);
@@ -203,7 +195,7 @@ export const networkInterface = text(
 // Pacemaker counts in milliseconds.
 export const interval = text(
   `a time of more than zero with its unit, such as "30s" or "1min"`,
-  (value) => isPlainDuration(value) && (parseDuration(value) ?? 0) >= 1,
+  (value) => isPcsDuration(value) && (parseDuration(value) ?? 0) >= 1,
 );
 
 export const timeouts = z.strictObject(

@@ -1,30 +1,30 @@
 /** Defines the input and the result of the rules of `pulumi-pacemaker lint`, and helpers that the rules share. */
 import {
-  isFencing,
+  isFencingDevice,
   parseCib,
   type Cib,
-  type Operation,
+  type ConfiguredOperation,
   type Primitive,
 } from "../model/cib";
-import { isPlainDuration, parseDuration } from "../model/duration";
+import { isPcsDuration, parseDuration } from "../model/duration";
 import type { NodeAddress } from "../model/network";
 import { parsePlacement, type Placement } from "../model/placement";
-import { configurationOf, readSet } from "../model/settings";
+import { configurationOf, parseSettingSet } from "../model/settings";
 import type { ClusterStatus } from "../model/status";
 import type { Unit } from "../model/unit";
 import { child, children } from "../model/xml";
 import type { PostfixSettings } from "../postfix/hotStandby";
-import type { PerNodeValues, Setup } from "../postfix/sync";
+import type { PerNodeValues, PostfixSetup } from "../postfix/sync";
 
 /** The input of the lint rules: a snapshot of the cluster, and the data collected from its nodes. */
-export interface Evidence {
+export interface LintEvidence {
   readonly cib: Cib;
   readonly placement: Placement;
   readonly status: ClusterStatus;
   /** The current time, in milliseconds since the epoch. */
   readonly now: number;
   /** The data from each node, by node name. Nodes that were not queried are missing. */
-  readonly nodes: ReadonlyMap<string, NodeLook>;
+  readonly nodes: ReadonlyMap<string, NodeSnapshot>;
   /** The votequorum flags that `corosync-quorumtool -s` prints, such as "2Node" and "WaitForAll". */
   readonly quorumFlags?: readonly string[];
   /** The longest outage that has been promised to the users of the services, in milliseconds. */
@@ -37,20 +37,20 @@ export interface Evidence {
  * Parses the duration of a promised outage to milliseconds. Returns undefined if the text is not a duration, or is
  * zero.
  */
-export function outageIn(text: string): number | undefined {
-  return isPlainDuration(text) ? parseDuration(text) || undefined : undefined;
+export function parsePromisedOutage(text: string): number | undefined {
+  return isPcsDuration(text) ? parseDuration(text) || undefined : undefined;
 }
 
 /** A systemd unit on a node, with its stop timeout. */
-export interface UnitLook extends Unit {
+export interface UnitSnapshot extends Unit {
   /** How long systemd waits for the unit to stop before killing it (`TimeoutStopSec=`). */
-  readonly stopMilliseconds: number;
+  readonly stopTimeoutMs: number;
 }
 
 /** The data that lint collects from one node. Data that could not be read is omitted, and no rule reports on it. */
-export interface NodeLook {
+export interface NodeSnapshot {
   /** The systemd units that the cluster manages, and the units that start them. */
-  readonly units: readonly UnitLook[];
+  readonly units: readonly UnitSnapshot[];
   readonly addresses: readonly NodeAddress[];
   /** The cluster's addresses to which the node has a direct route that does not come from one of its own addresses. */
   readonly routed: ReadonlySet<string>;
@@ -62,18 +62,18 @@ export interface NodeLook {
    */
   readonly versions: ReadonlyMap<string, string | undefined>;
   /** The Postfix configuration on the node, by instance name. */
-  readonly postfix: ReadonlyMap<string, PostfixLook>;
+  readonly postfix: ReadonlyMap<string, PostfixSnapshot>;
 }
 
 /** The configuration of one Postfix instance on one node. */
-export interface PostfixLook {
+export interface PostfixSnapshot {
   readonly folder: string;
   readonly settings: PostfixSettings;
-  readonly setup: Setup;
+  readonly setup: PostfixSetup;
 }
 
 /** A problem that a lint rule reports. The property names are part of the JSON output of `lint`. */
-export interface Remark {
+export interface LintProblem {
   /** The subject of the problem: a CIB id, the name of a node or systemd unit, or "cluster". */
   readonly object: string;
   /** Explains the problem and its consequences. */
@@ -86,7 +86,7 @@ export interface Remark {
   readonly otherwise?: string;
 }
 
-export type Rule = (evidence: Evidence) => readonly Remark[];
+export type LintRule = (evidence: LintEvidence) => readonly LintProblem[];
 
 /**
  * Creates the input of the lint rules from a CIB and the cluster status.
@@ -94,11 +94,11 @@ export type Rule = (evidence: Evidence) => readonly Remark[];
  * @param text the output of `cibadmin --query`. If it has no status section, the rules see no fail counts or other
  *   transient node attributes.
  */
-export function evidenceOf(
+export function createLintEvidence(
   text: string,
   status: ClusterStatus,
-  overrides: Partial<Evidence> = {},
-): Evidence {
+  overrides: Partial<LintEvidence> = {},
+): LintEvidence {
   return {
     cib: parseCib(text),
     placement: parsePlacement(text),
@@ -110,16 +110,17 @@ export function evidenceOf(
 }
 
 /** Returns the names of the nodes that have a quorum vote, which excludes remote, guest and bundle nodes. */
-export function votersIn({ placement }: Evidence): string[] {
+export function votingNodeNames({ placement }: LintEvidence): string[] {
   return placement.nodes
     .filter(({ kind }) => kind === "cluster")
     .map(({ name }) => name);
 }
 
 /** Returns the primitives that run directly on the nodes, which excludes fencing devices and primitives in bundles. */
-export function servicesIn({ cib }: Evidence): Primitive[] {
+export function servicePrimitives({ cib }: LintEvidence): Primitive[] {
   return [...cib.primitives.values()].filter(
-    (primitive) => !isFencing(primitive) && primitive.parent?.kind !== "bundle",
+    (primitive) =>
+      !isFencingDevice(primitive) && primitive.parent?.kind !== "bundle",
   );
 }
 
@@ -127,12 +128,12 @@ export function servicesIn({ cib }: Evidence): Primitive[] {
  * Returns the timeout of operations that do not set one: that of `op_defaults`, or Pacemaker's default of 20s. Returns
  * undefined if a rule or several sets make the value uncertain.
  */
-export function defaultTimeout({
+export function defaultOperationTimeout({
   cib,
-}: Pick<Evidence, "cib">): string | undefined {
+}: Pick<LintEvidence, "cib">): string | undefined {
   const defaults = child(configurationOf(cib), "op_defaults");
   const sets = children(defaults, "meta_attributes")
-    .map(readSet)
+    .map(parseSettingSet)
     .filter(({ values }) => values.timeout !== undefined);
   if (sets.length > 1 || sets[0]?.isRuled) return undefined;
   return sets[0]?.values.timeout ?? "20s";
@@ -147,9 +148,9 @@ export function defaultTimeout({
  *
  * @param pcsArguments the change in pcs syntax, such as "op stop timeout=100s"
  */
-export function commandFor(
+export function updateOperationCommand(
   { id, template }: Pick<Primitive, "id" | "template">,
-  operation: Operation | undefined,
+  operation: ConfiguredOperation | undefined,
   pcsArguments: string,
 ): { command?: string } {
   const keptAttributes = Object.entries(operation?.attributes ?? {})
@@ -166,10 +167,10 @@ export function commandFor(
  * Wraps a function so that its result is computed only once for each `LintEvidence` object. Rules call such functions
  * for every constraint.
  */
-export function perEvidence<Value>(
-  compute: (evidence: Evidence) => Value,
-): (evidence: Evidence) => Value {
-  const cache = new WeakMap<Evidence, { readonly value: Value }>();
+export function memoizePerEvidence<Value>(
+  compute: (evidence: LintEvidence) => Value,
+): (evidence: LintEvidence) => Value {
+  const cache = new WeakMap<LintEvidence, { readonly value: Value }>();
   return (evidence) => {
     const entry = cache.get(evidence) ?? { value: compute(evidence) };
     cache.set(evidence, entry);

@@ -4,13 +4,13 @@
  */
 import { clusterRules } from "./rules/cluster";
 import { constraintRules } from "./rules/constraints";
-import type { Evidence, Remark, Rule } from "./evidence";
+import type { LintEvidence, LintProblem, LintRule } from "./evidence";
 import { healthCheckRules } from "./rules/healthCheck";
 import { nodeRules } from "./rules/nodes";
 import { resourceRules } from "./rules/resources";
 import { unitStarterRules } from "./rules/unitStarters";
 
-type Rules = Readonly<Record<string, Rule>>;
+type Rules = Readonly<Record<string, LintRule>>;
 
 const findingRules: Rules = {
   ...clusterRules,
@@ -26,10 +26,10 @@ const findingRules: Rules = {
  */
 const recommendationRules: Rules = healthCheckRules;
 
-export const rules: Rules = { ...findingRules, ...recommendationRules };
+export const lintRules: Rules = { ...findingRules, ...recommendationRules };
 
 /** A problem that a lint rule found, together with the name of the rule. */
-export interface Finding extends Remark {
+export interface Finding extends LintProblem {
   readonly name: string;
 }
 
@@ -38,8 +38,8 @@ export interface Finding extends Remark {
  *
  * @param ignored the names of the rules to skip
  */
-export function findingsIn(
-  evidence: Evidence,
+export function runLintRules(
+  evidence: LintEvidence,
   ignored: readonly string[] = [],
 ): Finding[] {
   return applyRules(findingRules, evidence, ignored);
@@ -50,8 +50,8 @@ export function findingsIn(
  *
  * @param ignored the names of the rules to skip
  */
-export function recommendationsIn(
-  evidence: Evidence,
+export function runRecommendationRules(
+  evidence: LintEvidence,
   ignored: readonly string[] = [],
 ): Finding[] {
   return applyRules(recommendationRules, evidence, ignored);
@@ -59,7 +59,7 @@ export function recommendationsIn(
 
 function applyRules(
   selectedRules: Rules,
-  evidence: Evidence,
+  evidence: LintEvidence,
   ignored: readonly string[],
 ): Finding[] {
   return Object.entries(selectedRules).flatMap(([name, rule]) =>

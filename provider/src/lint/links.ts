@@ -4,19 +4,22 @@
  * Relations are between top-level resources: a primitive is represented by the outermost group, clone or bundle that
  * contains it.
  */
-import { orders, type Order } from "../diagnosis/causes/dependencies";
-import { isFencing } from "../model/cib";
-import { temporary, type Constraint } from "../model/constraints";
-import { isClone } from "../model/inherited";
+import {
+  listMandatoryOrders,
+  type Order,
+} from "../diagnosis/causes/dependencies";
+import { isFencingDevice } from "../model/cib";
+import { asTemporaryConstraint, type Constraint } from "../model/constraints";
+import { isCloneOrBundle } from "../model/inherited";
 import { indexBy, type Lookup } from "../model/lookup";
-import { chainOf, resolve } from "../model/placement";
+import { resourceAndAncestors, resolveResourceIds } from "../model/placement";
 import { parseScore } from "../model/score";
 import { children, descendants } from "../model/xml";
-import { perEvidence, type Evidence } from "./evidence";
+import { memoizePerEvidence, type LintEvidence } from "./evidence";
 import { Partition } from "./partition";
 
 /** Maps the id of each constraint to the ids that it refers to, including those in resource sets. */
-const referencedIdsByConstraint = perEvidence(
+const referencedIdsByConstraint = memoizePerEvidence(
   ({ cib }) =>
     new Map(
       cib.references
@@ -26,7 +29,7 @@ const referencedIdsByConstraint = perEvidence(
 );
 
 function referencedIds(
-  evidence: Evidence,
+  evidence: LintEvidence,
   { id }: Constraint,
 ): readonly string[] {
   return referencedIdsByConstraint(evidence).get(id) ?? [];
@@ -36,14 +39,14 @@ function referencedIds(
  * Returns the id of the outermost group, clone or bundle that contains a resource, or the resource's own id if it is
  * standalone. For a tag or a template, its first resource is used.
  */
-export function unitOf(
-  { placement }: Evidence,
+export function topLevelIdOf(
+  { placement }: LintEvidence,
   id: string,
 ): string | undefined {
-  const [firstId] = resolve(placement, id);
+  const [firstId] = resolveResourceIds(placement, id);
   return firstId === undefined
     ? undefined
-    : chainOf(placement, firstId).at(-1)?.id;
+    : resourceAndAncestors(placement, firstId).at(-1)?.id;
 }
 
 /**
@@ -52,7 +55,7 @@ export function unitOf(
  */
 type Links = Map<string, Set<ReadonlySet<string>>>;
 
-function indexLinks(evidence: Evidence): Record<Constraint["kind"], Links> {
+function indexLinks(evidence: LintEvidence): Record<Constraint["kind"], Links> {
   const links: Record<Constraint["kind"], Links> = {
     colocation: new Map(),
     order: new Map(),
@@ -78,7 +81,7 @@ function indexLinks(evidence: Evidence): Record<Constraint["kind"], Links> {
 }
 
 function linksOf(
-  evidence: Evidence,
+  evidence: LintEvidence,
   kind: Constraint["kind"],
   topLevelId: string,
 ): ReadonlySet<ReadonlySet<string>> {
@@ -88,8 +91,8 @@ function linksOf(
 }
 
 /** Whether a constraint of the given kind refers to both top-level resources, or to resources inside them. */
-export function areLinked(
-  evidence: Evidence,
+export function areLinkedByConstraint(
+  evidence: LintEvidence,
   kind: Constraint["kind"],
   firstId: string,
   secondId: string,
@@ -103,15 +106,18 @@ export function areLinked(
 }
 
 /** Whether a colocation constraint refers to this top-level resource and to at least one other. */
-export function isColocated(evidence: Evidence, topLevelId: string): boolean {
+export function isColocated(
+  evidence: LintEvidence,
+  topLevelId: string,
+): boolean {
   for (const linkedIds of linksOf(evidence, "colocation", topLevelId))
     if (linkedIds.size > 1) return true;
   return false;
 }
 
 /** Whether order constraints place one top-level resource before another, directly or through other resources. */
-export function isBefore(
-  evidence: Evidence,
+export function isOrderedBefore(
+  evidence: LintEvidence,
   earlierId: string,
   laterId: string,
 ): boolean {
@@ -125,15 +131,15 @@ export function isBefore(
   return false;
 }
 
-function indexOrders(evidence: Evidence): Lookup<Order> {
-  return indexBy(orders(evidence.placement), ({ first }) =>
+function indexOrders(evidence: LintEvidence): Lookup<Order> {
+  return indexBy(listMandatoryOrders(evidence.placement), ({ first }) =>
     topLevelIdsOf(evidence, first),
   );
 }
 
-const topLevelIdsOf = (evidence: Evidence, id: string): string[] =>
-  resolve(evidence.placement, id).map((resourceId) =>
-    unitOf(evidence, resourceId)!,
+const topLevelIdsOf = (evidence: LintEvidence, id: string): string[] =>
+  resolveResourceIds(evidence.placement, id).map((resourceId) =>
+    topLevelIdOf(evidence, resourceId)!,
   );
 
 /**
@@ -141,12 +147,12 @@ const topLevelIdsOf = (evidence: Evidence, id: string): string[] =>
  * resource without such a colocation forms a set of its own. In each set, the resource that the others follow comes
  * first. Clones, which run on every node, and fencing devices are excluded.
  */
-export const attractedTogether = perEvidence((evidence): string[][] => {
+export const colocatedSets = memoizePerEvidence((evidence): string[][] => {
   const { cib, placement } = evidence;
   const candidateIds = [...placement.objects.values()]
-    .filter((object) => object.parent === undefined && !isClone(object))
+    .filter((object) => object.parent === undefined && !isCloneOrBundle(object))
     .map(({ id }) => id)
-    .filter((id) => !isFencing(cib.primitives.get(id)));
+    .filter((id) => !isFencingDevice(cib.primitives.get(id)));
   const followers = new Set<string>();
   const movable = new Set(candidateIds);
   const partition = new Partition();
@@ -157,10 +163,10 @@ export const attractedTogether = perEvidence((evidence): string[][] => {
     );
     if (kind !== "colocation" || scores.some((score) => score <= 0)) continue;
     const colocatedIds = referencedIds(evidence, constraint)
-      .map((id) => unitOf(evidence, id) ?? "")
+      .map((id) => topLevelIdOf(evidence, id) ?? "")
       .filter((id) => movable.has(id));
     if (colocatedIds.length < 2) continue;
-    const follower = unitOf(evidence, attributes.rsc ?? "");
+    const follower = topLevelIdOf(evidence, attributes.rsc ?? "");
     if (follower !== undefined) followers.add(follower);
     for (const id of colocatedIds) partition.join(colocatedIds[0]!, id);
   }
@@ -175,7 +181,10 @@ export const attractedTogether = perEvidence((evidence): string[][] => {
  * Whether a location constraint prefers some node for this top-level resource. If so, the resource is meant to move
  * back to that node.
  */
-export function isPreferred(evidence: Evidence, topLevelId: string): boolean {
+export function hasPreferredNode(
+  evidence: LintEvidence,
+  topLevelId: string,
+): boolean {
   const { byPattern, topLevelIds } = evidence.cib.memo(
     findPreferredResources,
     evidence,
@@ -187,13 +196,13 @@ export function isPreferred(evidence: Evidence, topLevelId: string): boolean {
  * Returns the top-level resources that a permanent location constraint gives a positive score on some node. `byPattern`
  * is true if such a constraint has an `rsc-pattern`, which may match any resource.
  */
-function findPreferredResources(evidence: Evidence): {
+function findPreferredResources(evidence: LintEvidence): {
   byPattern: boolean;
   topLevelIds: ReadonlySet<string | undefined>;
 } {
   const preferences = evidence.cib.constraints.filter((constraint) => {
     const { kind, element } = constraint;
-    if (kind !== "location" || temporary(constraint)) return false;
+    if (kind !== "location" || asTemporaryConstraint(constraint)) return false;
     return [element, ...descendants(element)].some(
       (scored) => parseScore(scored.attributes.score) > 0,
     );
@@ -205,7 +214,7 @@ function findPreferredResources(evidence: Evidence): {
     topLevelIds: new Set(
       preferences
         .flatMap((constraint) => referencedIds(evidence, constraint))
-        .map((id) => unitOf(evidence, id)),
+        .map((id) => topLevelIdOf(evidence, id)),
     ),
   };
 }

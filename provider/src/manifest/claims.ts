@@ -1,65 +1,52 @@
-/** What two resources of one program would both set: each change of the one would undo the other's. */
-import type { Cluster } from "../cluster/nodes/nodeSet";
-
-/** By claim, such as "property stonith-enabled": the resource of this program that declares it. */
-const claims = new WeakMap<Cluster, Map<string, string>>();
-
-const claimsOf = (cluster: Cluster): Map<string, string> => {
-  const all = claims.get(cluster) ?? new Map<string, string>();
-  claims.set(cluster, all);
-  return all;
-};
+/** Detects two resources of one program that manage the same id or setting. Each update of one would undo the other. */
+import type { KnownProgram } from "./knownProgram";
 
 /**
- * Notes what a resource declares, in the place of what it declared before.
+ * Records the settings that a resource claims, in place of its earlier claims.
  *
- * @returns the first that another resource declares already, and which one that is
+ * @returns the first claim that another resource holds already, and that resource
  */
 export function claim(
-  cluster: Cluster,
+  { claims }: KnownProgram,
   resource: string,
-  declared: readonly string[],
+  wanted: readonly string[],
 ): { readonly claimed: string; readonly by: string } | undefined {
-  const all = claimsOf(cluster);
-  for (const [one, by] of all) if (by === resource) all.delete(one);
-  for (const one of declared) {
-    const by = all.get(one);
-    if (by !== undefined) return { claimed: one, by };
-    all.set(one, resource);
+  release(claims, resource);
+  for (const claimed of wanted) {
+    const by = claims.get(claimed);
+    if (by !== undefined) return { claimed, by };
+    claims.set(claimed, resource);
   }
   return undefined;
 }
 
-/** By id: the resources of this program that are to be it in the cluster, as a person calls them. */
-const ids = new WeakMap<Cluster, Map<string, string>>();
-
 /**
- * Notes which id a resource is to have, in the place of what it had before.
+ * Records the id of a resource, in place of its earlier one.
  *
- * @param resource as a person calls it: no other one of the program is called so
- * @returns the resource that has it already
+ * @param resource a name that is unique in the program
+ * @returns the other resource that has this id already, if there is one
  */
 export function claimId(
-  cluster: Cluster,
+  { idOwners }: KnownProgram,
   resource: string,
   id: string,
 ): string | undefined {
-  const all = ids.get(cluster) ?? new Map<string, string>();
-  ids.set(cluster, all);
-  for (const [one, by] of all) if (by === resource) all.delete(one);
-  const by = all.get(id);
-  if (by === undefined) all.set(id, resource);
-  return by;
+  release(idOwners, resource);
+  const owner = idOwners.get(id);
+  if (owner === undefined) idOwners.set(id, resource);
+  return owner;
 }
 
-/** What other resources of the program declare. */
+/** Returns the claims of all resources but the given one. */
 export function claimedElsewhere(
-  cluster: Cluster,
+  { claims }: KnownProgram,
   resource: string,
 ): ReadonlySet<string> {
   return new Set(
-    [...claimsOf(cluster)]
-      .filter(([, by]) => by !== resource)
-      .map(([one]) => one),
+    [...claims].filter(([, by]) => by !== resource).map(([claimed]) => claimed),
   );
+}
+
+function release(owners: Map<string, string>, resource: string): void {
+  for (const [key, owner] of owners) if (owner === resource) owners.delete(key);
 }

@@ -1,73 +1,113 @@
-/** What a program tells of itself with each of its resources, in inputs that declare nothing: all of them say the same. */
-import { noteProgram, type Declarations } from "../operations/handover";
-import { clusterOf, type Cluster } from "../cluster/nodes/nodeSet";
-import { leaveToWholePlan } from "../preview/changePreview";
-import { isSameCluster, userOf, type Connection } from "../common/connection";
-import { asksAboutAll, isProviderProcess } from "../pulumi/engine";
-import type { Properties } from "../lifecycle/boundary";
-import { holdsUnknown } from "../lifecycle/schema";
-import { noteLimits, type Limits } from "../preview/disruption/limits";
-import { noteIgnored, notePromise } from "../preview/lintFindings";
-import {
-  noteAwaited,
-  noteInventory,
-  noteOwn,
-  notePartly,
-  type Awaited,
-  type Inventory,
-} from "./manifest";
+/**
+ * How the manifest reaches the provider. A dynamic provider sees only the inputs of one resource, so every resource
+ * carries two hidden inputs, which `check` reads and removes: `__manifest` and `__resource`.
+ */
+import type { Declaration, Inventory, Manifest } from "./manifest";
 
-/** Of the last texts, what they say: the same one comes with each of hundreds of resources. */
-const texts = new Map<string, unknown>();
-const mostTexts = 20;
-
-/** What a text says that comes again and again. */
-export function said<Value>(text: string): Value {
-  if (!texts.has(text)) {
-    const [oldest] = texts.keys();
-    if (texts.size === mostTexts) texts.delete(oldest!);
-    texts.set(text, JSON.parse(text));
-  }
-  return texts.get(text) as Value;
+/** The part of the manifest that one resource carries. Sending all of it with each resource would be too slow. */
+export interface ManifestExcerpt extends Partial<
+  Pick<Manifest, "exclusiveValues" | "constraints" | "limits" | "groups">
+> {
+  /** Ids that the program declares, although Pulumi may not have checked them yet. */
+  readonly declaredIds?: readonly string[];
+  readonly inventory?: Inventory;
+  /** The declared order of the members of this resource's group. */
+  readonly memberOrder?: readonly string[];
+  /** The stack's `pacemaker:ignore`: the names of lint rules to silence. */
+  readonly ignoredFindings?: readonly string[];
+  /** The stack's `pacemaker:longestOutage`. */
+  readonly longestOutage?: string;
+  /** Whether only the resources checked so far are known. The plugin does not see the rest of the program. */
+  readonly isPartial?: boolean;
 }
 
-/** The clusters, as the program reaches them in this run. */
-const reached = new Set<Cluster>();
-
-/** Whether a diff is that of a refresh, which changes nothing: it comes before Pulumi has had anything of the program checked. */
-export const isOfRefresh = (connection: Connection): boolean =>
-  isProviderProcess() && !reached.has(clusterOf(connection));
+/** The `__resource` input: facts about the resource itself that Pulumi does not pass to a dynamic provider. */
+export interface ResourceInfo {
+  /** The Pulumi name in quotes, with a number if several resources of the type have that name. */
+  readonly displayName?: string;
+  /** The URN. It is not stored, because an alias or `pulumi state rename` would make it stale. */
+  readonly urn?: string;
+  /** The `replaceOnChanges` option. The engine applies it only if a diff lists the changed inputs, which ours cannot. */
+  readonly replaceOnChanges?: readonly string[];
+  /** How many resources of this package the program declares. It is sent only in a preview. */
+  readonly resourceCount?: number;
+}
 
 /**
- * How the program reaches what a state knows by an older connection: the key of that may not be accepted any more, and what this process
- * knows of the program is kept by connection. Another user may have other rights.
+ * Selects what the handlers of one resource need, even if Pulumi calls them before it has checked any other resource.
+ *
+ * @param withAllIds whether the inventory lists every id of the program
  */
-export function connectionNow(old: Connection): Connection {
-  if (reached.has(clusterOf(old))) return old;
-  const now = [...reached].find(
-    ({ connection }) =>
-      userOf(connection) === userOf(old) && isSameCluster(old, connection),
-  );
-  return now?.connection ?? old;
+export function excerptFor(
+  manifest: Manifest,
+  { type, traits, group, constrains, contents }: Declaration,
+  { isMember, withAllIds }: { isMember: boolean; withAllIds: boolean },
+): ManifestExcerpt {
+  const { exclusiveValues, constraints, limits, inventory, types } = manifest;
+  const hasConstraints = Object.keys(constraints).length > 0;
+  const declaredIds = traits.swapsWithPeers
+    ? [...types.keys()].filter((id) => types.get(id) === type)
+    : [...new Set([...constrains, ...contents])].filter((id) => types.has(id));
+  return {
+    limits,
+    ...(traits.exclusiveInput && { exclusiveValues }),
+    ...(traits.waitsForConstraints && hasConstraints && { constraints }),
+    ...(declaredIds.length > 0 && { declaredIds }),
+    // A constraint needs the inventory to decide whether it is deleted together with its resources.
+    ...(traits.constrains && {
+      inventory: withAllIds ? inventory : { ...inventory, all: undefined },
+    }),
+    // Pulumi checks a group only after it has created a replaced member, which must not start ahead of a new predecessor.
+    ...(isMember && {
+      groups: manifest.groups,
+      memberOrder: manifest.contents.get(group ?? ""),
+    }),
+  };
 }
 
-/** Notes what the inputs tell of the program. What ignores all changes is told nothing. */
-export function noteOfProgram(cluster: Cluster, given: Properties): void {
-  reached.add(cluster);
-  const noted: Record<string, (text: string) => void> = {
-    __program: (text) => noteProgram(cluster, said<Declarations>(text)),
-    __awaited: (text) => noteAwaited(cluster, said<Awaited>(text)),
-    __limits: (text) => noteLimits(cluster, said<Limits>(text)),
-    __own: (text) => noteOwn(cluster, said<string[]>(text)),
-    __inventory: (text) => noteInventory(cluster, said<Inventory>(text)),
-    __ignored: (text) => noteIgnored(cluster, said<string[]>(text)),
-    __longestOutage: (text) => notePromise(cluster, text),
-  };
-  for (const [name, note] of Object.entries(noted)) {
-    const text = given[name];
-    if (typeof text === "string" && !holdsUnknown(text)) note(text);
+/** Encodes each section as its own JSON text. Most sections are equal for all resources, and are then parsed only once. */
+export function encodeManifest(
+  excerpt: ManifestExcerpt,
+): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(excerpt)
+      .filter(([, section]) => section !== undefined)
+      .map(([name, section]) => [name, JSON.stringify(section)]),
+  );
+}
+
+/** Reads `__resource`. With `ignoreChanges: ["*"]` Pulumi sends the stored inputs, which do not have it. */
+export function resourceInfoOf({
+  __resource,
+}: Readonly<Record<string, unknown>>): ResourceInfo {
+  return typeof __resource === "object" && __resource !== null
+    ? __resource
+    : {};
+}
+
+const maxCachedSections = 20;
+
+/** Decodes `__manifest`, with a cache of the sections that were used last. */
+export class ManifestDecoder {
+  private readonly cache = new Map<string, unknown>();
+
+  /** Returns an empty excerpt if the input is missing, or is unknown in a preview. */
+  decode(input: unknown): ManifestExcerpt {
+    if (typeof input !== "object" || input === null) return {};
+    return Object.fromEntries(
+      Object.entries(input).map(([name, text]) => [
+        name,
+        this.parse(String(text)),
+      ]),
+    );
   }
-  // The number is told in preview alone, and is not reached where a person has chosen among the resources.
-  if (given.__count !== undefined && asksAboutAll()) leaveToWholePlan(cluster);
-  if (given.__partly === true) notePartly(cluster);
+
+  private parse(text: string): unknown {
+    const section: unknown = this.cache.get(text) ?? JSON.parse(text);
+    this.cache.delete(text);
+    this.cache.set(text, section);
+    const [oldest] = this.cache.keys();
+    if (this.cache.size > maxCachedSections) this.cache.delete(oldest!);
+    return section;
+  }
 }

@@ -14,7 +14,10 @@ const addressAgentPattern =
  * Returns the IP address that a primitive adds to its node, without the prefix length. Returns undefined if the
  * primitive does not use an IP address agent.
  */
-export function heldAddress({ agent, options }: Primitive): string | undefined {
+export function managedIpAddress({
+  agent,
+  options,
+}: Primitive): string | undefined {
   const address = options.ip ?? options.ipv6addr;
   return addressAgentPattern.test(agent) ? address?.split("/")[0] : undefined;
 }
@@ -23,7 +26,7 @@ export function heldAddress({ agent, options }: Primitive): string | undefined {
  * Whether a cluster resource creates the network interface `nic`, such as a VLAN or a bridge. Such an interface exists
  * only on the nodes where that resource is active.
  */
-export function isMadeByCluster(
+export function isClusterManagedInterface(
   primitives: ReadonlyMap<string, Pick<Primitive, "agent" | "options">>,
   nic: string | undefined,
 ): boolean {
@@ -42,7 +45,7 @@ export function isMadeByCluster(
  * Whether an IP address resource uses a separate network namespace, so that the node's own address and routing tables
  * do not show it.
  */
-export const isInNamespace = ({
+export const isInNetworkNamespace = ({
   options,
 }: Pick<Primitive, "options">): boolean =>
   options.network_namespace !== undefined;
@@ -53,14 +56,14 @@ export const isInNamespace = ({
  *
  * @throws PacemakerError (conflict) that names the resource that already has the address.
  */
-export function refuseSecondHolder(
+export function assertAddressNotInUse(
   { primitives }: Pick<Cib, "primitives">,
   id: string,
   ip: string,
   nic?: string,
 ): void {
   for (const other of primitives.values()) {
-    const address = heldAddress(other);
+    const address = managedIpAddress(other);
     const nics = [nic, other.options.nic];
     const mayShareAddress =
       (isLinkLocal(ip) && nics[0] !== nics[1]) ||

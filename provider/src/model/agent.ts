@@ -2,7 +2,7 @@
 import { child, parseXml } from "./xml";
 
 /** A resource agent's answer to whether the given options are valid. */
-export interface Verdict {
+export interface AgentValidation {
   readonly isValid: boolean;
   /** The agent's explanation, one message per line. Empty if the agent printed nothing. */
   readonly reason: string;
@@ -16,7 +16,9 @@ export interface Verdict {
  * @returns undefined if the output has no result from an agent, for example because this version of Pacemaker does not
  *   support `--validate`.
  */
-export function parseValidation(text: string): Verdict | undefined {
+export function parseAgentValidation(
+  text: string,
+): AgentValidation | undefined {
   let root;
   try {
     root = parseXml(text);

@@ -2,7 +2,7 @@
  * Reads the `instance_attributes` and `meta_attributes` sets of resources, and resolves `id-ref` references and
  * templates.
  */
-import { inPrecedence, parseScore } from "./score";
+import { sortByPrecedence, parseScore } from "./score";
 import { child, children, descendants, type XmlElement } from "./xml";
 
 /** A set of name-value pairs of a resource: its agent options (instance attributes) or its meta attributes. */
@@ -23,10 +23,10 @@ export interface AttributeSet {
   readonly ids: Readonly<Record<string, string>>;
 }
 
-export type SetName = "instance_attributes" | "meta_attributes";
+export type AttributeSetName = "instance_attributes" | "meta_attributes";
 
 /** An index of a CIB's configuration section, used to resolve `id-ref` references. */
-export interface Shelf {
+export interface ConfigurationIndex {
   /** The elements of the configuration, by id. */
   readonly elements: ReadonlyMap<string, XmlElement>;
   /**
@@ -39,17 +39,19 @@ export interface Shelf {
 /**
  * The elements whose `id` attribute does not define a CIB id, but names another object or a user account on the nodes.
  */
-export const naming = new Set([
+export const referenceElementNames = new Set([
   ...["obj_ref", "resource_ref", "role", "acl_target"],
 ]);
 
 /** Indexes the elements of a CIB's `<configuration>` by id, and records which objects refer to each id. */
-export function shelfOf(configuration: XmlElement): Shelf {
+export function indexConfiguration(
+  configuration: XmlElement,
+): ConfigurationIndex {
   const elements = new Map<string, XmlElement>();
   const referrers = new Map<string, string[]>();
   const visit = (element: XmlElement, owner: string): void => {
     const { id, "id-ref": reference } = element.attributes;
-    if (id !== undefined && !naming.has(element.name))
+    if (id !== undefined && !referenceElementNames.has(element.name))
       elements.set(id, element);
     if (reference !== undefined) {
       const owners = referrers.get(reference) ?? [];
@@ -80,23 +82,23 @@ export function shelfOf(configuration: XmlElement): Shelf {
  * Returns the attribute sets of a resource and of its template, highest precedence first. At equal scores, the
  * resource's own sets override the template's.
  */
-export function setsOf(
+export function readAttributeSets(
   element: XmlElement,
-  setName: SetName,
-  index: Shelf,
+  setName: AttributeSetName,
+  index: ConfigurationIndex,
   template?: XmlElement,
 ): AttributeSet[] {
   const sets = [
     ...children(template, setName).map((set) => readSet(set, index, true)),
     ...children(element, setName).map((set) => readSet(set, index, false)),
   ];
-  return inPrecedence(sets, ({ score }) => score);
+  return sortByPrecedence(sets, ({ score }) => score);
 }
 
 /** Parses one attribute set, and resolves an `id-ref` on the set or on its pairs. */
 function readSet(
   setElement: XmlElement,
-  { elements, referrers }: Shelf,
+  { elements, referrers }: ConfigurationIndex,
   isForeign: boolean,
 ): AttributeSet {
   const reference = setElement.attributes["id-ref"];
@@ -136,7 +138,7 @@ function readSet(
  * Merges attribute sets, given highest precedence first, into the values that apply unconditionally. Sets with a rule
  * are skipped.
  */
-export function effective(
+export function effectiveValues(
   sets: readonly AttributeSet[],
 ): Record<string, string> {
   const values: Record<string, string> = {};
@@ -151,9 +153,9 @@ export function effective(
  * Returns the objects inside a resource element that other objects refer to by `id-ref`: each one's id (`part`) and the
  * ids of the referrers (`by`). Deleting the resource would break these references.
  */
-export function sharedParts(
+export function findSharedParts(
   element: XmlElement,
-  { referrers }: Shelf,
+  { referrers }: ConfigurationIndex,
 ): { readonly part: string; readonly by: readonly string[] }[] {
   const resourceId = element.attributes.id ?? "";
   // Skip the members of a group, because they stay in the CIB when the group is removed.

@@ -1,18 +1,18 @@
 /** Parses the configuration section of the CIB into primitives, groups, clones and constraints. */
 import {
-  effective,
-  naming,
-  setsOf,
-  shelfOf,
-  sharedParts,
+  effectiveValues,
+  referenceElementNames,
+  readAttributeSets,
+  indexConfiguration,
+  findSharedParts,
   type AttributeSet,
-  type SetName,
-  type Shelf,
+  type AttributeSetName,
+  type ConfigurationIndex,
 } from "./attributes";
-import { constraintsIn, type Constraint } from "./constraints";
+import { parseConstraints, type Constraint } from "./constraints";
 import { createMemo, type Memo } from "./lookup";
-import { referencesIn, type Reference } from "./references";
-import { roleOf } from "./values";
+import { parseReferences, type Reference } from "./references";
+import { normalizeRole } from "./values";
 import { child, children, descendants, parseXml, type XmlElement } from "./xml";
 
 export { type Constraint } from "./constraints";
@@ -26,7 +26,7 @@ export interface CibVersion {
 }
 
 /** An operation (`<op>`) that is configured for a primitive. */
-export interface Operation {
+export interface ConfiguredOperation {
   readonly id: string;
   readonly name: string;
   readonly interval: string;
@@ -39,7 +39,7 @@ export interface Operation {
 }
 
 /** The clone or bundle that contains a resource. */
-export interface Parent {
+export interface ParentResource {
   readonly kind: "clone" | "bundle";
   readonly id: string;
 }
@@ -53,15 +53,15 @@ interface ResourceObject {
    */
   readonly meta: Readonly<Record<string, string>>;
   /** The clone or bundle that contains the resource, directly or through its group. */
-  readonly parent?: Parent;
+  readonly parent?: ParentResource;
   /**
    * The XML that the resource was parsed from. If absent, the resource is treated as having only simple attribute sets.
    */
-  readonly source?: Source;
+  readonly source?: ResourceSource;
 }
 
 /** The XML definition of a resource. */
-export interface Source {
+export interface ResourceSource {
   readonly element: XmlElement;
   /** The `<template>` element that the primitive is based on. */
   readonly template?: XmlElement;
@@ -94,7 +94,7 @@ export interface Primitive extends ResourceObject {
    * skipped.
    */
   readonly options: Readonly<Record<string, string>>;
-  readonly operations: readonly Operation[];
+  readonly operations: readonly ConfiguredOperation[];
   /** The id of the group that the primitive is a member of. */
   readonly group?: string;
   /** Whether the primitive is a top-level resource, outside any group, clone or bundle. */
@@ -141,8 +141,10 @@ export interface Cib {
  * Returns the name of a resource's XML element. It differs from `kind` for `<master>`, the promotable clone of old
  * schemas.
  */
-export const tagOf = ({ kind, source }: Primitive | Group | Clone): string =>
-  source?.element.name ?? kind;
+export const elementNameOf = ({
+  kind,
+  source,
+}: Primitive | Group | Clone): string => source?.element.name ?? kind;
 
 /**
  * Parses the output of `cibadmin --query`.
@@ -159,12 +161,15 @@ export function parseCib(output: string): Cib {
     );
   const ids = new Map<string, string>();
   for (const element of descendants(configuration))
-    if (element.attributes.id !== undefined && !naming.has(element.name))
+    if (
+      element.attributes.id !== undefined &&
+      !referenceElementNames.has(element.name)
+    )
       ids.set(element.attributes.id, element.name);
   const primitives = new Map<string, Primitive>();
   const groups = new Map<string, Group>();
   const clones = new Map<string, Clone>();
-  const index = shelfOf(configuration);
+  const index = indexConfiguration(configuration);
   collectResources(
     child(configuration, "resources"),
     {},
@@ -179,8 +184,8 @@ export function parseCib(output: string): Cib {
     primitives,
     groups,
     clones,
-    constraints: constraintsIn(configuration),
-    references: referencesIn(configuration),
+    constraints: parseConstraints(configuration),
+    references: parseReferences(configuration),
     hasTemplates: [...primitives.values()].some(
       ({ template }) => template !== undefined,
     ),
@@ -230,13 +235,13 @@ interface ResourceCollector {
   readonly primitives: Map<string, Primitive>;
   readonly groups: Map<string, Group>;
   readonly clones: Map<string, Clone>;
-  readonly index: Shelf;
+  readonly index: ConfigurationIndex;
 }
 
 /** Parses the resources below `parent` recursively, and adds them to the maps in `collector`. */
 function collectResources(
   parent: XmlElement | undefined,
-  ancestors: { readonly group?: string; readonly parent?: Parent },
+  ancestors: { readonly group?: string; readonly parent?: ParentResource },
   collector: ResourceCollector,
 ): void {
   const { index } = collector;
@@ -245,17 +250,18 @@ function collectResources(
     const { template: templateId } = element.attributes;
     const template =
       templateId === undefined ? templateId : index.elements.get(templateId);
-    const readSets = (name: SetName) => setsOf(element, name, index, template);
-    const source: Source = {
+    const readSets = (name: AttributeSetName) =>
+      readAttributeSets(element, name, index, template);
+    const source: ResourceSource = {
       element,
       ...(template ? { template } : {}),
       metaSets: readSets("meta_attributes"),
       optionSets: readSets("instance_attributes"),
-      sharedParts: sharedParts(element, index),
+      sharedParts: findSharedParts(element, index),
     };
     const common = {
       id,
-      meta: effective(source.metaSets),
+      meta: effectiveValues(source.metaSets),
       ...(ancestors.parent ? { parent: ancestors.parent } : {}),
       source,
     };
@@ -265,7 +271,7 @@ function collectResources(
         ...common,
         agent: agentOf(template ?? element),
         ...(templateId === undefined ? {} : { template: templateId }),
-        options: effective(source.optionSets),
+        options: effectiveValues(source.optionSets),
         operations: effectiveOperations(element, index, template),
         ...(ancestors.group === undefined ? {} : { group: ancestors.group }),
         isAlone: parent?.name === "resources",
@@ -309,7 +315,7 @@ function agentOf(primitive: XmlElement): string {
 }
 
 /** Whether the primitive exists and is a fencing device. */
-export function isFencing(primitive: Primitive | undefined): boolean {
+export function isFencingDevice(primitive: Primitive | undefined): boolean {
   return primitive?.agent.startsWith("stonith:") === true;
 }
 
@@ -317,8 +323,11 @@ export function isFencing(primitive: Primitive | undefined): boolean {
  * Returns the key by which a primitive's operation overrides one of its template: the name and the role, with
  * Unpromoted treated as Started. This follows Pacemaker's `template_op_key`.
  */
-function templateOperationKey({ name, attributes }: Operation): string {
-  const role = roleOf(attributes.role ?? "Started");
+function templateOperationKey({
+  name,
+  attributes,
+}: ConfiguredOperation): string {
+  const role = normalizeRole(attributes.role ?? "Started");
   return `${name} ${role === "unpromoted" ? "started" : role}`;
 }
 
@@ -328,9 +337,9 @@ function templateOperationKey({ name, attributes }: Operation): string {
  */
 function effectiveOperations(
   primitive: XmlElement,
-  index: Shelf,
+  index: ConfigurationIndex,
   template: XmlElement | undefined,
-): Operation[] {
+): ConfiguredOperation[] {
   const own = parseOperations(primitive, index);
   const inherited = template ? parseOperations(template, index) : [];
   return [
@@ -351,8 +360,8 @@ function effectiveOperations(
 /** Parses the operations of a primitive or template, and resolves an `id-ref` on the list or on an operation. */
 function parseOperations(
   element: XmlElement,
-  { elements }: Shelf,
-): Operation[] {
+  { elements }: ConfigurationIndex,
+): ConfiguredOperation[] {
   return children(element, "operations").flatMap((listElement) => {
     const listReference = listElement.attributes["id-ref"];
     const list = (listReference && elements.get(listReference)) || listElement;
@@ -387,7 +396,7 @@ const settingsSections = [
  * that the diff touches. Changes are planned from these sections, and a diff addresses elements by position. So if this
  * text is the same in two CIBs, the plan and the diff are valid for both.
  */
-export function objectsIn({ text }: Cib, diff: string): string {
+export function sectionsRelevantToDiff({ text }: Cib, diff: string): string {
   return [
     ...["resources", "constraints", "tags"],
     ...settingsSections.filter((section) =>
@@ -408,7 +417,7 @@ export function objectsIn({ text }: Cib, diff: string): string {
  * Returns the id of a resource and, if it is a group member, the ids of the later members, which can run only while it
  * runs.
  */
-export function withFollowers(cib: Cib, id: string): readonly string[] {
+export function withLaterGroupMembers(cib: Cib, id: string): readonly string[] {
   const group = cib.primitives.get(id)?.group;
   const members = group ? cib.groups.get(group)?.members : undefined;
   return members ? members.slice(members.indexOf(id)) : [id];
@@ -418,7 +427,7 @@ export function withFollowers(cib: Cib, id: string): readonly string[] {
  * Whether a constraint, tag, ACL permission or other element may refer to the object `id`. Any second attribute with
  * that value counts, so false positives are possible.
  */
-export function mayBeNamed({ text }: Cib, id: string): boolean {
+export function mayBeReferenced({ text }: Cib, id: string): boolean {
   return text.split(`="${id}"`).length > 2;
 }
 
@@ -440,7 +449,7 @@ export function formatVersion(version: CibVersion): string {
  * Returns the members of the group `content`, or `content` itself if it is a primitive. These are the primitives that a
  * clone of it runs. The result is empty if the id is neither.
  */
-export function contentOf(cib: Cib, content: string): readonly string[] {
+export function clonedPrimitives(cib: Cib, content: string): readonly string[] {
   return (
     cib.groups.get(content)?.members ??
     (cib.primitives.has(content) ? [content] : [])

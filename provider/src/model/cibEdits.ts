@@ -4,13 +4,19 @@
  */
 import {
   clearAttributes,
-  modifyResource,
+  modifyResourceSet,
   setMeta,
   setOptions,
   type PcsCommand,
 } from "../pcs/commands";
-import type { AttributeSet, SetName } from "./attributes";
-import { tagOf, type Cib, type Clone, type Group, type Primitive } from "./cib";
+import type { AttributeSet, AttributeSetName } from "./attributes";
+import {
+  elementNameOf,
+  type Cib,
+  type Clone,
+  type Group,
+  type Primitive,
+} from "./cib";
 
 type Values = Readonly<Record<string, string>>;
 
@@ -22,12 +28,12 @@ type Values = Readonly<Record<string, string>>;
 export function setAttributes(
   cib: Cib,
   resource: Primitive | Group | Clone,
-  setName: SetName,
+  setName: AttributeSetName,
   values: Values,
 ): PcsCommand[] {
   if (Object.keys(values).length === 0) return [];
   const { id } = resource;
-  if (isPlain(resource, setName))
+  if (canEditWithPcs(resource, setName))
     return [(setName === "meta_attributes" ? setMeta : setOptions)(id, values)];
   const entries = Object.entries(values);
   const toRemove = entries.filter(([, value]) => value === "");
@@ -36,7 +42,7 @@ export function setAttributes(
     ...(toRemove.length > 0
       ? [
           clearAttributes(
-            ...[tagOf(resource), id, setName],
+            ...[elementNameOf(resource), id, setName],
             toRemove.map(([name]) => name),
           ),
         ]
@@ -64,11 +70,11 @@ export function setAttributes(
  * Whether pcs can edit these attributes correctly: the resource uses no template, and has at most one set, which is its
  * own, is not shared, and has no rule or score.
  */
-export function isPlain(
+export function canEditWithPcs(
   resource: Primitive | Group | Clone,
-  setName: SetName,
+  setName: AttributeSetName,
 ): boolean {
-  const sets = setsIn(resource, setName);
+  const sets = attributeSetsOf(resource, setName);
   return (
     !("template" in resource) &&
     sets.length <= 1 &&
@@ -79,9 +85,9 @@ export function isPlain(
 }
 
 /** Returns a parsed resource's meta attribute sets or option sets, highest precedence first. */
-export function setsIn(
+export function attributeSetsOf(
   { source }: Primitive | Group | Clone,
-  setName: SetName,
+  setName: AttributeSetName,
 ): readonly AttributeSet[] {
   if (!source) return [];
   return setName === "meta_attributes" ? source.metaSets : source.optionSets;
@@ -91,19 +97,25 @@ export function setsIn(
 function writeToSet(
   cib: Cib,
   resource: Primitive | Group | Clone,
-  setName: SetName,
+  setName: AttributeSetName,
   set: TargetSet,
   values: Values,
 ): PcsCommand {
-  const pairIds = setsIn(resource, setName).find(
+  const pairIds = attributeSetsOf(resource, setName).find(
     ({ id }) => id === set.id,
   )?.ids;
   const pairs = Object.entries(values).map(([name, value]) => ({
-    id: pairIds?.[name] ?? freeId(cib, `${set.id}-${name}`),
+    id: pairIds?.[name] ?? unusedId(cib, `${set.id}-${name}`),
     name,
     value,
   }));
-  return modifyResource(tagOf(resource), resource.id, setName, set, pairs);
+  return modifyResourceSet(
+    elementNameOf(resource),
+    resource.id,
+    setName,
+    set,
+    pairs,
+  );
 }
 
 /**
@@ -119,8 +131,8 @@ export function setMarks(
   const wouldOverwrite = Object.keys(values).some(
     (name) => name in resource.meta && !name.startsWith("pulumi-"),
   );
-  const marksSet = markSet(cib, resource.id);
-  if (!wouldOverwrite && isPlain(resource, "meta_attributes"))
+  const marksSet = marksSetOf(cib, resource.id);
+  if (!wouldOverwrite && canEditWithPcs(resource, "meta_attributes"))
     return setMeta(resource.id, values);
   return writeToSet(cib, resource, "meta_attributes", marksSet, values);
 }
@@ -138,12 +150,14 @@ interface TargetSet {
 function chooseTargetSet(
   cib: Cib,
   resource: Primitive | Group | Clone,
-  setName: SetName,
+  setName: AttributeSetName,
   names: readonly string[],
 ): TargetSet {
-  const sets = setsIn(resource, setName).filter(({ kind }) => kind !== "rule");
+  const sets = attributeSetsOf(resource, setName).filter(
+    ({ kind }) => kind !== "rule",
+  );
   const isWritable = ({ id, kind, isShared }: AttributeSet) =>
-    kind === "own" && !isShared && id !== markSet(cib, resource.id).id;
+    kind === "own" && !isShared && id !== marksSetOf(cib, resource.id).id;
   const writableIndex = sets.findIndex(isWritable);
   const higherPrecedence = sets.slice(
     0,
@@ -156,7 +170,7 @@ function chooseTargetSet(
     return { id: sets[writableIndex]!.id };
   const score = Math.max(0, ...overriding.map((set) => set.score));
   return {
-    id: freeId(cib, `${resource.id}-${setName}-own`),
+    id: unusedId(cib, `${resource.id}-${setName}-own`),
     ...(score > 0 ? { score: String(score) } : {}),
   };
 }
@@ -165,15 +179,15 @@ function chooseTargetSet(
  * Returns the id and score of the separate meta attribute set for the provider's marks. The score gives it precedence
  * over all other sets.
  */
-export function markSet(cib: Cib, id: string): Required<TargetSet> {
+export function marksSetOf(cib: Cib, id: string): Required<TargetSet> {
   const setId = `${id}-pulumi`;
   const isTaken =
     (cib.ids.get(setId) ?? "meta_attributes") !== "meta_attributes";
-  return { id: isTaken ? freeId(cib, setId) : setId, score: "INFINITY" };
+  return { id: isTaken ? unusedId(cib, setId) : setId, score: "INFINITY" };
 }
 
 /** Returns `preferredId`, with a numeric suffix if the CIB already uses that id. */
-export function freeId(cib: Cib, preferredId: string): string {
+export function unusedId(cib: Cib, preferredId: string): string {
   let id = preferredId;
   for (let count = 1; cib.ids.has(id); count += 1)
     id = `${preferredId}-${count}`;
@@ -181,16 +195,18 @@ export function freeId(cib: Cib, preferredId: string): string {
 }
 
 /** Whether the primitive has a separate meta attribute set for the provider's marks. */
-export function hasMarkSet(cib: Cib, resource: Primitive): boolean {
-  const { id } = markSet(cib, resource.id);
-  return setsIn(resource, "meta_attributes").some((set) => set.id === id);
+export function hasMarksSet(cib: Cib, resource: Primitive): boolean {
+  const { id } = marksSetOf(cib, resource.id);
+  return attributeSetsOf(resource, "meta_attributes").some(
+    (set) => set.id === id,
+  );
 }
 
 /**
  * Returns a function that translates an attribute value for this CIB's schema. Schemas before 3.7 call the roles
  * Promoted and Unpromoted "Master" and "Slave". All other values are returned unchanged.
  */
-export function wordsFor({
+export function roleNameTranslator({
   text,
 }: Cib): (name: string, value: string) => string {
   const [, major, minor] =

@@ -21,7 +21,7 @@ const kindsByElementName: Readonly<Record<string, Constraint["kind"]>> = {
 };
 
 /** Parses the constraints in a CIB's `<configuration>` element. */
-export function constraintsIn(configuration: XmlElement): Constraint[] {
+export function parseConstraints(configuration: XmlElement): Constraint[] {
   return (child(configuration, "constraints")?.children ?? []).flatMap(
     (element) => {
       const { name, attributes, children } = element;
@@ -45,7 +45,7 @@ export function constraintsIn(configuration: XmlElement): Constraint[] {
  * A temporary location constraint, such as a ban from `pcs resource move`. It is not part of the intended
  * configuration.
  */
-export interface Temporary {
+export interface TemporaryConstraint {
   /** The creator of the constraint. */
   readonly by: "operator" | "DRBD" | "provider";
   /** The command that removes the constraint. Absent for DRBD, which removes its own constraints. */
@@ -53,11 +53,11 @@ export interface Temporary {
 }
 
 /** Recognizes a temporary location constraint by its id. Returns undefined for any other constraint. */
-export function temporary({
+export function asTemporaryConstraint({
   kind,
   id,
   attributes,
-}: Constraint): Temporary | undefined {
+}: Constraint): TemporaryConstraint | undefined {
   if (kind !== "location") return undefined;
   if (/^cli-(ban|prefer)-/.test(id))
     return { by: "operator", end: `pcs resource clear ${attributes.rsc}` };
@@ -68,7 +68,7 @@ export function temporary({
   if (id.startsWith("pcs-relocate-"))
     return { by: "operator", end: "pcs resource relocate clear" };
   if (isHold(id)) return { by: "provider", end: `pcs constraint delete ${id}` };
-  return isOfDrbd(id) ? { by: "DRBD" } : undefined;
+  return isDrbdFenceConstraint(id) ? { by: "DRBD" } : undefined;
 }
 
 /**
@@ -83,5 +83,5 @@ export const isHold = (id: string): boolean => holdIdPattern.test(id);
  * Whether a constraint id belongs to DRBD's fence handler. crm-fence-peer.sh adds the constraint when a peer's data is
  * outdated, and crm-unfence-peer.sh removes it after the resync.
  */
-export const isOfDrbd = (id: string): boolean =>
+export const isDrbdFenceConstraint = (id: string): boolean =>
   id.startsWith("drbd-fence-by-handler-");

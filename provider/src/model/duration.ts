@@ -35,7 +35,7 @@ export function parseDuration(text: string): number | undefined {
 }
 
 /** Whether the text is a duration in a form that pcs also accepts: a whole number with an optional unit. */
-export function isPlainDuration(text: string): boolean {
+export function isPcsDuration(text: string): boolean {
   return (
     /^\d+\s*(us|usec|ms|msec|s|sec|m|min|h|hr)?$/.test(text.trim()) &&
     parseDuration(text) !== undefined

@@ -1,7 +1,7 @@
 /** Reads the fail counts of resources from node attributes. */
 import { indexBy, type Lookup } from "./lookup";
 import type { NodeAttribute, NodeFacts, Placement } from "./placement";
-import { infinity, parseScore } from "./score";
+import { infinityScore, parseScore } from "./score";
 
 /**
  * Returns the fail count of a resource on a node. It is the sum of the per-operation counts, such as
@@ -18,7 +18,7 @@ export function failCount(
       node,
     )([id])
     .reduce((sum, [, { value }]) => sum + parseScore(value), 0);
-  return Math.min(count, infinity);
+  return Math.min(count, infinityScore);
 }
 
 function indexFailCounts(node: NodeFacts): Lookup<[string, NodeAttribute]> {

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 
 /** The desired state of a file on a node. */
-export interface WantedFile {
+export interface DesiredFile {
   readonly path: string;
   readonly content: string;
   readonly owner: string;
@@ -12,7 +12,7 @@ export interface WantedFile {
 }
 
 /** A file that a command generates on each node from a source file, such as a database built by postmap. */
-export interface Build {
+export interface FileBuild {
   /** The command. `{PATH}` in an argument is replaced with the path of the staged copy of the file or folder PATH. */
   readonly argv: readonly string[];
   /** The path of the source file. */
@@ -44,7 +44,7 @@ export interface FileCheck {
 export const ownWords = "\x1e";
 
 /** The observed state of a file on a node. If `sha256` is absent, the file does not exist. */
-export interface SeenFile {
+export interface ObservedFile {
   /**
    * Whether a rollout was interrupted after it replaced the file, so that the service may not have reloaded the file
    * yet.
@@ -64,13 +64,13 @@ export interface SeenFile {
 }
 
 /** The observed files of one node, by path. */
-export type SeenFiles = Readonly<Record<string, SeenFile>>;
+export type ObservedFiles = Readonly<Record<string, ObservedFile>>;
 
 /**
  * Returns the SHA-256 of a file's content, in hex. Messages show this digest instead of the content, which may be
  * secret.
  */
-export function digestOf(content: string): string {
+export function contentDigest(content: string): string {
   return createHash("sha256").update(encodeContent(content)).digest("hex");
 }
 
@@ -91,8 +91,8 @@ function encodeContent(content: string): Buffer {
 
 /** Whether a file has the declared owner and group. Each may be declared by name or by numeric id. */
 function hasOwnerAndGroup(
-  { owner, group }: Pick<WantedFile, "owner" | "group">,
-  observed: SeenFile,
+  { owner, group }: Pick<DesiredFile, "owner" | "group">,
+  observed: ObservedFile,
 ): boolean {
   return (
     [observed.owner, observed.uid].includes(owner) &&
@@ -101,7 +101,7 @@ function hasOwnerAndGroup(
 }
 
 /** Pads a file mode to four digits: "644" becomes "0644". */
-export function fullMode(mode: string): string {
+export function padFileMode(mode: string): string {
   return mode.padStart(4, "0");
 }
 
@@ -109,12 +109,12 @@ export function fullMode(mode: string): string {
  * Describes how a file on a node differs from its desired state, without revealing its content. Returns an empty list
  * if the file matches.
  */
-export function differences(
-  desired: WantedFile,
-  observed: SeenFile | undefined,
+export function fileDifferences(
+  desired: DesiredFile,
+  observed: ObservedFile | undefined,
 ): string[] {
   if (observed?.sha256 === undefined) return ["is not there"];
-  const digest = digestOf(desired.content);
+  const digest = contentDigest(desired.content);
   return [
     ...(observed.sha256 === digest
       ? []
@@ -126,9 +126,11 @@ export function differences(
       : [
           `belongs to ${observed.owner}:${observed.group} instead of ${desired.owner}:${desired.group}`,
         ]),
-    ...(observed.mode === fullMode(desired.mode)
+    ...(observed.mode === padFileMode(desired.mode)
       ? []
-      : [`has the mode ${observed.mode} instead of ${fullMode(desired.mode)}`]),
+      : [
+          `has the mode ${observed.mode} instead of ${padFileMode(desired.mode)}`,
+        ]),
   ];
 }
 
@@ -136,7 +138,10 @@ export function differences(
  * Describes how a generated file on a node differs from its desired state: it is missing, is older than its source
  * file, is known to have other content, or has the wrong owner or mode.
  */
-export function buildDifferences(build: Build, observed: SeenFiles): string[] {
+export function buildDifferences(
+  build: FileBuild,
+  observed: ObservedFiles,
+): string[] {
   const generated = observed[build.makes];
   const source = observed[build.from];
   if (generated?.sha256 === undefined) return ["is not there"];
@@ -150,8 +155,10 @@ export function buildDifferences(build: Build, observed: SeenFiles): string[] {
       : [
           `belongs to ${generated.owner}:${generated.group} instead of ${build.owner}:${build.group}`,
         ]),
-    ...(generated.mode === fullMode(build.mode)
+    ...(generated.mode === padFileMode(build.mode)
       ? []
-      : [`has the mode ${generated.mode} instead of ${fullMode(build.mode)}`]),
+      : [
+          `has the mode ${generated.mode} instead of ${padFileMode(build.mode)}`,
+        ]),
   ];
 }

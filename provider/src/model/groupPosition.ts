@@ -1,6 +1,6 @@
 /** Restores a replaced member to its previous position in its group. */
 import type { Cib } from "./cib";
-import { isDisabled, stagedMark, unstage } from "./staging";
+import { isDisabled, stagedMark, releaseHeldStoppedCommands } from "./staging";
 import {
   addToGroup,
   clearMeta,
@@ -9,7 +9,7 @@ import {
 } from "../pcs/commands";
 
 /** A snapshot of a group, taken when the first of its members was deleted. */
-export interface LeftGroup {
+export interface GroupSnapshot {
   readonly id: string;
   readonly members: readonly string[];
   readonly meta: Readonly<Record<string, string>>;
@@ -21,11 +21,11 @@ export interface LeftGroup {
  * Returns a snapshot of the group from which `member` is about to be deleted. Returns the `previous` snapshot instead
  * if that already includes the member, or if the member is in no group.
  */
-export function leftGroup(
+export function snapshotGroup(
   cib: Cib,
   member: string,
-  previous: LeftGroup | undefined,
-): LeftGroup | undefined {
+  previous: GroupSnapshot | undefined,
+): GroupSnapshot | undefined {
   const group = cib.groups.get(cib.primitives.get(member)?.group ?? "");
   // If several members are replaced at once, only the snapshot from the first delete lists all of them.
   if (!group || previous?.members.includes(member)) return previous;
@@ -36,11 +36,11 @@ export function leftGroup(
 }
 
 /** The changes to other members of the group that are in progress while a member is restored. */
-export interface Meanwhile {
+export interface ConcurrentMemberChanges {
   /** The ids of the primitives that the same transaction creates, in creation order. */
-  readonly coming: readonly string[];
+  readonly createdInBatch: readonly string[];
   /** The ids of the primitives that are being deleted and may still be running. */
-  readonly going: ReadonlySet<string>;
+  readonly deleting: ReadonlySet<string>;
   /** The members in the order that the program declares now. Default: the order that the group had. */
   readonly order?: readonly string[];
 }
@@ -51,13 +51,17 @@ export interface Meanwhile {
  * deleted, because a member cannot run without its predecessors. A member to which the program gives a new predecessor
  * also stays stopped, until the group's update starts it.
  */
-export function returnTo(
+export function restoreGroupPosition(
   cib: Cib,
   id: string,
-  { id: group, members, meta, disabled }: LeftGroup,
-  { coming, going, order = members }: Meanwhile = {
-    coming: [],
-    going: new Set(),
+  { id: group, members, meta, disabled }: GroupSnapshot,
+  {
+    createdInBatch: coming,
+    deleting: going,
+    order = members,
+  }: ConcurrentMemberChanges = {
+    createdInBatch: [],
+    deleting: new Set(),
   },
 ): PcsCommand[] {
   const existingGroup = cib.groups.get(group);
@@ -105,7 +109,7 @@ export function returnTo(
     ...(createsGroup && Object.keys(meta).length > 0
       ? [setMeta(group, meta)]
       : []),
-    ...unstage(toStart),
+    ...releaseHeldStoppedCommands(toStart),
     // An operator had disabled this member, so remove only the provider's mark and keep target-role=Stopped.
     ...(wasDisabled ? [clearMeta([id], [stagedMark])] : []),
   ];

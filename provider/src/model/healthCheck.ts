@@ -5,7 +5,7 @@ import type { Cib, Primitive } from "./cib";
  * The OCF provider name of the agents that this package installs. Each health check has its own agent, named after the
  * check's id.
  */
-export const agentProvider = "pulumi-pacemaker";
+export const ocfProviderName = "pulumi-pacemaker";
 
 export const healthCheckDefaults = {
   interval: "5s",
@@ -17,15 +17,15 @@ export const healthCheckDefaults = {
  * The values of the transient node attribute in which a health check publishes its result. The attribute is named after
  * the check's id.
  */
-export type CheckResult = "passed" | "failing" | "failed" | "banned";
+export type HealthCheckResult = "passed" | "failing" | "failed" | "banned";
 
 /** Returns the resource agent of the health check with the id `check`. */
-export function checkAgent(check: string): string {
-  return `ocf:${agentProvider}:${check}`;
+export function healthCheckAgent(check: string): string {
+  return `ocf:${ocfProviderName}:${check}`;
 }
 
 /** Returns the location constraint that keeps the floating IP off a node that the health check has banned. */
-export function banConstraint(check: string): {
+export function healthCheckBanConstraint(check: string): {
   readonly id: string;
   readonly rule: string;
   readonly score: string;
@@ -41,7 +41,7 @@ export function isHealthCheck({
   id,
   agent,
 }: Pick<Primitive, "id" | "agent">): boolean {
-  return agent === checkAgent(id);
+  return agent === healthCheckAgent(id);
 }
 
 /** Returns the health check primitive of a service, if the service has one. */

@@ -1,7 +1,7 @@
 /** The operations that an SmtpStack declares for its health check. */
 import { parseDuration } from "./duration";
 
-export interface CheckTimes {
+export interface HealthCheckTiming {
   readonly interval: string;
   /** The timeout of each wait in an SMTP dialogue, in seconds. */
   readonly timeout: number;
@@ -12,7 +12,7 @@ export interface CheckTimes {
  * Returns the operations of a health check primitive. They set `on-fail` explicitly, so that neither the operation
  * defaults nor a failed stop can fence a node because of the check.
  */
-export function checkOperations(timing: CheckTimes) {
+export function healthCheckOperations(timing: HealthCheckTiming) {
   return {
     monitor: {
       interval: timing.interval,
@@ -28,7 +28,11 @@ export function checkOperations(timing: CheckTimes) {
  * Returns the timeout of the health check's monitor operation. One monitor runs up to `failures` SMTP dialogues, each
  * with at most five waits, and then waits for the results of the other nodes.
  */
-function monitorTimeout({ interval, timeout, failures }: CheckTimes): string {
+function monitorTimeout({
+  interval,
+  timeout,
+  failures,
+}: HealthCheckTiming): string {
   const slowNodeMarginSeconds = 90;
   const otherNodesWaitSeconds = parseDuration(interval)! / 1000 + timeout;
   return `${failures * 5 * timeout + otherNodesWaitSeconds + slowNodeMarginSeconds}s`;

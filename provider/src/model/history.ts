@@ -1,5 +1,5 @@
 /** Reads the operation history of resources from the status section of the CIB. */
-import { withoutInstance } from "./simulatedStatus";
+import { withoutInstanceNumber } from "./simulatedStatus";
 import { child, children, parseXml, type XmlElement } from "./xml";
 
 /**
@@ -27,7 +27,7 @@ export interface PastOperation {
  *
  * @param root The `<cib>` element, including the status section.
  */
-export function historyIn(root: XmlElement): PastOperation[] {
+export function readOperationHistory(root: XmlElement): PastOperation[] {
   return children(child(root, "status"), "node_state")
     .flatMap((state) => {
       const resources = child(child(state, "lrm"), "lrm_resources");
@@ -41,8 +41,8 @@ export function historyIn(root: XmlElement): PastOperation[] {
     .sort((a, b) => a.ended - b.ended);
 }
 
-export function parseHistory(text: string): PastOperation[] {
-  return historyIn(parseXml(text));
+export function parseOperationHistory(text: string): PastOperation[] {
+  return readOperationHistory(parseXml(text));
 }
 
 function parseHistoryEntry(
@@ -65,7 +65,7 @@ function parseHistoryEntry(
   const isStoppedProbe = task === "monitor" && interval === 0 && exitCode === 7;
   return {
     ...{ node, task, exitCode, interval },
-    resource: withoutInstance(resource.attributes.id ?? ""),
+    resource: withoutInstanceNumber(resource.attributes.id ?? ""),
     exitReason: attributes["exit-reason"] ?? "",
     began: isRecordedAtEnd ? recordedAtMs - durationMs : recordedAtMs,
     ended: isRecordedAtEnd ? recordedAtMs : recordedAtMs + durationMs,

@@ -7,7 +7,7 @@ import { createHash } from "node:crypto";
 import { addConstraint, deleteByXPath, type PcsCommand } from "../pcs/commands";
 import type { Cib } from "./cib";
 import { holdIdPattern } from "./constraints";
-import { wordsFor } from "./cibEdits";
+import { roleNameTranslator } from "./cibEdits";
 import { renderXml, type XmlElement } from "./xml";
 
 /**
@@ -77,7 +77,7 @@ function findDeferredConstraints(cib: Cib): Set<string> {
  * Returns the command that adds a hold by which a resource prefers `node`. The resource still fails over if that node
  * is lost.
  */
-export function preferNode(
+export function holdOnNode(
   cib: Cib,
   hold: NewHold,
   node: string,
@@ -97,7 +97,7 @@ export function preferNode(
 }
 
 /** Returns the command that adds a hold which bans a resource from all nodes except `nodes`. */
-export function banExcept(
+export function holdBanningAllExcept(
   cib: Cib,
   hold: NewHold,
   nodes: readonly string[] = [],
@@ -165,7 +165,9 @@ function holdId(
 }
 
 function roleAttribute(cib: Cib, { role }: NewHold): Record<string, string> {
-  return role === undefined ? {} : { role: wordsFor(cib)("role", role) };
+  return role === undefined
+    ? {}
+    : { role: roleNameTranslator(cib)("role", role) };
 }
 
 function addUnlessPresent(

@@ -4,16 +4,16 @@
  */
 import type { Cib, Constraint } from "./cib";
 import { indexBy, type Lookup } from "./lookup";
-import { infinity, parseScore } from "./score";
+import { infinityScore, parseScore } from "./score";
 import { parseBoolean } from "./values";
 
 /** Returns the id of the clone of a hot standby service. It is the default id that pcs gives to a clone. */
-export function cloneOf(service: string): string {
+export function hotStandbyCloneId(service: string): string {
   return `${service}-clone`;
 }
 
 /** A desired colocation or order constraint between two resources of a hot standby service. */
-export interface Binding {
+export interface StandbyConstraint {
   readonly name: "rsc_colocation" | "rsc_order";
   readonly id: string;
   readonly attributes: Readonly<Record<string, string>>;
@@ -23,10 +23,10 @@ export interface Binding {
  * Returns the constraints that tie the floating IPs to the service's clone, with the ids that pcs would generate. Each
  * IP is colocated with the clone and starts after it, and the other IPs are colocated with the first.
  */
-export function bindingsOf(
+export function desiredStandbyConstraints(
   [first, ...others]: readonly string[],
   clone: string,
-): Binding[] {
+): StandbyConstraint[] {
   if (first === undefined) return [];
   return [
     ...[first, ...others].flatMap((address) => [
@@ -37,7 +37,10 @@ export function bindingsOf(
   ];
 }
 
-function colocationConstraint(resource: string, other: string): Binding {
+function colocationConstraint(
+  resource: string,
+  other: string,
+): StandbyConstraint {
   return {
     name: "rsc_colocation",
     id: `colocation-${resource}-${other}-INFINITY`,
@@ -45,7 +48,7 @@ function colocationConstraint(resource: string, other: string): Binding {
   };
 }
 
-function orderConstraint(resource: string, first: string): Binding {
+function orderConstraint(resource: string, first: string): StandbyConstraint {
   return {
     name: "rsc_order",
     id: `order-${first}-${resource}-mandatory`,
@@ -58,9 +61,9 @@ function orderConstraint(resource: string, first: string): Binding {
 }
 
 /** Whether an existing constraint has the same effect as the desired constraint, regardless of its id. */
-export function isBinding(
+export function matchesStandbyConstraint(
   { kind, attributes, isPlain }: Constraint,
-  { name, attributes: desired }: Binding,
+  { name, attributes: desired }: StandbyConstraint,
 ): boolean {
   const isUnsetOr = (attribute: string, ...defaults: string[]): boolean =>
     [undefined, ...defaults].includes(attributes[attribute]?.toLowerCase());
@@ -70,7 +73,7 @@ export function isBinding(
     return (
       attributes.rsc === desired.rsc &&
       attributes["with-rsc"] === desired["with-rsc"] &&
-      parseScore(attributes.score ?? "") === infinity &&
+      parseScore(attributes.score ?? "") === infinityScore &&
       isUnsetOr("rsc-role", "started") &&
       isUnsetOr("with-rsc-role", "started") &&
       isUnsetOr("node-attribute", "#uname")
@@ -82,7 +85,7 @@ export function isBinding(
     isUnsetOr("then-action", "start") &&
     isUnsetOr("kind", "mandatory") &&
     (attributes.score === undefined ||
-      parseScore(attributes.score) === infinity) &&
+      parseScore(attributes.score) === infinityScore) &&
     parseBoolean(attributes.symmetrical ?? "true") === true
   );
 }
@@ -107,7 +110,7 @@ function indexConstraints(constraints: Cib["constraints"]): Lookup<Constraint> {
  * Returns the colocation and order constraints that make one of the floating IPs depend on the clone or on another of
  * the IPs, regardless of their scores and options. Constraints with resource sets are skipped.
  */
-export function bindingsBetween(
+export function findStandbyConstraints(
   cib: Cib,
   addresses: readonly string[],
   clone: string,
@@ -132,7 +135,10 @@ export function bindingsBetween(
 }
 
 /** Returns the id of the clone with which a floating IP has a mandatory colocation, or undefined if there is none. */
-export function followed(cib: Cib, address: string): string | undefined {
+export function cloneColocatedWith(
+  cib: Cib,
+  address: string,
+): string | undefined {
   // A resource that is not a floating IP may be colocated with the clone too, but is not part of the hot standby.
   const agent = cib.primitives.get(address)?.agent ?? "";
   if (!["", "ocf:heartbeat:IPaddr2"].includes(agent)) return undefined;
@@ -142,7 +148,7 @@ export function followed(cib: Cib, address: string): string | undefined {
       isPlain &&
       attributes.rsc === address &&
       cib.clones.has(attributes["with-rsc"] ?? "") &&
-      parseScore(attributes.score ?? "") === infinity,
+      parseScore(attributes.score ?? "") === infinityScore,
   )?.attributes["with-rsc"];
 }
 
@@ -151,18 +157,19 @@ export function followed(cib: Cib, address: string): string | undefined {
  * which the others are colocated comes first. Returns undefined if the resource is neither cloned nor an IP that is
  * colocated with a clone.
  */
-export function standbyOf(
+export function findHotStandby(
   cib: Cib,
   id: string,
 ): { readonly service: string; readonly addresses: string[] } | undefined {
-  const clone = cib.primitives.get(id)?.parent?.id ?? followed(cib, id);
+  const clone =
+    cib.primitives.get(id)?.parent?.id ?? cloneColocatedWith(cib, id);
   const service = cib.clones.get(clone ?? "")?.content;
   if (clone === undefined || service === undefined) return undefined;
   const colocatedAddresses = constraintsReferencing(cib, [clone]).flatMap(
     ({ attributes }) =>
       attributes["with-rsc"] === clone &&
       cib.primitives.has(attributes.rsc ?? "") &&
-      followed(cib, attributes.rsc ?? "") === clone
+      cloneColocatedWith(cib, attributes.rsc ?? "") === clone
         ? [attributes.rsc!]
         : [],
   );

@@ -12,7 +12,7 @@ import {
 } from "./xml";
 
 /** A systemd service that is about to be added to the cluster. */
-export interface SupposedService {
+export interface HypotheticalService {
   readonly id: string;
   /** The name of the systemd unit, without ".service". */
   readonly unit: string;
@@ -26,7 +26,10 @@ export interface SupposedService {
  *
  * @param text The output of `cibadmin --query`, including the status section.
  */
-export function supposeService(text: string, service: SupposedService): string {
+export function withHypotheticalService(
+  text: string,
+  service: HypotheticalService,
+): string {
   const root = parseXml(text);
   const elements = [...descendants(root)];
   const serviceExists = elements.some(
@@ -95,7 +98,7 @@ export function supposeService(text: string, service: SupposedService): string {
   return renderXml(transform(root)!);
 }
 
-const systemdAgentAttributes = ({ unit }: SupposedService) => ({
+const systemdAgentAttributes = ({ unit }: HypotheticalService) => ({
   class: "systemd",
   type: unit,
 });

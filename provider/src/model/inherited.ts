@@ -1,10 +1,14 @@
 /** Resolves a resource's meta attribute through its template, its parents and the resource defaults. */
-import { bySetScore, type Placement, type PlacedObject } from "./placement";
-import { holds } from "./rule";
+import {
+  sortSetsByPrecedence,
+  type Placement,
+  type PlacedObject,
+} from "./placement";
+import { evaluateRule } from "./rule";
 import { child, children, type XmlElement } from "./xml";
 
 /** The effective value of a resource's meta attribute, and the place in the CIB that defines it. */
-export interface MetaValue {
+export interface ResolvedMeta {
   readonly value: string;
   /**
    * Where the value is defined: in the resource itself, its template, an enclosing group or clone, or the resource
@@ -29,12 +33,12 @@ export interface MetaValue {
  * Returns the effective value of a meta attribute at the time `now`. The first definition wins, in this order: the
  * resource's own sets, its template, its enclosing group or clone, and the resource defaults.
  */
-export function metaOf(
+export function resolveMeta(
   placement: Placement,
   id: string,
   name: string,
   now: number,
-): MetaValue | undefined {
+): ResolvedMeta | undefined {
   const resource = placement.objects.get(id);
   if (!resource) return undefined;
   const { element, parent } = resource;
@@ -44,12 +48,12 @@ export function metaOf(
   const [firstSet] = children(element, "meta_attributes");
   const findInSets = (
     sets: readonly XmlElement[],
-    by: MetaValue["by"],
+    by: ResolvedMeta["by"],
     holder?: string,
-  ): MetaValue | undefined => {
-    for (const set of bySetScore(sets)) {
+  ): ResolvedMeta | undefined => {
+    for (const set of sortSetsByPrecedence(sets)) {
       const rule = child(set, "rule");
-      if (rule && holds(rule, context) !== true) continue;
+      if (rule && evaluateRule(rule, context) !== true) continue;
       const pair = children(set, "nvpair").find(
         ({ attributes }) => attributes.name === name,
       );
@@ -74,7 +78,9 @@ export function metaOf(
   const templateId = template?.attributes.id;
   const resolveInParent = () => {
     const parentValue =
-      parent === undefined ? undefined : metaOf(placement, parent, name, now);
+      parent === undefined
+        ? undefined
+        : resolveMeta(placement, parent, name, now);
     return parentValue?.by === "itself"
       ? { ...parentValue, by: "parent" as const }
       : parentValue;
@@ -105,7 +111,10 @@ function agentOf({ attributes }: XmlElement): string {
  * Returns the command with which an operator can remove a meta attribute from the place that defines it. The command
  * uses cibadmin for templates, sets with a rule and sets after the first, because pcs cannot edit those.
  */
-export function metaWayOut(resolved: MetaValue, name: string): string {
+export function commandToRemoveMeta(
+  resolved: ResolvedMeta,
+  name: string,
+): string {
   const { by, holder, set, isRuled, isFencing, isBundle, isBehind } = resolved;
   if (by === "defaults")
     return `pcs resource defaults set update ${holder} meta ${name}=`;
@@ -119,7 +128,11 @@ export function metaWayOut(resolved: MetaValue, name: string): string {
  * Describes, for use in a message, the object that defines a meta attribute, such as "the template web" or "a rule of
  * web_ip".
  */
-export function metaHolder({ by, holder, isRuled }: MetaValue): string {
+export function describeMetaSource({
+  by,
+  holder,
+  isRuled,
+}: ResolvedMeta): string {
   const source =
     by === "defaults"
       ? `the resource defaults (${holder})`
@@ -130,6 +143,6 @@ export function metaHolder({ by, holder, isRuled }: MetaValue): string {
 }
 
 /** Whether a resource can have several instances, that is, whether it is a clone, a promotable clone or a bundle. */
-export function isClone({ kind }: PlacedObject): boolean {
+export function isCloneOrBundle({ kind }: PlacedObject): boolean {
   return kind === "clone" || kind === "master" || kind === "bundle";
 }

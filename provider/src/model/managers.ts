@@ -1,14 +1,14 @@
 /** Finds the cluster resources that control a systemd unit, or that run the same daemon as a unit. */
-import type { Cib, Parent, Primitive } from "./cib";
+import type { Cib, ParentResource, Primitive } from "./cib";
 import { indexBy, type Lookup } from "./lookup";
-import { fullName } from "./unit";
+import { fullUnitName } from "./unit";
 
 /** A cluster resource that controls a systemd unit, or that runs a daemon for which the nodes also have a unit. */
-export interface Manager {
+export interface UnitManager {
   readonly id: string;
   readonly agent: string;
   /** The clone that contains the resource. */
-  readonly parent?: Parent;
+  readonly parent?: ParentResource;
   /**
    * - "unit": the resource starts and stops the unit.
    * - "daemon": the resource's agent runs the same service as the units, without systemd.
@@ -70,10 +70,10 @@ const unitsByAgentType = new Map(
 );
 
 /** Returns all primitives that control a unit or run a unit's daemon, except the one with the id `exceptId`. */
-export function managersIn(
+export function listUnitManagers(
   { primitives }: Pick<Cib, "primitives">,
   exceptId: string,
-): Manager[] {
+): UnitManager[] {
   return [...primitives.values()].flatMap((primitive) => {
     const manager =
       primitive.id === exceptId ? undefined : asUnitManager(primitive);
@@ -82,42 +82,44 @@ export function managersIn(
 }
 
 /** Returns the primitives that control any of the named units or run their daemon, in CIB order. */
-export function managersOf(
+export function findManagersOfUnits(
   { primitives, memo }: Pick<Cib, "primitives" | "memo">,
   names: ReadonlySet<string>,
-): Manager[] {
+): UnitManager[] {
   return memo(
     indexManagers,
     primitives,
-  )([...names, anyUnit]).filter((manager) => isNamedBy(manager, names));
+  )([...names, wildcardUnitKey]).filter((manager) =>
+    managesAnyUnit(manager, names),
+  );
 }
 
 /** The index key under which all unit names with a wildcard are stored. */
-export const anyUnit = "*";
+export const wildcardUnitKey = "*";
 
 /**
  * Returns the index keys of a manager: its unit names, with `wildcardUnitKey` in place of each name that has a
  * wildcard.
  */
-export function unitKeys({ units }: Manager): string[] {
-  return units.map((unit) => (unit.includes("*") ? anyUnit : unit));
+export function unitIndexKeys({ units }: UnitManager): string[] {
+  return units.map((unit) => (unit.includes("*") ? wildcardUnitKey : unit));
 }
 
-function indexManagers(primitives: Cib["primitives"]): Lookup<Manager> {
-  return indexBy(managersIn({ primitives }, ""), unitKeys);
+function indexManagers(primitives: Cib["primitives"]): Lookup<UnitManager> {
+  return indexBy(listUnitManagers({ primitives }, ""), unitIndexKeys);
 }
 
 /** Returns the units that a primitive controls or whose daemon it runs, or undefined if there are none. */
-function asUnitManager(primitive: Primitive): Manager | undefined {
+function asUnitManager(primitive: Primitive): UnitManager | undefined {
   const { id, agent, options, parent } = primitive;
   // A bundle's primitive runs in a container, which does not share the node's units.
   if (parent?.kind === "bundle") return undefined;
   const common = { id, agent, ...(parent ? { parent } : {}) };
   const [, , name] = unitAgentPattern.exec(agent) ?? [];
   if (name !== undefined)
-    return { ...common, kind: "unit", units: [fullName(name)] };
+    return { ...common, kind: "unit", units: [fullUnitName(name)] };
   const [, type = ""] = /^ocf:(?:[^:]+:)?([^:]+)$/.exec(agent) ?? [];
-  const units = unitsByAgentType.get(type)?.map(fullName);
+  const units = unitsByAgentType.get(type)?.map(fullUnitName);
   if (!units) return undefined;
   // Each Postfix configuration directory is a separate instance with its own queue. The packaged unit uses
   // /etc/postfix.
@@ -127,14 +129,14 @@ function asUnitManager(primitive: Primitive): Manager | undefined {
     ? {
         ...common,
         kind: "daemon",
-        units: ["postfix", "postfix@-"].map(fullName),
+        units: ["postfix", "postfix@-"].map(fullUnitName),
       }
     : { ...common, kind: "perhaps", units };
 }
 
 /** Whether any of `names` matches one of the manager's unit names or wildcard patterns. Aliases are not resolved. */
-export function isNamedBy(
-  { units }: Manager,
+export function managesAnyUnit(
+  { units }: UnitManager,
   names: ReadonlySet<string>,
 ): boolean {
   return units.some((unit) => {

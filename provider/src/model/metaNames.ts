@@ -2,7 +2,7 @@
  * Validates the values of the meta attributes and operation attributes that Pacemaker defines. Other names are
  * accepted, because Pacemaker stores and ignores them.
  */
-import { optionExpectation, type Parameter } from "./metadata";
+import { expectedOptionValue, type AgentParameter } from "./metadata";
 
 /** Maps an attribute name to its type, or to the list of its allowed values. */
 type AttributeTypes = Readonly<Record<string, string | readonly string[]>>;
@@ -47,13 +47,13 @@ const createValidator =
     Object.entries(values).flatMap(([name, value]) => {
       const type = types[name];
       if (type === undefined) return [];
-      const expected = optionExpectation(name, toParameter(type), value);
+      const expected = expectedOptionValue(name, toParameter(type), value);
       return expected === undefined
         ? []
         : [[name, `is ${value}, but must be ${expected}`]];
     });
 
-function toParameter(type: string | readonly string[]): Parameter {
+function toParameter(type: string | readonly string[]): AgentParameter {
   const isChoice = typeof type !== "string";
   return {
     ...{ isRequired: false, isReloadable: false, isDeprecated: false },
@@ -64,7 +64,9 @@ function toParameter(type: string | readonly string[]): Parameter {
 }
 
 /** Validates a resource's meta attributes. Returns the name and an error message for each invalid value. */
-export const resourceMistakes = createValidator(resourceMetaTypes);
+export const validateResourceMeta = createValidator(resourceMetaTypes);
 
 /** Validates an operation's attributes. Returns the name and an error message for each invalid value. */
-export const operationMistakes = createValidator(operationAttributeTypes);
+export const validateOperationAttributes = createValidator(
+  operationAttributeTypes,
+);

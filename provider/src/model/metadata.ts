@@ -4,7 +4,7 @@ import { parseBoolean } from "./values";
 import { child, children, parseXml, type XmlElement } from "./xml";
 
 /** A parameter as described in a resource agent's metadata. */
-export interface Parameter {
+export interface AgentParameter {
   readonly isRequired: boolean;
   /** Whether the agent can apply a new value by a reload, without a restart of the resource. */
   readonly isReloadable: boolean;
@@ -18,14 +18,14 @@ export interface Parameter {
 }
 
 /** An agent's parameters by name. */
-export type Metadata = ReadonlyMap<string, Parameter>;
+export type AgentMetadata = ReadonlyMap<string, AgentParameter>;
 
 /**
  * Parses the parameters in the output of `crm_resource --show-metadata`.
  *
  * @returns undefined if the text is not resource agent metadata.
  */
-export function parseMetadata(text: string): Metadata | undefined {
+export function parseAgentMetadata(text: string): AgentMetadata | undefined {
   let root: XmlElement;
   try {
     root = parseXml(text);
@@ -40,7 +40,7 @@ export function parseMetadata(text: string): Metadata | undefined {
  * An action in an agent's metadata, with the attributes that the agent recommends, such as `interval`, `timeout` and
  * `role`.
  */
-export interface Action {
+export interface AgentAction {
   readonly name: string;
   readonly attributes: Readonly<Record<string, string>>;
 }
@@ -49,7 +49,7 @@ export interface Action {
  * Parses the actions in the output of `crm_resource --show-metadata`. Returns an empty list if the text is not agent
  * metadata.
  */
-export function parseActions(text: string): Action[] {
+export function parseAgentActions(text: string): AgentAction[] {
   let root: XmlElement;
   try {
     root = parseXml(text);
@@ -65,18 +65,18 @@ export function parseActions(text: string): Action[] {
  * Parses the metadata of Pacemaker's cluster options. The text is the output of `crm_attribute --list-options` or,
  * before Pacemaker 2.1.8, the concatenated output of the daemons' `metadata` commands.
  */
-export function parseOptions(text: string): Metadata {
+export function parseClusterOptionMetadata(text: string): AgentMetadata {
   const documents = text.match(
     /<resource-agent[\s>][\s\S]*?<\/resource-agent>/g,
   );
   return new Map(
     (documents ?? []).flatMap((document) => [
-      ...(parseMetadata(document) ?? []),
+      ...(parseAgentMetadata(document) ?? []),
     ]),
   );
 }
 
-function parseParameters(root: XmlElement): Metadata {
+function parseParameters(root: XmlElement): AgentMetadata {
   const parameters = children(child(root, "parameters"), "parameter");
   /** Fence agents declare a replacement on the new parameter, in its `obsoletes` attribute. */
   const successorsOf = (oldName: string): string[] =>
@@ -142,8 +142,8 @@ const implicitFencingOptions =
  * @param currentOptions The options that the resource has in the CIB, or undefined for a new resource. As in pcs, only
  *   changes are validated, so an existing resource stays valid if a later version of the agent is stricter.
  */
-export function mistakesIn(
-  metadata: Metadata,
+export function validateAgentOptions(
+  metadata: AgentMetadata,
   options: Readonly<Record<string, string>>,
   isFencing = false,
   currentOptions?: Readonly<Record<string, string>>,
@@ -200,7 +200,7 @@ const extraValidValues: Readonly<Record<string, RegExp>> = {
 
 /** Returns undefined if `value` is valid for an agent parameter, and otherwise a description of the valid values. */
 function expectedAgentValue(
-  { type, choices }: Pick<Parameter, "type" | "choices">,
+  { type, choices }: Pick<AgentParameter, "type" | "choices">,
   value: string,
 ): string | undefined {
   if (type === "integer")
@@ -216,9 +216,9 @@ function expectedAgentValue(
  * Returns undefined if `value` is valid for one of Pacemaker's own options, and otherwise a description of the valid
  * values. Any value is valid for an unknown type.
  */
-export function optionExpectation(
+export function expectedOptionValue(
   name: string,
-  parameter: Parameter,
+  parameter: AgentParameter,
   value: string,
 ): string | undefined {
   if (extraValidValues[name]?.test(value)) return undefined;

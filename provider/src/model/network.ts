@@ -15,7 +15,7 @@ interface IpLink {
 }
 
 /** The command that lists the IP addresses of a node as JSON. */
-export const showAddresses = ["ip", "-json", "address", "show"] as const;
+export const showAddressesCommand = ["ip", "-json", "address", "show"] as const;
 
 /** Parses the output of `ip -json address show`. */
 export function parseAddresses(json: string): NodeAddress[] {
@@ -46,7 +46,7 @@ export function canonicalAddress(ip: string): string {
 export const isLinkLocal = (ip: string): boolean => /^fe[89ab]/i.test(ip);
 
 /** Returns a key for the network of an address. Addresses in the same network have equal keys. */
-export function networkOf(ip: string, prefix: number): string {
+export function networkKey(ip: string, prefix: number): string {
   const bits = addressBytes(ip)
     .map((byte) => byte.toString(2).padStart(8, "0"))
     .join("");

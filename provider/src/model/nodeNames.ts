@@ -1,9 +1,9 @@
 /** Lists the names of a cluster's nodes, and finds node names in rules and in the options of fencing devices. */
 import type { Cib, Primitive } from "./cib";
-import { wordsOf } from "./ruleLanguage";
+import { tokenizeRule } from "./ruleLanguage";
 
 /** Returns the name of the remote node or guest node that a primitive defines, or an empty list. */
-export function nodesMadeBy({
+export function nodesDefinedBy({
   id,
   agent,
   meta,
@@ -17,7 +17,9 @@ export function nodesMadeBy({
  * primitives, because they appear in `<nodes>` only once they have a node attribute.
  */
 export function nodeNames(cib: Cib): string[] {
-  const remoteAndGuestNodes = [...cib.primitives.values()].flatMap(nodesMadeBy);
+  const remoteAndGuestNodes = [...cib.primitives.values()].flatMap(
+    nodesDefinedBy,
+  );
   return [...new Set([...cib.nodes, ...remoteAndGuestNodes])];
 }
 
@@ -39,7 +41,7 @@ export function includesNode(names: readonly string[], name: string): boolean {
  * constraint or of a set of defaults.
  */
 export function nodesInRule(text: string): string[] {
-  const words = wordsOf(text);
+  const words = tokenizeRule(text);
   return words.flatMap((word, index) => {
     if (word !== "#uname") return [];
     const [operation = "", first = "", second = ")"] = words.slice(

@@ -33,7 +33,7 @@ export function sameOption(
  * every value as a possible boolean, duration, score or address, so such a state can have "no" while the CIB has
  * "false".
  */
-export function wasTakenForEqual(
+export function wasEqualInOldFormats(
   name: string,
   actual: string,
   declared: string,
@@ -63,7 +63,7 @@ export function respelledOptions(
       return (
         actual !== undefined &&
         !sameOption(agent, name, actual, value) &&
-        wasTakenForEqual(name, actual, value)
+        wasEqualInOldFormats(name, actual, value)
       );
     })
     .map(([name]) => name);

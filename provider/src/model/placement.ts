@@ -1,10 +1,10 @@
 /** Parses the parts of a CIB that determine where Pacemaker may run each resource. */
-import { withoutOverridden } from "./propertyNames";
+import { withoutOverriddenProperties } from "./propertyNames";
 import { child, children, descendants, parseXml, type XmlElement } from "./xml";
-import { naming } from "./attributes";
-import { historyIn } from "./history";
+import { referenceElementNames } from "./attributes";
+import { readOperationHistory } from "./history";
 import { createMemo, indexBy, type Lookup, type Memo } from "./lookup";
-import { inPrecedence, parseScore } from "./score";
+import { sortByPrecedence, parseScore } from "./score";
 import { parseBoolean } from "./values";
 
 /**
@@ -87,13 +87,16 @@ export function parsePlacement(text: string): Placement {
     );
   const byId = new Map<string, XmlElement>();
   for (const element of descendants(configuration))
-    if (element.attributes.id !== undefined && !naming.has(element.name))
+    if (
+      element.attributes.id !== undefined &&
+      !referenceElementNames.has(element.name)
+    )
       byId.set(element.attributes.id, element);
   const status = child(root, "status");
   const objects = new Map<string, PlacedObject>();
   collectObjects(child(configuration, "resources"), undefined, objects);
   return {
-    properties: withoutOverridden(
+    properties: withoutOverriddenProperties(
       parseClusterProperties(child(configuration, "crm_config")),
       text,
     ),
@@ -113,7 +116,7 @@ export function parsePlacement(text: string): Placement {
     ),
     byId,
     misconfigured: new Set(
-      historyIn(root)
+      readOperationHistory(root)
         .filter(({ exitCode }) => exitCode === notConfiguredExitCode)
         .map(({ resource }) => resource),
     ),
@@ -123,7 +126,7 @@ export function parsePlacement(text: string): Placement {
         children(tag, "obj_ref").map(({ attributes }) => attributes.id ?? ""),
       ]),
     ),
-    defaults: bySetScore(
+    defaults: sortSetsByPrecedence(
       children(child(configuration, "rsc_defaults"), "meta_attributes"),
     ),
     memo: createMemo(),
@@ -234,7 +237,7 @@ function parseClusterProperties(
  */
 function mergeSets(sets: readonly XmlElement[]): Record<string, string> {
   const values: Record<string, string> = {};
-  for (const set of bySetScore(sets)) {
+  for (const set of sortSetsByPrecedence(sets)) {
     if (child(set, "rule")) continue;
     for (const { attributes } of children(set, "nvpair")) {
       const { name, value } = attributes;
@@ -245,12 +248,19 @@ function mergeSets(sets: readonly XmlElement[]): Record<string, string> {
 }
 
 /** Returns attribute sets in Pacemaker's order of precedence, highest score first. */
-export function bySetScore(sets: readonly XmlElement[]): XmlElement[] {
-  return inPrecedence(sets, ({ attributes }) => parseScore(attributes.score));
+export function sortSetsByPrecedence(
+  sets: readonly XmlElement[],
+): XmlElement[] {
+  return sortByPrecedence(sets, ({ attributes }) =>
+    parseScore(attributes.score),
+  );
 }
 
 /** Returns the resource followed by the group, clone or bundle that contains it, from innermost to outermost. */
-export function chainOf({ objects }: Placement, id: string): PlacedObject[] {
+export function resourceAndAncestors(
+  { objects }: Placement,
+  id: string,
+): PlacedObject[] {
   const object = objects.get(id);
   if (!object) return [];
   const parentId = object.parent === undefined ? undefined : object.parent;
@@ -258,7 +268,7 @@ export function chainOf({ objects }: Placement, id: string): PlacedObject[] {
     object,
     ...(parentId === undefined
       ? []
-      : chainOf({ objects } as Placement, parentId)),
+      : resourceAndAncestors({ objects } as Placement, parentId)),
   ];
 }
 
@@ -275,10 +285,13 @@ export function primitivesIn(placement: Placement, id: string): string[] {
  * Returns the ids of the resources that a constraint refers to with this id: the resource itself, the resources that a
  * tag lists, or the resources that use a template.
  */
-export function resolve(placement: Placement, id: string): string[] {
+export function resolveResourceIds(placement: Placement, id: string): string[] {
   if (placement.objects.has(id)) return [id];
   const tagged = placement.tags.get(id);
-  if (tagged) return tagged.flatMap((taggedId) => resolve(placement, taggedId));
+  if (tagged)
+    return tagged.flatMap((taggedId) =>
+      resolveResourceIds(placement, taggedId),
+    );
   const usersOfTemplate = placement.memo(indexByTemplate, placement.objects);
   return usersOfTemplate([id]).map((object) => object.id);
 }

@@ -33,20 +33,20 @@ export function propertyNames(name: string): readonly string[] {
  *
  * @param cib the CIB as XML text, from which the cluster's feature set is read
  */
-export function withoutOverridden(
+export function withoutOverriddenProperties(
   values: Values,
   cib: string,
 ): Record<string, string> {
   const ignored = renamedProperties
     .filter((names) => names.every((name) => name in values))
-    .map(([old, current]) => (knowsNewNames(cib) ? old : current));
+    .map(([old, current]) => (acceptsNewPropertyNames(cib) ? old : current));
   return Object.fromEntries(
     Object.entries(values).filter(([name]) => !ignored.includes(name)),
   );
 }
 
 /** Whether the Pacemaker version that wrote this CIB accepts the new property names, such as `fencing-enabled`. */
-export function knowsNewNames(cib: string): boolean {
+export function acceptsNewPropertyNames(cib: string): boolean {
   const [, featureSet = ""] =
     /<cib\b[^>]*\scrm_feature_set="([^"]*)"/.exec(cib) ?? [];
   return (

@@ -16,7 +16,7 @@ export interface Reference {
    * For a fencing level, a name for messages, such as "level 1 of node-01". The level's id is generated, so users
    * seldom know it.
    */
-  readonly called?: string;
+  readonly displayName?: string;
 }
 
 /**
@@ -24,7 +24,7 @@ export interface Reference {
  *
  * @param configuration the CIB's `<configuration>` element
  */
-export function referencesIn(configuration: XmlElement): Reference[] {
+export function parseReferences(configuration: XmlElement): Reference[] {
   const sets = new Map(
     [...descendants(configuration)]
       .filter(({ name }) => name === "resource_set")
@@ -43,7 +43,7 @@ export function referencesIn(configuration: XmlElement): Reference[] {
 }
 
 /** Returns the resource ids in the attributes of a constraint. Ids in its resource sets are not included. */
-export function resourcesOf({ attributes }: XmlElement): string[] {
+export function directResourceIds({ attributes }: XmlElement): string[] {
   return ["rsc", "with-rsc", "first", "then"].flatMap(
     (name) => attributes[name] ?? [],
   );
@@ -53,7 +53,7 @@ export function resourcesOf({ attributes }: XmlElement): string[] {
  * Returns a copy of a constraint in which every resource id, including those in resource sets, is replaced by
  * `mapId(id)`.
  */
-export function renamed(
+export function mapResourceIds(
   element: XmlElement,
   mapId: (id: string) => string,
 ): XmlElement {
@@ -69,7 +69,7 @@ export function renamed(
         idAttributes.includes(name) ? mapId(value) : value,
       ]),
     ),
-    children: element.children.map((element) => renamed(element, mapId)),
+    children: element.children.map((element) => mapResourceIds(element, mapId)),
   };
 }
 
@@ -86,7 +86,7 @@ function constraintReference(
   return {
     kind: "constraint",
     id,
-    resources: [...new Set([...resourcesOf(element), ...setMembers])],
+    resources: [...new Set([...directResourceIds(element), ...setMembers])],
     ...(node !== undefined && /^-INFINITY$/i.test(score ?? "")
       ? { bannedFrom: node }
       : {}),
@@ -126,8 +126,10 @@ function aclRoleReference(element: XmlElement): Reference {
  *
  * @param nodes the level's target: a node name, a pattern for node names, or "attribute=value"
  */
-export const levelCalled = (index: string | number, nodes: string): string =>
-  `level ${index} of ${nodes}`;
+export const formatFencingLevel = (
+  index: string | number,
+  nodes: string,
+): string => `level ${index} of ${nodes}`;
 
 function fencingLevelReference(element: XmlElement): Reference {
   const { attributes } = element;
@@ -140,6 +142,6 @@ function fencingLevelReference(element: XmlElement): Reference {
     kind: "fencing level",
     id,
     resources: devices.split(","),
-    called: levelCalled(index, nodes),
+    displayName: formatFencingLevel(index, nodes),
   };
 }

@@ -8,7 +8,7 @@ import {
   changeFencingLevel,
   deleteByXPath,
   deleteResource,
-  deleteUnnamed,
+  deleteUnreferencedPrimitive,
   dissolveGroup,
   removeFromGroup,
   removeFromTag,
@@ -17,9 +17,9 @@ import {
   type PcsCommand,
 } from "../pcs/commands";
 import {
-  isFencing,
-  mayBeNamed,
-  tagOf,
+  isFencingDevice,
+  mayBeReferenced,
+  elementNameOf,
   type Cib,
   type Clone,
   type Group,
@@ -27,14 +27,14 @@ import {
 import { renderXml } from "./xml";
 
 /** Returns the commands that delete a group and keep its members as standalone resources. */
-export function dissolve(cib: Cib, group: Group): PcsCommand[] {
+export function ungroupCommands(cib: Cib, group: Group): PcsCommand[] {
   return cib.hasTemplates
-    ? takeOut(cib, group, group.members)
+    ? removeMembersCommands(cib, group, group.members)
     : [dissolveGroup(group.id)];
 }
 
 /** Returns the commands that remove members from their group. If no member remains, the group is deleted too. */
-export function takeOut(
+export function removeMembersCommands(
   cib: Cib,
   { id, members }: Group,
   removedIds: readonly string[],
@@ -47,7 +47,7 @@ export function takeOut(
   const others = members.slice(0, -1);
   return [
     ...(others.length > 0 ? [removeFromGroup(id, others)] : []),
-    ...forget(id),
+    ...deleteReferencesCommands(id),
     replaceResource(
       `/cib/configuration/resources//group[@id="${id}"]`,
       renderXml(lastMemberElement),
@@ -56,14 +56,14 @@ export function takeOut(
 }
 
 /** Returns the commands that delete a clone and keep the primitive or group that it contains. */
-export function takeOutOfClone(cib: Cib, clone: Clone): PcsCommand[] {
+export function uncloneCommands(cib: Cib, clone: Clone): PcsCommand[] {
   const { id, content } = clone;
   const cloned = cib.primitives.get(content) ?? cib.groups.get(content);
   const element = cloned?.source?.element;
   return cib.hasTemplates && element
     ? [
         replaceResource(
-          `/cib/configuration/resources//${tagOf(clone)}[@id="${id}"]`,
+          `/cib/configuration/resources//${elementNameOf(clone)}[@id="${id}"]`,
           renderXml(element),
         ),
       ]
@@ -74,11 +74,13 @@ export function takeOutOfClone(cib: Cib, clone: Clone): PcsCommand[] {
  * Returns the command that deletes a primitive and the references to it. A standalone primitive without references is
  * deleted with cibadmin, which is faster than pcs.
  */
-export function takeAway(cib: Cib, id: string): PcsCommand {
+export function deletePrimitiveCommand(cib: Cib, id: string): PcsCommand {
   const primitive = cib.primitives.get(id);
   // A fencing level lists its devices in one comma-separated attribute, where `mayBeNamed` cannot find the id.
-  return primitive?.isAlone && !isFencing(primitive) && !mayBeNamed(cib, id)
-    ? deleteUnnamed(id)
+  return primitive?.isAlone &&
+    !isFencingDevice(primitive) &&
+    !mayBeReferenced(cib, id)
+    ? deleteUnreferencedPrimitive(id)
     : deleteResource(id);
 }
 
@@ -86,13 +88,16 @@ export function takeAway(cib: Cib, id: string): PcsCommand {
  * Returns the commands that delete a primitive and the references to it by XPath, for a CIB on which pcs fails. If the
  * primitive is the last member of a group, the group is deleted too.
  */
-export function takeAwayByXml(cib: Cib, id: string): PcsCommand[] {
+export function deletePrimitiveByXPathCommands(
+  cib: Cib,
+  id: string,
+): PcsCommand[] {
   const group = cib.groups.get(cib.primitives.get(id)?.group ?? "");
   const isLastMember = group?.members.length === 1;
   return [
     ...removeFromFencingLevelsCommands(cib, id),
-    ...forget(id),
-    ...(isLastMember ? forget(group.id) : []),
+    ...deleteReferencesCommands(id),
+    ...(isLastMember ? deleteReferencesCommands(group.id) : []),
     deleteByXPath(
       isLastMember
         ? `/cib/configuration/resources//group[@id="${group.id}"]`
@@ -123,7 +128,7 @@ function removeFromFencingLevelsCommands(cib: Cib, id: string): PcsCommand[] {
  * Returns the commands that delete the constraints, resource set entries and ACL permissions that refer to an object,
  * as pcs does when it deletes the object.
  */
-export function forget(id: string): PcsCommand[] {
+export function deleteReferencesCommands(id: string): PcsCommand[] {
   const refersToId = ["rsc", "with-rsc", "first", "then"]
     .map((attribute) => `@${attribute}="${id}"`)
     .join(" or ");
@@ -137,7 +142,7 @@ export function forget(id: string): PcsCommand[] {
 }
 
 /** Returns the ids of the tags that would be empty without the given resources. */
-export function tagsOnlyOf(cib: Cib, ...ids: readonly string[]): string[] {
+export function tagsEmptiedBy(cib: Cib, ...ids: readonly string[]): string[] {
   return cib.references
     .filter(
       ({ kind, resources }) =>
@@ -150,8 +155,11 @@ export function tagsOnlyOf(cib: Cib, ...ids: readonly string[]): string[] {
  * Returns the commands that remove the given resources from all tags, and delete the tags that become empty. pcs
  * refuses to delete a tag that a constraint refers to, so such constraints are deleted first.
  */
-export function leaveTags(cib: Cib, ...ids: readonly string[]): PcsCommand[] {
-  const emptied = tagsOnlyOf(cib, ...ids);
+export function removeFromTagsCommands(
+  cib: Cib,
+  ...ids: readonly string[]
+): PcsCommand[] {
+  const emptied = tagsEmptiedBy(cib, ...ids);
   return cib.references
     .filter(({ kind }) => kind === "tag")
     .flatMap((tag) => {
@@ -160,7 +168,9 @@ export function leaveTags(cib: Cib, ...ids: readonly string[]): PcsCommand[] {
       if (first === undefined) return [];
       return emptied.includes(tag.id)
         ? [
-            ...(mayBeNamed(cib, tag.id) ? forget(tag.id) : []),
+            ...(mayBeReferenced(cib, tag.id)
+              ? deleteReferencesCommands(tag.id)
+              : []),
             removeFromTag(tag.id, first, true),
           ]
         : taggedIds.map((id) => removeFromTag(tag.id, id, false));

@@ -12,14 +12,17 @@ export interface RuleContext {
 }
 
 /** Whether a rule is satisfied, or undefined if the available information is not enough to decide. */
-export type Verdict = boolean | undefined;
+export type RuleResult = boolean | undefined;
 
 /**
  * Evaluates a rule as Pacemaker would. Returns undefined if the result depends on information that the context lacks.
  *
  * @see https://clusterlabs.org/projects/pacemaker/doc/2.1/Pacemaker_Explained/html/rules.html
  */
-export function holds(rule: XmlElement, context: RuleContext): Verdict {
+export function evaluateRule(
+  rule: XmlElement,
+  context: RuleContext,
+): RuleResult {
   const operator = rule.attributes["boolean-op"];
   const results = rule.children.map((condition) =>
     evaluateCondition(condition, context),
@@ -33,10 +36,10 @@ export function holds(rule: XmlElement, context: RuleContext): Verdict {
 function evaluateCondition(
   condition: XmlElement,
   context: RuleContext,
-): Verdict {
+): RuleResult {
   switch (condition.name) {
     case "rule":
-      return holds(condition, context);
+      return evaluateRule(condition, context);
     case "expression":
       return evaluateAttributeExpression(condition, context);
     case "date_expression":
@@ -52,7 +55,7 @@ function evaluateCondition(
 function evaluateAttributeExpression(
   { attributes }: XmlElement,
   { node }: RuleContext,
-): Verdict {
+): RuleResult {
   const { attribute = "", operation, value, type } = attributes;
   const source = attributes["value-source"] ?? "literal";
   if (!node || source !== "literal") return undefined;
@@ -136,7 +139,7 @@ function compareVersions(a: string, b: string): number {
 function evaluateDateExpression(
   { attributes, children }: XmlElement,
   { now }: RuleContext,
-): Verdict {
+): RuleResult {
   const { operation = "in_range", start, end } = attributes;
   // A date_spec or a duration would have to be evaluated with the node's own clock and calendar.
   if (operation === "date_spec" || children.length > 0) return undefined;
@@ -181,7 +184,7 @@ function toIso8601(text: string): string {
 function evaluateResourceExpression(
   { attributes }: XmlElement,
   { agent }: RuleContext,
-): Verdict {
+): RuleResult {
   if (agent === undefined) return undefined;
   const parts = agent.split(":");
   const [standard, type] = [parts[0], parts.at(-1)];

@@ -26,9 +26,9 @@ export function parseRule(text: string): XmlElement {
     throw new Error(
       `holds a quotation mark: no version of pcs takes one in a rule of a location`,
     );
-  if (isNestedTooDeep(text))
+  if (isRuleNestedTooDeep(text))
     throw new Error(`has parentheses nested more than ${maxRuleDepth} deep`);
-  const tokens = wordsOf(text);
+  const tokens = tokenizeRule(text);
   let position = 0;
   const describePosition = (): string =>
     tokens[position] === undefined ? "at its end" : `at "${tokens[position]}"`;
@@ -157,12 +157,12 @@ export function parseRule(text: string): XmlElement {
 }
 
 /** Splits the text of a rule into words and parentheses. */
-export function wordsOf(text: string): string[] {
+export function tokenizeRule(text: string): string[] {
   return text.match(/[()]|[^\s()]+/g) ?? [];
 }
 
 /** Whether the parentheses of a rule are nested deeper than `maxRuleDepth`. */
-export function isNestedTooDeep(text: string): boolean {
+export function isRuleNestedTooDeep(text: string): boolean {
   let depth = 0;
   for (const character of text) {
     if (character === "(" && ++depth > maxRuleDepth) return true;
@@ -249,7 +249,7 @@ function flattenRule(rule: XmlElement): XmlElement {
  *
  * @param uniqueId returns an unused id that is based on the given one
  */
-export function withIds(
+export function withRuleIds(
   rule: XmlElement,
   id: string,
   uniqueId: (wanted: string) => string,
@@ -259,7 +259,7 @@ export function withIds(
     ...rule,
     attributes: { id: elementId, ...rule.attributes },
     children: rule.children.map((part) =>
-      withIds(
+      withRuleIds(
         part,
         `${elementId}-${idSuffixes[part.name] ?? part.name}`,
         uniqueId,

@@ -4,7 +4,7 @@
  * (pcs/lib/cib/rule/validator.py).
  */
 import { parseRuleDate } from "./ruleDates";
-import { parseRule, wordsOf } from "./ruleLanguage";
+import { parseRule, tokenizeRule } from "./ruleLanguage";
 import { descendants, type XmlElement } from "./xml";
 
 /** The minimum and maximum value of each field of a date-spec. */
@@ -41,7 +41,7 @@ const valueFormats = new Map<string, readonly [RegExp, string]>([
  *
  * @throws Error if the rule has a syntax error.
  */
-export function ruleMistakes(text: string): string[] {
+export function validateRuleValues(text: string): string[] {
   return [
     ...[...descendants(parseRule(text))].flatMap(validateElement),
     ...findRepeatedFields(text),
@@ -134,7 +134,7 @@ function validateDurationField([name, value]: [string, string]): string[] {
 function findRepeatedFields(text: string): string[] {
   const mistakes: string[] = [];
   let seen: Set<string> | undefined;
-  for (const word of wordsOf(text)) {
+  for (const word of tokenizeRule(text)) {
     const name = /^([a-z]+)=./.exec(word)?.[1];
     if (name === undefined)
       seen = /^(date[-_]spec|duration)$/i.test(word) ? new Set() : undefined;

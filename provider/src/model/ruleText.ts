@@ -2,7 +2,7 @@
 import { child, type XmlElement } from "./xml";
 
 /** Formats a rule in pcs syntax, the way `pcs resource defaults config` prints it. */
-export function spellRule({ attributes, children }: XmlElement): string {
+export function formatRule({ attributes, children }: XmlElement): string {
   const operator = attributes["boolean-op"] === "or" ? " or " : " and ";
   return children.map(formatCondition).join(operator);
 }
@@ -11,7 +11,7 @@ function formatCondition(part: XmlElement): string {
   const { attributes } = part;
   switch (part.name) {
     case "rule":
-      return `(${spellRule(part)})`;
+      return `(${formatRule(part)})`;
     case "expression":
       return /defined$/.test(attributes.operation ?? "")
         ? joinWords(attributes.operation, attributes.attribute)
@@ -70,7 +70,7 @@ function joinWords(...words: (string | undefined)[]): string {
 }
 
 /** Whether two rule texts are equal, ignoring differences in white space and in the case of "and" and "or". */
-export function sameSpelling(
+export function sameRuleText(
   left: string | undefined,
   right: string | undefined,
 ): boolean {

@@ -1,12 +1,12 @@
 /** Parses and formats Pacemaker scores, and orders attribute sets by score. */
 
 /** The number that Pacemaker uses for the score INFINITY. */
-export const infinity = 1_000_000;
+export const infinityScore = 1_000_000;
 
 const namedScores: Readonly<Record<string, number>> = {
-  INFINITY: infinity,
-  "+INFINITY": infinity,
-  "-INFINITY": -infinity,
+  INFINITY: infinityScore,
+  "+INFINITY": infinityScore,
+  "-INFINITY": -infinityScore,
 };
 
 /** Parses a score as Pacemaker does, limited to ±INFINITY. A missing or non-numeric score is 0. */
@@ -15,14 +15,14 @@ export function parseScore(text: string | undefined): number {
   const value = namedScores[text.toUpperCase()] ?? Number.parseInt(text, 10);
   return Number.isNaN(value)
     ? 0
-    : Math.max(-infinity, Math.min(infinity, value));
+    : Math.max(-infinityScore, Math.min(infinityScore, value));
 }
 
 /**
  * Returns attribute sets in order of precedence: highest score first and, among equal scores, the last in the document
  * first. This order was verified with `crm_resource --get-parameter` on Pacemaker 2.1.5 and 3.0.0.
  */
-export function inPrecedence<Set>(
+export function sortByPrecedence<Set>(
   sets: readonly Set[],
   scoreOf: (set: Set) => number,
 ): Set[] {
@@ -30,9 +30,9 @@ export function inPrecedence<Set>(
 }
 
 export function formatScore(score: number): string {
-  return score <= -infinity
+  return score <= -infinityScore
     ? "-INFINITY"
-    : score >= infinity
+    : score >= infinityScore
       ? "INFINITY"
       : String(score);
 }

@@ -56,7 +56,7 @@ export function isSecretOption(name: string): boolean {
 }
 
 /** Whether the value appears to have a password, token or key embedded in it. */
-export function holdsSecret(value: unknown): boolean {
+export function containsSecret(value: unknown): boolean {
   return embeddedSecretPatterns.some((pattern) => pattern.test(String(value)));
 }
 
@@ -66,22 +66,24 @@ export function holdsSecret(value: unknown): boolean {
  *
  * @param parentInput the name of the input that contains this one, such as "options"
  */
-export function isSecret(
+export function isSecretInput(
   name: string,
   value: unknown,
   parentInput: string | undefined,
 ): boolean {
   return parentInput === "options" || parentInput === "attributes"
-    ? isSecretOption(name) || holdsSecret(value)
+    ? isSecretOption(name) || containsSecret(value)
     : // Agent names and program paths are never secrets, even if they contain a word such as "token".
-      !["agent", "path"].includes(name) && holdsSecret(value);
+      !["agent", "path"].includes(name) && containsSecret(value);
 }
 
 /** Formats values as "name=value" pairs for a comment in a generated program, with secrets masked. */
-export function pairsInWords(values: Readonly<Record<string, string>>): string {
+export function formatRedactedPairs(
+  values: Readonly<Record<string, string>>,
+): string {
   return Object.entries(values)
     .map(([name, value]) =>
-      isSecretOption(name) || holdsSecret(value)
+      isSecretOption(name) || containsSecret(value)
         ? `${name}=(a secret)`
         : `${name}=${value}`,
     )

@@ -2,7 +2,7 @@
  * Reads the name-value sets of a CIB that do not belong to a resource, such as cluster properties and node attributes.
  */
 import type { Cib } from "./cib";
-import { inPrecedence, parseScore } from "./score";
+import { sortByPrecedence, parseScore } from "./score";
 import { child, children, parseXml, type XmlElement } from "./xml";
 
 const configurations = new WeakMap<Cib, XmlElement>();
@@ -28,7 +28,7 @@ export interface SettingSet {
 }
 
 /** Parses a set of `<nvpair>` elements. If a name occurs twice, the first value wins. */
-export function readSet(element: XmlElement): SettingSet {
+export function parseSettingSet(element: XmlElement): SettingSet {
   const values: Record<string, string> = {};
   const ids: Record<string, string> = {};
   for (const { attributes } of children(element, "nvpair")) {
@@ -50,7 +50,7 @@ export function readSet(element: XmlElement): SettingSet {
  * The id of the cluster property set that Pacemaker creates itself. It takes precedence over all other sets, regardless
  * of their scores.
  */
-export const firstPropertySet = "cib-bootstrap-options";
+export const bootstrapPropertySetId = "cib-bootstrap-options";
 
 /** Returns the cluster property sets, highest precedence first. */
 export function propertySets(cib: Cib): SettingSet[] {
@@ -59,18 +59,20 @@ export function propertySets(cib: Cib): SettingSet[] {
     "cluster_property_set",
   );
   const isBootstrapSet = ({ attributes }: XmlElement) =>
-    attributes.id === firstPropertySet;
+    attributes.id === bootstrapPropertySetId;
   return [
     ...sets.filter(isBootstrapSet),
-    ...inPrecedence(
+    ...sortByPrecedence(
       sets.filter((set) => !isBootstrapSet(set)),
       ({ attributes }) => parseScore(attributes.score),
     ),
-  ].map(readSet);
+  ].map(parseSettingSet);
 }
 
 /** Returns the values that always apply: sets with a rule are skipped, and the first set that defines a name wins. */
-export function valuesOf(sets: readonly SettingSet[]): Record<string, string> {
+export function unconditionalValues(
+  sets: readonly SettingSet[],
+): Record<string, string> {
   const values: Record<string, string> = {};
   for (const set of sets)
     if (!set.isRuled)
@@ -95,9 +97,9 @@ export function nodeSettings(cib: Cib, name: string): NodeSettings | undefined {
   );
   if (!node) return undefined;
   const readSets = (setName: string) =>
-    inPrecedence(children(node, setName), ({ attributes }) =>
+    sortByPrecedence(children(node, setName), ({ attributes }) =>
       parseScore(attributes.score),
-    ).map(readSet);
+    ).map(parseSettingSet);
   return {
     id: node.attributes.id ?? "",
     attributes: readSets("instance_attributes"),

@@ -1,6 +1,6 @@
 /** Parses the actions of a transition from the XML output of crm_simulate. */
-import { withoutInstance } from "./simulatedStatus";
-import { resourcesOf, type ResourceStatus } from "./status";
+import { withoutInstanceNumber } from "./simulatedStatus";
+import { parseResourceStatuses, type ResourceStatus } from "./status";
 import { child, children, parseXml, type XmlElement } from "./xml";
 
 /** An action that the scheduler would perform on a resource. */
@@ -28,14 +28,14 @@ export interface SimulatedAction {
  *
  * @throws Error if the text is not crm_simulate output.
  */
-export function parseSimulation(text: string): SimulatedAction[] {
+export function parseSimulatedActions(text: string): SimulatedAction[] {
   const root = parseXml(text);
   const actions = child(root, "actions");
   if (!actions)
     throw new Error(`expected crm_simulate's actions, found <${root.name}>`);
   return [
     ...children(actions, "rsc_action").map(({ attributes }) => ({
-      resource: withoutInstance(attributes.resource ?? ""),
+      resource: withoutInstanceNumber(attributes.resource ?? ""),
       action: (attributes.action ?? "").toLowerCase(),
       ...optionalProperty("node", attributes.node),
       ...optionalProperty("source", attributes.source),
@@ -48,7 +48,7 @@ export function parseSimulation(text: string): SimulatedAction[] {
 }
 
 /** The actions that the scheduler still plans, and the status of the resources at the same moment. */
-export interface Plans {
+export interface SchedulerSnapshot {
   readonly actions: readonly SimulatedAction[];
   readonly resources: ReadonlyMap<string, ResourceStatus>;
 }
@@ -60,11 +60,11 @@ export interface Plans {
  *
  * @throws Error if the text is not crm_simulate output.
  */
-export function parsePlans(text: string): Plans {
+export function parseSchedulerSnapshot(text: string): SchedulerSnapshot {
   const status = child(parseXml(text), "cluster_status");
   return {
-    actions: parseSimulation(text),
-    resources: resourcesOf(child(status, "resources")),
+    actions: parseSimulatedActions(text),
+    resources: parseResourceStatuses(child(status, "resources")),
   };
 }
 
@@ -78,7 +78,7 @@ function parseHistoryDeletions(
   return children(transition, "rsc_action")
     .filter(({ attributes }) => attributes.op === "delete")
     .map(({ attributes }) => ({
-      resource: withoutInstance(attributes.resource ?? ""),
+      resource: withoutInstanceNumber(attributes.resource ?? ""),
       action: "delete",
       ...optionalProperty("node", attributes.node),
       blocked: false,

@@ -1,10 +1,10 @@
 /** Parses node states, resource instances and allocation scores from the XML output of crm_simulate. */
 import { child, children, descendants, parseXml, type XmlElement } from "./xml";
 import { parseScore } from "./score";
-import { nodesIn } from "./status";
+import { nodeElementsIn } from "./status";
 
 /** The state of one instance of a resource, as reported by crm_simulate. */
-export interface Instance {
+export interface SimulatedInstance {
   /** The instance's role, such as "Started", "Stopped" or "Promoted" ("Master" before Pacemaker 3.0). */
   readonly role: string;
   readonly nodes: readonly string[];
@@ -28,9 +28,9 @@ export interface SimulatedNode {
 }
 
 /** The cluster state and the allocation scores that the scheduler computed from one CIB. */
-export interface Simulated {
+export interface SimulatedStatus {
   readonly nodes: readonly SimulatedNode[];
-  readonly instances: ReadonlyMap<string, readonly Instance[]>;
+  readonly instances: ReadonlyMap<string, readonly SimulatedInstance[]>;
   /**
    * The allocation scores by resource id, then by node name. A node is missing if the scheduler did not consider it for
    * the resource.
@@ -47,13 +47,13 @@ export interface Simulated {
  *
  * @throws Error if the text is not crm_simulate output.
  */
-export function parseSimulated(text: string): Simulated {
+export function parseSimulatedStatus(text: string): SimulatedStatus {
   const root = parseXml(text);
   const status = child(root, "cluster_status");
   if (!status || !child(root, "actions"))
     throw new Error(`expected crm_simulate's actions, found <${root.name}>`);
   return {
-    nodes: nodesIn(status).map(parseNode),
+    nodes: nodeElementsIn(status).map(parseNode),
     instances: parseInstances(child(status, "resources")),
     scores: parseAllocationScores(child(root, "allocations")),
   };
@@ -70,7 +70,7 @@ function parseAllocationScores(allocations: XmlElement | undefined): Scores {
   const scores: Scores = new Map();
   for (const [id, nodes] of instanceScores)
     for (const [node, score] of nodes)
-      recordScore(scores, withoutInstance(id), node, score, Math.max);
+      recordScore(scores, withoutInstanceNumber(id), node, score, Math.max);
   return scores;
 }
 
@@ -103,13 +103,13 @@ function parseNode({ attributes }: XmlElement): SimulatedNode {
 
 function parseInstances(
   resources: XmlElement | undefined,
-): Map<string, readonly Instance[]> {
-  const instances = new Map<string, Instance[]>();
+): Map<string, readonly SimulatedInstance[]> {
+  const instances = new Map<string, SimulatedInstance[]>();
   for (const element of resources ? descendants(resources) : []) {
     if (element.name !== "resource") continue;
     const { id = "", role = "", locked_to: lockedTo } = element.attributes;
-    const resourceInstances = instances.get(withoutInstance(id)) ?? [];
-    instances.set(withoutInstance(id), resourceInstances);
+    const resourceInstances = instances.get(withoutInstanceNumber(id)) ?? [];
+    instances.set(withoutInstanceNumber(id), resourceInstances);
     resourceInstances.push({
       role,
       nodes: children(element, "node").map(
@@ -122,7 +122,7 @@ function parseInstances(
 }
 
 /** Removes the instance number from the id of a clone instance: "ID:0" becomes "ID". */
-export function withoutInstance(id: string): string {
+export function withoutInstanceNumber(id: string): string {
   return id.replace(/:\d+$/, "");
 }
 
@@ -132,9 +132,9 @@ export function withoutInstance(id: string): string {
  *
  * @throws Error if the text is not crm_simulate output.
  */
-export function parseOutcome(
+export function parseSimulatedOutcome(
   text: string,
-): ReadonlyMap<string, readonly Instance[]> {
+): ReadonlyMap<string, readonly SimulatedInstance[]> {
   const root = parseXml(text);
   const revised = child(root, "revised_cluster_status");
   if (!revised)

@@ -29,29 +29,32 @@ export const movingMark = "pulumi-moves-to";
  * stopped the service on all nodes but one, where the service keeps running. The value is the id of the service's
  * group.
  */
-export const narrowingMark = "pulumi-leaves-others";
+export const hotToColdMark = "pulumi-leaves-others";
 
 /**
  * Returns the meta attributes for a change from hot to cold standby, which make Pacemaker stop only the surplus
  * instances. Before version 2.1.3, Pacemaker stops all instances and then starts one.
  */
-export function narrowingMeta(group: string): Record<string, string> {
-  return { "multiple-active": "stop_unexpected", [narrowingMark]: group };
+export function hotToColdMeta(group: string): Record<string, string> {
+  return { "multiple-active": "stop_unexpected", [hotToColdMark]: group };
 }
 
 /**
  * Returns the commands that remove the meta attributes of `hotToColdMeta` from those of the given resources that have
  * them.
  */
-export function narrowed(cib: Cib, ids: readonly string[]): PcsCommand[] {
+export function clearHotToColdCommands(
+  cib: Cib,
+  ids: readonly string[],
+): PcsCommand[] {
   const marked = ids.filter(
-    (id) => narrowingMark in (cib.primitives.get(id)?.meta ?? {}),
+    (id) => hotToColdMark in (cib.primitives.get(id)?.meta ?? {}),
   );
   return marked.length > 0
     ? [
-        clearMeta(marked, [narrowingMark], {
+        clearMeta(marked, [hotToColdMark], {
           name: "multiple-active",
-          besides: narrowingMark,
+          besides: hotToColdMark,
         }),
       ]
     : [];
@@ -62,7 +65,7 @@ interface WithMeta {
 }
 
 /** Returns the meta attributes that hold a resource stopped until the given group or other object starts it. */
-export function stagedMeta(group: string): Record<string, string> {
+export function heldStoppedMeta(group: string): Record<string, string> {
   return { "target-role": "Stopped", [stagedMark]: group };
 }
 
@@ -70,7 +73,9 @@ export function stagedMeta(group: string): Record<string, string> {
  * Returns the commands that let held-stopped resources start. They remove the `pulumi-staged` and `pulumi-moves-to`
  * marks, and the target-role that was set together with `pulumi-staged`.
  */
-export function unstage(ids: readonly string[]): PcsCommand[] {
+export function releaseHeldStoppedCommands(
+  ids: readonly string[],
+): PcsCommand[] {
   return ids.length > 0
     ? [
         clearMeta(ids, [stagedMark, movingMark], {
@@ -85,13 +90,18 @@ export function unstage(ids: readonly string[]): PcsCommand[] {
  * Returns the commands that clear the marks of members that are now in their declared group. Members that the provider
  * held stopped start. A target-role that an operator set is kept.
  */
-export function arrive(cib: Cib, members: readonly string[]): PcsCommand[] {
+export function finishMoveCommands(
+  cib: Cib,
+  members: readonly string[],
+): PcsCommand[] {
   const primitives = members.flatMap((id) => cib.primitives.get(id) ?? []);
   const movedOnly = primitives.filter(
-    (primitive) => !isStaged(primitive) && movingMark in primitive.meta,
+    (primitive) => !hasStagedMark(primitive) && movingMark in primitive.meta,
   );
   return [
-    ...unstage(primitives.filter(isStaged).map(({ id }) => id)),
+    ...releaseHeldStoppedCommands(
+      primitives.filter(hasStagedMark).map(({ id }) => id),
+    ),
     ...(movedOnly.length > 0
       ? [
           clearMeta(
@@ -104,17 +114,17 @@ export function arrive(cib: Cib, members: readonly string[]): PcsCommand[] {
 }
 
 /** Whether the resource has the `pulumi-staged` mark, which means that the provider is holding it stopped. */
-export function isStaged({ meta }: WithMeta): boolean {
+export function hasStagedMark({ meta }: WithMeta): boolean {
   return stagedMark in meta;
 }
 
 /** Whether the resource was stopped by an operator or another tool, and not by this provider. */
 export function isDisabled(resource: WithMeta): boolean {
-  return isToStop(resource) && !isStaged(resource);
+  return isTargetRoleStopped(resource) && !hasStagedMark(resource);
 }
 
 /** Whether the resource has target-role=Stopped, regardless of who set it. */
-export function isToStop({ meta }: WithMeta): boolean {
+export function isTargetRoleStopped({ meta }: WithMeta): boolean {
   return meta["target-role"]?.toLowerCase() === "stopped";
 }
 
@@ -125,17 +135,17 @@ export function isToStop({ meta }: WithMeta): boolean {
  * @param starter the id of the object that will start the primitive again. Defaults to the first of: the target of its
  *   `pulumi-moves-to` mark, its current `pulumi-staged` mark, its group, and its own id.
  */
-export function stopCommand(
+export function holdStoppedCommands(
   cib: Cib,
   id: string,
   starter?: string,
 ): PcsCommand[] {
   const primitive = cib.primitives.get(id);
   if (!primitive) return [];
-  if (isToStop(primitive))
+  if (isTargetRoleStopped(primitive))
     // A member that was stopped briefly for a change must now wait for its group, because a resource that it depends on
     // is being removed.
-    return isStaged(primitive) &&
+    return hasStagedMark(primitive) &&
       starter === primitive.group &&
       starter !== undefined &&
       primitive.meta[stagedMark] !== starter
@@ -147,21 +157,21 @@ export function stopCommand(
     primitive.meta[stagedMark] ??
     primitive.group ??
     id;
-  return [setMarks(cib, primitive, stagedMeta(mark))];
+  return [setMarks(cib, primitive, heldStoppedMeta(mark))];
 }
 
 /**
  * Returns the ids of the primitives whose `pulumi-staged` mark is exactly this id: they wait for that group or
  * resource, and for nothing else.
  */
-export function waitingFor(cib: Cib, id: string): string[] {
-  return markedFor(cib, id)
+export function idsWaitingOnlyFor(cib: Cib, id: string): string[] {
+  return primitivesWaitingFor(cib, id)
     .filter(({ meta }) => meta[stagedMark] === id)
     .map((primitive) => primitive.id);
 }
 
 /** Returns the primitives whose `pulumi-staged` mark lists this id, alone or among other ids. */
-export function markedFor(cib: Cib, id: string): Primitive[] {
+export function primitivesWaitingFor(cib: Cib, id: string): Primitive[] {
   return cib.memo(indexByMark, cib.primitives)([id]);
 }
 
@@ -176,7 +186,9 @@ function indexByMark(primitives: Cib["primitives"]): Lookup<Primitive> {
  * Whether a mark shows that the primitive's own restart, or its move out of a group, was not completed. The Pulumi
  * state must then record it as incomplete, so that it is updated although its inputs are unchanged.
  */
-export function isUnfinished(primitive: WithMeta & { readonly id: string }) {
+export function hasUnfinishedMark(
+  primitive: WithMeta & { readonly id: string },
+) {
   return (
     primitive.meta[stagedMark] === primitive.id ||
     primitive.meta[movingMark] === primitive.id

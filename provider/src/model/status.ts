@@ -88,7 +88,7 @@ export interface ClusterStatus {
  * Returns the error message if the output of crm_mon has no status, and otherwise undefined. The exit code does not
  * show this case: crm_mon of Pacemaker 2.1 succeeds if it reaches the daemon but cannot read the CIB.
  */
-export function whyNoStatus(text: string): string | undefined {
+export function findCrmMonError(text: string): string | undefined {
   const isCrmMonXml = /^\s*(<\?xml[^>]*>\s*)?<pacemaker-result\b/.test(text);
   if (!isCrmMonXml || /<summary\b/.test(text)) return undefined;
   const error = /<error>([^<]+)<\/error>/.exec(text)?.[1]?.trim();
@@ -117,8 +117,8 @@ export function parseStatus(text: string): ClusterStatus {
     maintenance: options["maintenance-mode"] === "true",
     stopAll: options["stop-all-resources"] === "true",
     fencing: findProperty(options, "stonith-enabled").value === "true",
-    nodes: nodesIn(root).map(parseNodeStatus),
-    resources: resourcesOf(child(root, "resources")),
+    nodes: nodeElementsIn(root).map(parseNodeStatus),
+    resources: parseResourceStatuses(child(root, "resources")),
     failures: children(child(root, "failures"), "failure").map(parseFailure),
     ...(fencings.length > 0 ? { fencings } : {}),
   };
@@ -139,7 +139,7 @@ function parseFenceHistory(history: XmlElement | undefined): Fencing[] {
  * Returns the `<node>` elements below the root of crm_mon output or the `<cluster_status>` of crm_simulate output.
  * Bundle containers are listed as nodes too, but are excluded here because they run only the bundle's own resource.
  */
-export function nodesIn(status: XmlElement): XmlElement[] {
+export function nodeElementsIn(status: XmlElement): XmlElement[] {
   const bundlePartIds = new Set(
     children(child(status, "resources"), "bundle")
       .flatMap((bundle) => [...descendants(bundle)])
@@ -168,7 +168,7 @@ function parseNodeStatus({ attributes }: XmlElement): NodeStatus {
  * Parses the `<resources>` element of crm_mon or crm_simulate output into a map by resource id. The instances of a
  * clone are merged into one entry.
  */
-export function resourcesOf(
+export function parseResourceStatuses(
   element: XmlElement | undefined,
 ): Map<string, ResourceStatus> {
   const resources = new Map<string, ResourceStatus>();
@@ -216,7 +216,9 @@ const isMonitorOperation = (pending: string): boolean =>
   /^(monitoring|checking)$/i.test(pending);
 
 /** Whether any instance of the resource has an operation in progress, other than a monitor or probe. */
-export function isUnderWay(resource: ResourceStatus | undefined): boolean {
+export function hasOperationInProgress(
+  resource: ResourceStatus | undefined,
+): boolean {
   if (!resource) return false;
   return (resource.instances ?? [resource]).some(
     ({ role, pending }) =>
@@ -267,7 +269,7 @@ function parseFailure({ attributes }: XmlElement): FailureStatus {
 }
 
 /** Returns the status without pending monitor and probe operations, which do not change the state of a resource. */
-export function withoutLooks(status: ClusterStatus): ClusterStatus {
+export function withoutPendingMonitors(status: ClusterStatus): ClusterStatus {
   const dropPendingMonitor = (resource: ResourceStatus): ResourceStatus => {
     const { pending, instances, ...rest } = resource;
     return {

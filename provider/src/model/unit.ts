@@ -105,9 +105,9 @@ export function parseUnit(requestedName: string, text: string): Unit {
       .split(" ")
       .filter((word) => word !== "")
       .map(unquote);
-  const id = values.get("Id") || fullName(requestedName);
+  const id = values.get("Id") || fullUnitName(requestedName);
   return {
-    name: shortName(id),
+    name: shortUnitName(id),
     names: [...new Set([id, ...listProperty("Names")])],
     loadState: values.get("LoadState") ?? "",
     // "enabled-runtime" does not count. It either ends at the next boot, or comes from the generator of a wrapper unit,
@@ -166,7 +166,7 @@ const isActive = (values: ReadonlyMap<string, string>): boolean =>
   !["inactive", "failed", ""].includes(values.get("ActiveState") ?? "");
 
 /** Returns the primary names of the active units in the output of `systemctl show --property=Id,ActiveState`. */
-export function parseActive(text: string): string[] {
+export function parseActiveUnits(text: string): string[] {
   return text
     .split(/\n\s*\n/)
     .map(parseProperties)
@@ -178,7 +178,7 @@ export function parseActive(text: string): string[] {
  * Returns the primary name of each unit in the output of `systemctl show --property=Id,LoadState`, in the order in
  * which the units were requested. The entry is undefined for a unit that does not exist.
  */
-export function parseIds(text: string): (string | undefined)[] {
+export function parseUnitIds(text: string): (string | undefined)[] {
   return text
     .split(/\n\s*\n/)
     .map(parseProperties)
@@ -194,7 +194,7 @@ export function parseIds(text: string): (string | undefined)[] {
  *
  * @param grepOutput lines as `grep -H` prints them: `/lib/systemd/system/ssh.service:Alias=sshd.service`
  */
-export function unitWithAlias(
+export function findUnitWithAlias(
   alias: string,
   grepOutput: string,
 ): string | undefined {
@@ -219,7 +219,7 @@ export function unitWithAlias(
 /**
  * The settings of an [Install] section through which `systemctl enable` and `disable` affect more than the unit itself.
  */
-export interface Install {
+export interface InstallSection {
   /** `Also=`: the units that are enabled and disabled together with this unit. */
   readonly also: readonly string[];
   /** `Alias=`: the additional names that the unit has while it is enabled. */
@@ -232,7 +232,7 @@ export interface Install {
  * Parses the [Install] sections in the output of `systemctl cat`. An empty value resets the list, as in systemd. Names
  * that contain a specifier such as "%i" are omitted.
  */
-export function parseInstall(text: string): Install {
+export function parseInstallSection(text: string): InstallSection {
   const values = {
     Also: [] as string[],
     Alias: [] as string[],
@@ -259,7 +259,7 @@ export function parseInstall(text: string): Install {
  * example, `postfix` on Debian 12 is a oneshot unit that starts `postfix@-`, and stays active even if the Postfix
  * master process dies.
  */
-export function instancesBehind(unit: Unit): string[] {
+export function wrappedInstances(unit: Unit): string[] {
   if (!unit.isWrapper) return [];
   return unit.starts
     .filter(
@@ -272,25 +272,25 @@ export function instancesBehind(unit: Unit): string[] {
  * Whether the name ends in a unit type suffix such as ".socket". A name without one is a service, and may still contain
  * dots.
  */
-export function isFullName(name: string): boolean {
+export function hasUnitSuffix(name: string): boolean {
   return /.\.(service|socket|timer|path|target|mount|automount|swap|slice|scope|device)$/.test(
     name,
   );
 }
 
 /** Returns the unit name as systemd writes it, with ".service" appended if it has no type suffix. */
-export function fullName(name: string): string {
-  return isFullName(name) ? name : `${name}.service`;
+export function fullUnitName(name: string): string {
+  return hasUnitSuffix(name) ? name : `${name}.service`;
 }
 
 /** Removes the ".service" suffix from a `systemd:` agent. Other agents are returned unchanged. */
-export function shortAgent(agent: string): string {
+export function shortAgentName(agent: string): string {
   return agent.replace(/(?<=^systemd:.+)\.service$/, "");
 }
 
 /**
  * Removes the ".service" suffix from a unit name, as pcs does. The names of other unit types are returned unchanged.
  */
-export function shortName(name: string): string {
+export function shortUnitName(name: string): string {
   return name.replace(/(?<=.)\.service$/, "");
 }

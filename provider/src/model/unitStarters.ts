@@ -1,7 +1,7 @@
 /** Finds the units that make systemd start a unit that only Pacemaker should start. */
 import { quoteArgv } from "../ssh/quote";
 import {
-  instancesBehind,
+  wrappedInstances,
   type StartLink,
   type StartSetting,
   type Unit,
@@ -47,14 +47,14 @@ export function linksAfterDisable(
  *
  * @param starter the unit that has the link's setting
  */
-export function outsideStart(
+export function findOutsideStart(
   unit: Unit,
   link: StartLink,
   starter: Unit,
 ): OutsideStart | undefined {
   const { by, setting } = link;
   // A wrapper is stopped and disabled together with its instance.
-  if (isDependency(setting) && instancesBehind(starter).includes(unit.name))
+  if (isDependency(setting) && wrappedInstances(starter).includes(unit.name))
     return undefined;
   if (setting === "Triggers") {
     // A socket that the service requires is active whenever the service runs, and stopping the socket would stop the
@@ -113,7 +113,10 @@ const triggerPhrases: Readonly<Record<StartSetting, string>> = {
 };
 
 /** Describes a link for the user, for example "a.service starts b.service whenever it fails (OnFailure=)". */
-export function describeLink({ by, setting }: StartLink, unit: string): string {
+export function describeStartLink(
+  { by, setting }: StartLink,
+  unit: string,
+): string {
   const origin = setting === "Triggers" ? "" : ` (${setting}=)`;
   return `${by} starts ${unit} ${triggerPhrases[setting]}${origin}`;
 }
@@ -122,7 +125,7 @@ export function describeLink({ by, setting }: StartLink, unit: string): string {
  * Returns instructions for removing a link. They point to the original unit files, because a drop-in can add a
  * dependency but cannot remove one.
  */
-export function removalAdvice(
+export function startLinkRemedy(
   { by, setting }: StartLink,
   unit: string,
 ): string {

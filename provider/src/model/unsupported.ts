@@ -9,7 +9,7 @@ import type { Group, Primitive } from "./cib";
  * @param allowedCloneIds the ids of the clones that the program declares for the resource
  * @throws PacemakerError (conflict) that names the clone or bundle.
  */
-export function refuseParent(
+export function assertNotInCloneOrBundle(
   resource: Primitive | Group | undefined,
   allowedCloneIds: readonly string[] = [],
 ): void {
@@ -23,7 +23,7 @@ export function refuseParent(
 /**
  * Returns a message, for a list of problems, if the resource is part of a clone or bundle. Otherwise returns undefined.
  */
-export function parentProblem(
+export function cloneOrBundleProblem(
   resource: Primitive | Group | undefined,
 ): string | undefined {
   return resource?.parent
@@ -45,7 +45,9 @@ function formatReasonAndRemedy({ id, parent }: Primitive | Group): string {
  *
  * @throws PacemakerError (conflict) that names the referring resources.
  */
-export function refuseShared(resource: Primitive | Group | undefined): void {
+export function assertNoSharedParts(
+  resource: Primitive | Group | undefined,
+): void {
   const [shared] = resource?.source?.sharedParts ?? [];
   if (shared)
     throw new PacemakerError(

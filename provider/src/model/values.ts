@@ -29,7 +29,7 @@ export function parseBoolean(text: string): boolean | undefined {
 }
 
 /** Returns a role in lower case, with the legacy names "master" and "slave" replaced by "promoted" and "unpromoted". */
-export function roleOf(text: string): string {
+export function normalizeRole(text: string): string {
   const role = text.toLowerCase();
   return { master: "promoted", slave: "unpromoted" }[role] ?? role;
 }
@@ -80,14 +80,14 @@ const hostSeparators: ReadonlyMap<string, RegExp> = new Map([
 ]);
 
 /** Tests whether an attribute's value in the CIB is equivalent to its declared value. */
-export type Comparison = (
+export type ValueComparison = (
   name: string,
   actual: string | undefined,
   declared: string,
 ) => boolean;
 
 /** Compares values as plain text. Use it for values that Pacemaker passes on without interpreting them. */
-export const sameText: Comparison = (_name, actual, declared) =>
+export const sameText: ValueComparison = (_name, actual, declared) =>
   actual === declared;
 
 /**
@@ -108,7 +108,7 @@ export function sameValue(
   if (durationAttributes.has(name)) return sameDuration(actual, declared);
   if (scoreAttributes.has(name))
     return equalWhenParsedBy((text) => text.replace(/^\+/, ""));
-  if (name === "role") return equalWhenParsedBy(roleOf);
+  if (name === "role") return equalWhenParsedBy(normalizeRole);
   if (name === "cidr_netmask") return equalWhenParsedBy(parsePrefix);
   if (name === "ip")
     return (

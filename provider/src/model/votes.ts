@@ -5,7 +5,7 @@ export interface Votes {
   /** The number of votes that quorum requires. It is 1 in a two-node cluster with `two_node` set. */
   readonly needed: number;
   /** The votes of each node, by node name. A quorum device is listed as "Qdevice". */
-  readonly of: ReadonlyMap<string, number>;
+  readonly byNode: ReadonlyMap<string, number>;
   /** The votequorum flags, such as "2Node" and "WaitForAll". */
   readonly flags: readonly string[];
 }
@@ -22,13 +22,13 @@ export function parseVotes(text: string): Votes | undefined {
   return {
     total,
     needed,
-    of: new Map([...rows].map(([, votes, name]) => [name!, Number(votes)])),
-    flags: parseFlags(text) ?? [],
+    byNode: new Map([...rows].map(([, votes, name]) => [name!, Number(votes)])),
+    flags: parseQuorumFlags(text) ?? [],
   };
 }
 
 /** Returns the votequorum flags, such as "2Node" and "WaitForAll", from the output of `corosync-quorumtool -s`. */
-export function parseFlags(text: string): string[] | undefined {
+export function parseQuorumFlags(text: string): string[] | undefined {
   const [, flags] = /^Flags:[ \t]*(.*)$/m.exec(text) ?? [];
   return flags?.split(/\s+/).filter((flag) => flag !== "");
 }
@@ -39,13 +39,13 @@ export function parseFlags(text: string): string[] | undefined {
  *
  * @param lostNodes node names. A node that corosync knows by a different name is assumed to have one vote.
  */
-export function noQuorumWithout(
+export function explainQuorumLoss(
   votes: Votes | undefined,
   lostNodes: readonly string[],
 ): string | undefined {
   if (!votes)
     return "what corosync-quorumtool says of the votes cannot be read";
-  const { total, needed, of, flags } = votes;
+  const { total, needed, byNode: of, flags } = votes;
   const missing = lostNodes.reduce((sum, node) => sum + (of.get(node) ?? 1), 0);
   if (total - missing >= needed) return undefined;
   // The effect of auto_tie_breaker and last_man_standing depends on settings that corosync-quorumtool does not show,

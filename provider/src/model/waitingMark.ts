@@ -8,26 +8,30 @@ import type { Cib } from "./cib";
 import { holdsWaitingFor, removeHolds } from "./holds";
 import { indexById } from "./lookup";
 import type { Reference } from "./references";
-import { markedFor, stagedMark, unstage } from "./staging";
+import {
+  primitivesWaitingFor,
+  stagedMark,
+  releaseHeldStoppedCommands,
+} from "./staging";
 
 /**
  * Returns the value of the `pulumi-staged` mark for a resource that waits for these objects. Ids cannot contain commas.
  */
-export function waitingMark(ids: readonly string[]): string {
+export function formatWaitingMark(ids: readonly string[]): string {
   return ids.join(",");
 }
 
 /** Returns the ids of the primitives that wait for this object, and possibly for other objects too. */
-export function waitingOn(cib: Cib, id: string): string[] {
-  return markedFor(cib, id).map((primitive) => primitive.id);
+export function idsWaitingFor(cib: Cib, id: string): string[] {
+  return primitivesWaitingFor(cib, id).map((primitive) => primitive.id);
 }
 
 /**
  * Returns the commands to run when the object with this id is written to the CIB. They start the held-stopped resources
  * that wait for nothing else, and remove the temporary hold constraints that wait for the object.
  */
-export function released(cib: Cib, id: string): PcsCommand[] {
-  const ready = waitingOn(cib, id).filter((waitingId) => {
+export function releaseWaitersCommands(cib: Cib, id: string): PcsCommand[] {
+  const ready = idsWaitingFor(cib, id).filter((waitingId) => {
     const { meta, group, parent } = cib.primitives.get(waitingId)!;
     const ownIds = [waitingId, group, parent?.id];
     const refersToResource = (referencedId: string): boolean =>
@@ -36,17 +40,21 @@ export function released(cib: Cib, id: string): PcsCommand[] {
       .split(",")
       .every(
         (awaitedId) =>
-          awaitedId === id || isInPlace(cib, awaitedId, refersToResource),
+          awaitedId === id ||
+          isAwaitedObjectPresent(cib, awaitedId, refersToResource),
       );
   });
-  return [...unstage(ready), ...removeHolds(holdsWaitingFor(cib, id))];
+  return [
+    ...releaseHeldStoppedCommands(ready),
+    ...removeHolds(holdsWaitingFor(cib, id)),
+  ];
 }
 
 /**
  * Whether an object that a resource waits for is in the CIB. A constraint counts only if it also refers to the
  * resource. It can exist without that reference, for example while a member of its resource set is being replaced.
  */
-export function isInPlace(
+export function isAwaitedObjectPresent(
   cib: Cib,
   id: string,
   refersToResource: (referencedId: string) => boolean,

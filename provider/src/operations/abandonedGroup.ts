@@ -4,18 +4,16 @@
  */
 import type { Cib, Clone, Group } from "../model/cib";
 import { holdsIn, removeHolds } from "../model/holds";
-import { isStaged, movingMark } from "../model/staging";
-import { standbyOf } from "../model/hotStandby";
+import { hasStagedMark, movingMark } from "../model/staging";
+import { findHotStandby } from "../model/hotStandby";
 import { setAttributes } from "../model/cibEdits";
-import type { Cluster } from "../cluster/nodes/nodeSet";
-import { warn } from "../common/reporter";
 import { observeRecent } from "../cluster/cibReader";
 import { transact } from "../cluster/transaction/transact";
 import { leaveGroup, startAlone } from "./leaveGroup";
 import { removePrimitive } from "./delete";
 import { stopResources } from "./stop";
 import { untilItsTurn } from "./deleteOrder";
-import { goingOf } from "./restore";
+import type { ClusterSession } from "../session/clusterSession";
 
 /** The value is a comma-separated list: the id of the deleted resource, and then its uncertain members (see `Survivors`). */
 export const abandonedMark = "pulumi-deleted";
@@ -37,12 +35,12 @@ const containerIn = (cib: Cib, id: string): Container | undefined =>
   cib.groups.get(id) ?? cib.clones.get(id);
 
 async function setMark(
-  cluster: Cluster,
+  session: ClusterSession,
   what: string,
   container: string,
   value: string,
 ): Promise<void> {
-  await transact(cluster, what, ({ cib }) => {
+  await transact(session, what, ({ cib }) => {
     const found = containerIn(cib, container);
     if (!found || (found.meta[abandonedMark] ?? "") === value) return [];
     return setAttributes(cib, found, "meta_attributes", {
@@ -58,17 +56,17 @@ async function setMark(
  * @param container its object in the CIB, which for a hot standby is the clone of the service
  */
 export async function abandon(
-  cluster: Cluster,
+  session: ClusterSession,
   id: string,
   container: string,
   { staying, uncertain }: Survivors,
 ): Promise<void> {
-  await setMark(cluster, `delete ${id}`, container, [id, ...uncertain].join());
+  await setMark(session, `delete ${id}`, container, [id, ...uncertain].join());
   // A hold would outlast the run. The constraints whose removal was deferred stay in force for the resources that remain.
-  await transact(cluster, `delete ${id}`, ({ cib }) =>
+  await transact(session, `delete ${id}`, ({ cib }) =>
     removeHolds(holdsIn(cib).filter(({ resource }) => resource === container)),
   );
-  warn(
+  session.reporter.warn(
     id,
     `stays in the cluster, because removing it would stop ${[...staying, ...uncertain].join(", ")}, which this run may not ` +
       `delete. It is removed together with the last resource in it. To manage it again, declare it and run "pulumi up".`,
@@ -77,23 +75,23 @@ export async function abandon(
 
 /** Removes the mark from a group or a clone that a program declares again. */
 export async function reclaim(
-  cluster: Cluster,
+  session: ClusterSession,
   found: Container | undefined,
 ): Promise<void> {
-  if (isAbandoned(found)) await setMark(cluster, found.id, found.id, "");
+  if (isAbandoned(found)) await setMark(session, found.id, found.id, "");
 }
 
 /** Takes a member that is now declared to stand alone out of an abandoned group. No update of that group follows that would do it. */
 export async function leaveAbandonedGroup(
-  cluster: Cluster,
+  session: ClusterSession,
   id: string,
 ): Promise<void> {
-  const { cib } = await observeRecent(cluster);
+  const { cib } = await observeRecent(session);
   const found = cib.primitives.get(id);
   const group = cib.groups.get(found?.group ?? "");
   if (!isAbandoned(group) || found?.meta[movingMark] !== id) return;
-  await leaveGroup(cluster, group.id, [id]);
-  await startAlone(cluster, [id]);
+  await leaveGroup(session, group.id, [id]);
+  await startAlone(session, [id]);
 }
 
 /**
@@ -101,13 +99,13 @@ export async function leaveAbandonedGroup(
  * again only if one of them is known to stay, because the others may be deleted next.
  */
 export async function removeMember(
-  cluster: Cluster,
+  session: ClusterSession,
   id: string,
   ownGroup: string | undefined,
   ownClone: string | undefined,
   comesAgain: boolean,
 ): Promise<void> {
-  const { cib } = await observeRecent(cluster);
+  const { cib } = await observeRecent(session);
   const found = cib.primitives.get(id);
   const inGroup = cib.groups.get(found?.group ?? "");
   const inClone = cib.clones.get(found?.parent?.id ?? "");
@@ -115,18 +113,20 @@ export async function removeMember(
   const clone = isAbandoned(inClone) ? inClone.id : ownClone;
   const held = comesAgain ? [] : uncertainDependents(cib, id);
   if (held.length === 0)
-    return removePrimitive(cluster, id, group, clone, comesAgain);
-  await untilItsTurn(cluster, id);
-  await stopResources(cluster, id, () => [id, ...held], group);
+    return removePrimitive(session, id, group, clone, comesAgain);
+  await untilItsTurn(session, id);
+  await stopResources(session, id, () => [id, ...held], group);
   // As during a replacement, the dependents are not started again.
-  await removePrimitive(cluster, id, group, clone, true);
-  const { cib: after } = await observeRecent(cluster);
+  await removePrimitive(session, id, group, clone, true);
+  const { cib: after } = await observeRecent(session);
   const stopped = held.filter((one) => {
     const left = after.primitives.get(one);
-    return left && isStaged(left) && !goingOf(cluster).has(one);
+    return (
+      left && hasStagedMark(left) && !session.journal.removed.deleting.has(one)
+    );
   });
   if (stopped.length > 0)
-    warn(
+    session.reporter.warn(
       id,
       `${stopped.join(", ")} depended on it and had to stop. What this run does not delete stays stopped until "pulumi up" ` +
         `creates the group again.`,
@@ -150,7 +150,7 @@ function dependentsOf(
       container: group,
       dependents: group.members.slice(group.members.indexOf(id) + 1),
     };
-  const standby = standbyOf(cib, id);
+  const standby = findHotStandby(cib, id);
   if (!standby) return { dependents: [] };
   // The addresses depend on the service, and the further addresses on the first one.
   const chain = [standby.service, ...standby.addresses];

@@ -1,8 +1,10 @@
-import { withFollowers, type Cib, type Primitive } from "../model/cib";
-import { unstage, waitingFor } from "../model/staging";
-import { changeType } from "../pcs/commands";
+import { withLaterGroupMembers, type Cib, type Primitive } from "../model/cib";
+import {
+  releaseHeldStoppedCommands,
+  idsWaitingOnlyFor,
+} from "../model/staging";
+import { changeAgentType } from "../pcs/commands";
 import { PacemakerError } from "../common/errors";
-import type { Cluster } from "../cluster/nodes/nodeSet";
 import {
   namesOf,
   restoreUnits,
@@ -11,13 +13,14 @@ import {
 } from "../cluster/systemd/restore";
 import { disableUnit, straysOf } from "../cluster/systemd/disable";
 import type { UnitOnNodes } from "../cluster/systemd/findUnit";
-import { heldByOperator } from "../diagnosis/explain";
-import { whyNowhere } from "../diagnosis/noEligibleNode";
+import { findOperatorHold } from "../diagnosis/explain";
+import { explainNoEligibleNode } from "../diagnosis/noEligibleNode";
 import { observe, observeRecent, type Observation } from "../cluster/cibReader";
 import type { Preparation } from "../cluster/transaction/preCommit";
 import { rehearse, transact } from "../cluster/transaction/transact";
 import type { Plan } from "../cluster/transaction/changes";
 import { sayingWhatStays, stopResources } from "./stop";
+import type { ClusterSession } from "../session/clusterSession";
 
 /** A service that is, or is to be, a resource of the cluster. */
 interface Service {
@@ -41,10 +44,10 @@ export async function whyDown(
   const isKnown = cib.primitives.has(id);
   const strays = straysOf(units, new Set(found?.nodes ?? []));
   if (strays.size === 0) return undefined;
-  const held = isKnown && heldByOperator(status, cib, [id]);
+  const held = isKnown && findOperatorHold(status, cib, [id]);
   if (held) return held.why;
   const { unit } = units;
-  const why = await whyNowhere(observation, { id, unit, group });
+  const why = await explainNoEligibleNode(observation, { id, unit, group });
   if (why.length === 0) return undefined;
   if (isKnown) return why[0];
   throw new PacemakerError(
@@ -63,7 +66,7 @@ export async function whyDown(
  * runs it already.
  */
 export function unitOff(
-  cluster: Cluster,
+  session: ClusterSession,
   service: Service,
   units: UnitOnNodes,
 ): Preparation {
@@ -71,19 +74,19 @@ export function unitOff(
   const touched: Touched[] = [];
   let running: Promise<void> | undefined;
   const run = async (): Promise<void> => {
-    const before = await observeRecent(cluster);
+    const before = await observeRecent(session);
     const isKnown = before.cib.primitives.has(id);
     // Where the cluster may have moved it since, what it runs is not to be stopped.
-    const now = isKnown ? await observe(cluster) : before;
+    const now = isKnown ? await observe(session) : before;
     const runsOn = new Set(now.status.resources.get(id)?.nodes ?? []);
     const held = await whyDown(now, service, units);
-    await disableUnit(id, units, runsOn, held, touched);
+    await disableUnit(session, id, units, runsOn, held, touched);
   };
   return {
     run: () => (running ??= run()),
     async undo() {
       if (touched.length === 0) return "";
-      const { cib } = await observe(cluster);
+      const { cib } = await observe(session);
       const manager = managerOf(cib, units.unit);
       if (manager)
         return (
@@ -118,7 +121,7 @@ function managerOf(cib: Cib, unit: string): Primitive | undefined {
  *   stopped runs again as before.
  */
 export async function changeUnit(
-  cluster: Cluster,
+  session: ClusterSession,
   id: string,
   unit: string,
   then: Plan,
@@ -128,24 +131,32 @@ export async function changeUnit(
   const change: Plan = ({ cib }) => {
     const found = cib.primitives.get(id);
     if (!found || found.agent === `systemd:${unit}`) return [];
-    return [changeType(id, "systemd", unit), ...unstage(waitingFor(cib, id))];
+    return [
+      changeAgentType(id, "systemd", unit),
+      ...releaseHeldStoppedCommands(idsWaitingOnlyFor(cib, id)),
+    ];
   };
   // Whatever is refused must be known before anything stops.
-  await rehearse(cluster, (observation, coming) => [
+  await rehearse(session, (observation, coming) => [
     ...change(observation, coming),
     ...then(
       { ...observation, cib: withUnit(observation.cib, id, unit) },
       coming,
     ),
   ]);
-  const { cib: seen } = await observeRecent(cluster);
-  await sayingWhatStays(cluster, withFollowers(seen, id), async () => {
-    await stopResources(cluster, id, (cib) => withFollowers(cib, id), id);
+  const { cib: seen } = await observeRecent(session);
+  await sayingWhatStays(session, withLaterGroupMembers(seen, id), async () => {
+    await stopResources(
+      session,
+      id,
+      (cib) => withLaterGroupMembers(cib, id),
+      id,
+    );
     try {
-      await transact(cluster, what, change, { preparation });
+      await transact(session, what, change, { preparation });
     } catch (error) {
-      await transact(cluster, `start ${id} again`, ({ cib }) =>
-        unstage(waitingFor(cib, id)),
+      await transact(session, `start ${id} again`, ({ cib }) =>
+        releaseHeldStoppedCommands(idsWaitingOnlyFor(cib, id)),
       ).catch(() => undefined);
       throw error;
     }

@@ -1,13 +1,24 @@
 import { PacemakerError } from "../common/errors";
-import { withFollowers, type Cib, type Primitive } from "../model/cib";
-import { refuseParent, refuseShared } from "../model/unsupported";
-import { leaveTags, takeAway, takeAwayByXml } from "../model/removal";
-import { isToStop, stagedMark, unstage, waitingFor } from "../model/staging";
-import { standbyOf } from "../model/hotStandby";
-import { explainNotStopped } from "../diagnosis/explain";
+import { withLaterGroupMembers, type Cib, type Primitive } from "../model/cib";
+import {
+  assertNotInCloneOrBundle,
+  assertNoSharedParts,
+} from "../model/unsupported";
+import {
+  removeFromTagsCommands,
+  deletePrimitiveCommand,
+  deletePrimitiveByXPathCommands,
+} from "../model/removal";
+import {
+  isTargetRoleStopped,
+  stagedMark,
+  releaseHeldStoppedCommands,
+  idsWaitingOnlyFor,
+} from "../model/staging";
+import { findHotStandby } from "../model/hotStandby";
+import { diagnoseNotStopped } from "../diagnosis/explain";
 import type { ClusterStatus } from "../model/status";
 import { observeRecent } from "../cluster/cibReader";
-import { type Cluster } from "../cluster/nodes/nodeSet";
 import {
   emptiedGroup,
   refuseEmptied,
@@ -15,7 +26,6 @@ import {
   warnOfReferences,
 } from "./references";
 import { holdDependents } from "./holdDependents";
-import { warn } from "../common/reporter";
 import {
   hasStopped,
   sayingWhatStays,
@@ -27,12 +37,12 @@ import { untilItsTurn } from "./deleteOrder";
 import { transact } from "../cluster/transaction/transact";
 import {
   comingTo,
-  goingOf,
-  noteBereft,
+  markDependentsDirty,
   notePlace,
   standbyLeft,
 } from "./restore";
 import { waitFor } from "../cluster/await/wait";
+import type { ClusterSession } from "../session/clusterSession";
 
 /**
  * Takes a primitive out of the cluster once it has stopped. Where it is still a member of its own group, the members
@@ -45,37 +55,37 @@ import { waitFor } from "../cluster/await/wait";
  * @throws PacemakerError (conflict) when it is a member of any other group, (cluster) when it does not stop.
  */
 export async function removePrimitive(
-  cluster: Cluster,
+  session: ClusterSession,
   id: string,
   ownGroup: string | undefined,
   ownClone?: string,
   comesAgain = false,
 ): Promise<void> {
-  const leaving = goingOf(cluster).add(id);
+  const leaving = session.journal.removed.deleting.add(id);
   let hadFollowers: boolean;
   try {
-    await untilItsTurn(cluster, id);
-    hadFollowers = await takeOut(cluster, id, ownGroup, ownClone, comesAgain);
+    await untilItsTurn(session, id);
+    hadFollowers = await takeOut(session, id, ownGroup, ownClone, comesAgain);
   } finally {
     leaving.delete(id);
   }
   if (ownGroup !== undefined && hadFollowers && !comesAgain)
-    await startFollowers(cluster, id, ownGroup, leaving);
+    await startFollowers(session, id, ownGroup, leaving);
 }
 
 /** What had to stop for a member that has gone for good starts again, unless it stands on another one that is still to go. */
 async function startFollowers(
-  cluster: Cluster,
+  session: ClusterSession,
   id: string,
   group: string,
   leaving: ReadonlySet<string>,
 ): Promise<void> {
-  await transact(cluster, `start what was after ${id}`, ({ cib }) => {
+  await transact(session, `start what was after ${id}`, ({ cib }) => {
     const members = cib.groups.get(group)?.members ?? [];
     const isWaiting = (one: string) =>
       cib.primitives.get(one)?.meta[stagedMark] === group;
     const end = members.findIndex((one) => leaving.has(one));
-    return unstage(
+    return releaseHeldStoppedCommands(
       members.slice(0, end < 0 ? members.length : end).filter(isWaiting),
     );
   });
@@ -83,23 +93,25 @@ async function startFollowers(
 
 /** @returns whether others stood after it in its group; of one that an earlier run took out, whether some still wait */
 async function takeOut(
-  cluster: Cluster,
+  session: ClusterSession,
   id: string,
   ownGroup: string | undefined,
   ownClone: string | undefined,
   comesAgain: boolean,
 ): Promise<boolean> {
-  const { cib, status: before } = await observeRecent(cluster);
+  const { cib, status: before } = await observeRecent(session);
   if (!cib.primitives.has(id))
-    return ownGroup !== undefined && waitingFor(cib, ownGroup).length > 0;
+    return (
+      ownGroup !== undefined && idsWaitingOnlyFor(cib, ownGroup).length > 0
+    );
   refuseForeign(cib, id, ownGroup, ownClone);
-  warnOfReferences(cluster, cib, id);
-  warnOfEmptied(cluster, cib, [id]);
-  warnOfFollowers(before, cib, id);
+  warnOfReferences(session, cib, id);
+  warnOfEmptied(session, cib, [id]);
+  warnOfFollowers(session, before, cib, id);
   const stopping = (now: Cib) => dependentsOf(now, id, comesAgain);
-  await sayingWhatStays(cluster, stopping(cib), async () => {
+  await sayingWhatStays(session, stopping(cib), async () => {
     await stopResources(
-      cluster,
+      session,
       id,
       (current) => {
         refuseForeign(current, id, ownGroup, ownClone);
@@ -110,20 +122,20 @@ async function takeOut(
     );
     const end = Date.now() + stopSeconds * 1000;
     const takeStopped = () =>
-      takeOutStopped(cluster, id, Date.now() < end, ownGroup, ownClone);
+      takeOutStopped(session, id, Date.now() < end, ownGroup, ownClone);
     while ((await takeStopped()) === "runs")
-      await waitStopped(cluster, cib, [id]);
-    await waitFor(cluster, {
+      await waitStopped(session, cib, [id]);
+    await waitFor(session, {
       what: `${id} to be gone`,
       resources: [id],
       timeoutSeconds: stopSeconds,
       reached: (status) => (status.resources.has(id) ? undefined : true),
       // Each node then forgets what it remembers of it, a moment later.
       untilSettled: true,
-      explain: (status) => explainNotStopped(status, cib, [id]),
+      explain: (status) => diagnoseNotStopped(status, cib, [id]),
     });
   });
-  return withFollowers(cib, id).length > 1;
+  return withLaterGroupMembers(cib, id).length > 1;
 }
 
 /**
@@ -133,21 +145,21 @@ async function takeOut(
  *   once what runs there, so that it has been seen stopped before it was
  */
 async function takeOutStopped(
-  cluster: Cluster,
+  session: ClusterSession,
   id: string,
   mayWait: boolean,
   ownGroup: string | undefined,
   ownClone: string | undefined,
 ): Promise<"gone" | "runs"> {
   let runs = false;
-  await transact(cluster, `delete ${id}`, (observation, coming) => {
+  await transact(session, `delete ${id}`, (observation, coming) => {
     const { cib, status } = observation;
     runs = false;
     refuseForeign(cib, id, ownGroup, ownClone);
     const found = cib.primitives.get(id);
     if (!found) return [];
     if (!hasStopped(status, cib, id)) {
-      runs = mayWait && isToStop(found);
+      runs = mayWait && isTargetRoleStopped(found);
       if (runs) return [];
       throw new PacemakerError(
         "conflict",
@@ -156,15 +168,17 @@ async function takeOutStopped(
       );
     }
     // With its last member a group goes, and would take along what has come back to it by the same transaction.
-    runs = mayWait && isJoined(cluster, cib, found, coming);
+    runs = mayWait && isJoined(session, cib, found, coming);
     if (runs) return [];
-    notePlace(cluster, cib, id, ownGroup);
-    noteBereft(cluster, cib, id);
+    notePlace(session, cib, id, ownGroup);
+    markDependentsDirty(session, cib, id);
     const emptied = emptiedGroup(cib, [id]);
     return [
-      ...holdDependents(cluster, observation, id, coming),
-      ...leaveTags(cib, ...(emptied ? [emptied.id] : []), id),
-      ...(cib.hasTemplates ? takeAwayByXml(cib, id) : [takeAway(cib, id)]),
+      ...holdDependents(session, observation, id, coming),
+      ...removeFromTagsCommands(cib, ...(emptied ? [emptied.id] : []), id),
+      ...(cib.hasTemplates
+        ? deletePrimitiveByXPathCommands(cib, id)
+        : [deletePrimitiveCommand(cib, id)]),
     ];
   });
   return runs ? "runs" : "gone";
@@ -172,7 +186,7 @@ async function takeOutStopped(
 
 /** Whether it is the last one in its group, to which another one returns. */
 function isJoined(
-  cluster: Cluster,
+  session: ClusterSession,
   cib: Cib,
   { group }: Primitive,
   coming: ReadonlySet<string>,
@@ -180,7 +194,7 @@ function isJoined(
   return (
     group !== undefined &&
     cib.groups.get(group)?.members.length === 1 &&
-    comingTo(cluster, group, coming).some((one) => !cib.primitives.has(one))
+    comingTo(session, group, coming).some((one) => !cib.primitives.has(one))
   );
 }
 
@@ -192,11 +206,11 @@ function dependentsOf(
 ): readonly string[] {
   // Where it goes for good, Pacemaker stops the addresses with it: nobody would start them again.
   const standby =
-    comesAgain && cib.primitives.get(id)?.parent && standbyOf(cib, id);
+    comesAgain && cib.primitives.get(id)?.parent && findHotStandby(cib, id);
   // Others' addresses stop by their own constraint: nobody here may be left to start them.
   return standby
     ? standbyLeft(cib, standby).members.filter((one) => cib.primitives.has(one))
-    : withFollowers(cib, id);
+    : withLaterGroupMembers(cib, id);
 }
 
 function refuseForeign(
@@ -205,11 +219,11 @@ function refuseForeign(
   ownGroup: string | undefined,
   ownClone: string | undefined,
 ): void {
-  refuseParent(
+  assertNotInCloneOrBundle(
     cib.primitives.get(id),
     ownClone === undefined ? [] : [ownClone],
   );
-  refuseShared(cib.primitives.get(id));
+  assertNoSharedParts(cib.primitives.get(id));
   const group = cib.primitives.get(id)?.group;
   if (group !== undefined && group !== ownGroup)
     throw new PacemakerError(
@@ -220,13 +234,18 @@ function refuseForeign(
 }
 
 /** The members after it stop before it does, and start again only when the group is brought to its members. */
-function warnOfFollowers(status: ClusterStatus, cib: Cib, id: string): void {
-  const stopping = withFollowers(cib, id).filter(
+function warnOfFollowers(
+  session: ClusterSession,
+  status: ClusterStatus,
+  cib: Cib,
+  id: string,
+): void {
+  const stopping = withLaterGroupMembers(cib, id).filter(
     (member) =>
       member !== id && (status.resources.get(member)?.nodes ?? []).length > 0,
   );
   if (stopping.length > 0)
-    warn(
+    session.reporter.warn(
       id,
       `${stopping.join(", ")}, after it in the group ${cib.primitives.get(id)!.group}, must stop before it goes, and ` +
         `start again afterwards.`,

@@ -4,38 +4,18 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { PacemakerError } from "../common/errors";
-import type { Cluster } from "../cluster/nodes/nodeSet";
+import type { ClusterSession } from "../session/clusterSession";
 
 /** What starts first and stops last, and what runs only while that does. */
 type Order = readonly [first: string, then: string];
 
-interface Known {
-  /** Of the constraints that this process has deleted. None is ever taken away: see `untilItsTurn`. */
-  readonly orders: Order[];
-  /** By id: what is being deleted. */
-  readonly deletions: Map<string, Promise<void>>;
-}
-
-const clusters = new WeakMap<Cluster, Known>();
-
-function knownOf(cluster: Cluster): Known {
-  const known = clusters.get(cluster) ?? { orders: [], deletions: new Map() };
-  clusters.set(cluster, known);
-  return known;
-}
-
-/** The constraint that said so has been deleted. */
-export function noteOrders(cluster: Cluster, orders: readonly Order[]): void {
-  knownOf(cluster).orders.push(...orders);
-}
-
 /** Deletes a resource, for which others may wait from the first moment on. */
 export async function whileDeleted(
-  cluster: Cluster,
+  session: ClusterSession,
   id: string,
   work: () => Promise<void>,
 ): Promise<void> {
-  const { deletions } = knownOf(cluster);
+  const { deleteCalls: deletions } = session.journal.removed;
   const deletion = work();
   deletions.set(id, deletion);
   await deletion;
@@ -53,10 +33,11 @@ const together = 200;
  * @throws PacemakerError (conflict) where one of them has failed: what may still run needs this one
  */
 export async function untilItsTurn(
-  cluster: Cluster,
+  session: ClusterSession,
   id: string,
 ): Promise<void> {
-  const { orders, deletions } = knownOf(cluster);
+  const { startOrders: orders, deleteCalls: deletions } =
+    session.journal.removed;
   // What is undone or rehearsed is no deletion of Pulumi's, and has none beside it.
   if (!deletions.has(id) || !orders.some(([first]) => first === id)) return;
   await sleep(together);

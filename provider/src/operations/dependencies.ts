@@ -1,11 +1,8 @@
 /** What a program declares without Pulumi's knowing the order is created at the same time as what names it. */
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Cluster } from "../cluster/nodes/nodeSet";
-import { staysAway } from "../manifest/unchanged";
 import {
   observeRecent,
   observeShared,
-  pushCount,
   untilPushed,
   type Observation,
 } from "../cluster/cibReader";
@@ -13,7 +10,8 @@ import type { ChangeOptions, Plan } from "../cluster/transaction/changes";
 import { madeAgain, transactWith } from "../cluster/transaction/transact";
 import type { PacemakerError } from "../common/errors";
 import type { Cib } from "../model/cib";
-import { isDeclared } from "../manifest/manifest";
+import type { ClusterSession } from "../session/clusterSession";
+import { isDeclared } from "../manifest/queries";
 
 /** How long it is waited for, in seconds. */
 export const thereSeconds = 120;
@@ -35,7 +33,7 @@ const moments = 15_000;
  * @throws PacemakerError when it is.
  */
 export async function untilThere(
-  cluster: Cluster,
+  session: ClusterSession,
   missingIn: (cib: Cib) => readonly string[],
   tooLate: (missing: string) => PacemakerError,
   {
@@ -45,37 +43,42 @@ export async function untilThere(
   }: {
     readonly signal?: AbortSignal;
     readonly isLookedFor?: () => boolean;
-    readonly look?: (cluster: Cluster) => Promise<Observation>;
+    readonly look?: (session: ClusterSession) => Promise<Observation>;
   } = {},
 ): Promise<Observation> {
   const end = Date.now() + thereSeconds * 1000;
-  let count = pushCount(cluster);
-  let observation = await look(cluster);
+  let count = session.cibCache.pushCount;
+  let observation = await look(session);
   for (;;) {
     const missing = missingIn(observation.cib);
     if (missing.length === 0) return observation;
     if (Date.now() > end) throw tooLate(missing.join(", "));
     // A look that was under way while this process made something says nothing of that.
-    if (count === pushCount(cluster) && (await madeAgain(cluster, missing))) {
-      count = pushCount(cluster);
-      observation = await observeRecent(cluster);
+    if (
+      count === session.cibCache.pushCount &&
+      (await madeAgain(session, missing))
+    ) {
+      count = session.cibCache.pushCount;
+      observation = await observeRecent(session);
       continue;
     }
     // What this process itself is to make is not there before it has changed something.
     const isOwn = missing.every(
-      (id) => isDeclared(cluster, id) && !staysAway(cluster, id),
+      (id) =>
+        isDeclared(session.program, id) &&
+        !(session.program.unchanged.get(id) === false),
     );
     // And what nobody tries on a copy does not come there.
-    if (!isOwn && cluster.isPaper) throw tooLate(missing.join(", "));
+    if (!isOwn && session.isShadow) throw tooLate(missing.join(", "));
     do {
       const rest = isOwn ? 2 * moments - (Date.now() % moments) : 200;
       await (isOwn
-        ? untilPushed(cluster, count, rest, signal)
+        ? untilPushed(session, count, rest, signal)
         : sleep(rest, undefined, { signal }).catch(() => undefined));
       if (signal.aborted) return observation;
-      count = pushCount(cluster);
+      count = session.cibCache.pushCount;
     } while (!isLookedFor());
-    observation = await observeRecent(cluster);
+    observation = await observeRecent(session);
   }
 }
 
@@ -87,7 +90,7 @@ export async function untilThere(
  * @throws PacemakerError as `transact` does, and when it is.
  */
 export async function transactWhenThere(
-  cluster: Cluster,
+  session: ClusterSession,
   what: string,
   plan: Plan,
   {
@@ -99,7 +102,7 @@ export async function transactWhenThere(
     },
 ): Promise<Observation> {
   const { made, isHeldBack, begin, giveUp } = transactWith(
-    cluster,
+    session,
     what,
     plan,
     options,
@@ -107,7 +110,7 @@ export async function transactWhenThere(
   const over = new AbortController();
   const end = (): void => over.abort();
   made.then(end, end);
-  untilThere(cluster, options.needs, tooLate, {
+  untilThere(session, options.needs, tooLate, {
     signal: over.signal,
     // Where it is part of a transaction, that has looked.
     isLookedFor: isHeldBack,

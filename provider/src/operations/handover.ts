@@ -4,35 +4,17 @@ import { PacemakerError } from "../common/errors";
 import type { Cib, Primitive } from "../model/cib";
 import { indexBy, type Lookup } from "../model/lookup";
 import { canonicalAddress, sameAddress } from "../model/network";
-import { shortName } from "../model/unit";
-import type { Cluster } from "../cluster/nodes/nodeSet";
+import { shortUnitName } from "../model/unit";
 import { boundFor } from "../cluster/await/timeout";
-import { explainNotStopped } from "../diagnosis/explain";
+import { diagnoseNotStopped } from "../diagnosis/explain";
 import { waitFor } from "../cluster/await/wait";
-import { isIdle } from "../manifest/unchanged";
-import { tellOfWait } from "../common/reporter";
 import { stopSeconds } from "./stop";
 import {
   observeRecent,
   observeShared,
   type Observation,
 } from "../cluster/cibReader";
-
-/** By id: the units or addresses that the program declares for it. */
-export type Declarations = Readonly<Record<string, readonly string[]>>;
-
-const programs = new WeakMap<Cluster, Declarations>();
-
-export function noteProgram(cluster: Cluster, declared: Declarations): void {
-  programs.set(cluster, declared);
-}
-
-/** The resources for which the program declares that address. */
-export function declaredFor(cluster: Cluster, ip: string): string[] {
-  return Object.entries(programs.get(cluster) ?? {}).flatMap(([id, values]) =>
-    values.some((value) => sameAddress(value, ip)) ? [id] : [],
-  );
-}
+import type { ClusterSession } from "../session/clusterSession";
 
 /** How long a resource waits for another one to give up what it takes, in seconds. */
 const longest = 120;
@@ -49,11 +31,11 @@ export interface Taking {
 
 /** The configuration without the resources that hold what is taken, and that this program changes away from it. */
 export function withoutLeaving(
-  cluster: Cluster,
+  session: ClusterSession,
   cib: Cib,
   taking: Taking,
 ): Cib {
-  const leaving = holdersLeaving(cluster, cib, taking);
+  const leaving = holdersLeaving(session, cib, taking);
   return leaving.length === 0
     ? cib
     : {
@@ -66,7 +48,7 @@ export function withoutLeaving(
 
 /** Waits until they have changed, within bounds: after that, what is still held is refused. */
 export async function awaitHandover(
-  cluster: Cluster,
+  session: ClusterSession,
   taking: Taking,
 ): Promise<Observation> {
   const started = Date.now();
@@ -76,13 +58,13 @@ export async function awaitHandover(
   const takesNothing = taking.unit === undefined && taking.ip === undefined;
   for (;;) {
     const observation = await (takesNothing ? observeShared : observeRecent)(
-      cluster,
+      session,
     );
-    const leaving = holdersLeaving(cluster, observation.cib, taking);
+    const leaving = holdersLeaving(session, observation.cib, taking);
     const elapsed = Date.now() - started;
     if (leaving.length === 0 && awaited.size > 0) {
-      await settled(cluster, observation.cib, [...awaited]);
-      return observeRecent(cluster);
+      await settled(session, observation.cib, [...awaited]);
+      return observeRecent(session);
     }
     if (leaving.length === 0) return observation;
     for (const id of leaving) awaited.add(id);
@@ -98,7 +80,7 @@ export async function awaitHandover(
       );
     if (elapsed > tellAfter) {
       tellAfter *= 2;
-      tellOfWait(
+      session.reporter.progress(
         `${leaving.join(", ")} to give up ${unit ?? ip}`,
         elapsed / 1000,
         bound,
@@ -111,22 +93,26 @@ export async function awaitHandover(
 
 /** What was declared otherwise still runs as before, until Pacemaker has stopped it. */
 async function settled(
-  cluster: Cluster,
+  session: ClusterSession,
   cib: Cib,
   resources: readonly string[],
 ): Promise<void> {
-  await waitFor(cluster, {
+  await waitFor(session, {
     what: `${resources.join(" and ")} to give up what it had`,
     resources,
     timeoutSeconds: boundFor(cib, resources, stopSeconds, ["stop"]),
     reached: () => true,
     untilSettled: true,
-    explain: (status) => explainNotStopped(status, cib, resources),
+    explain: (status) => diagnoseNotStopped(status, cib, resources),
   });
 }
 
-function holdersLeaving(cluster: Cluster, cib: Cib, taking: Taking): string[] {
-  const declared = programs.get(cluster) ?? {};
+function holdersLeaving(
+  session: ClusterSession,
+  cib: Cib,
+  taking: Taking,
+): string[] {
+  const declared = session.program.exclusiveValues;
   const { resourceId, unit, ip } = taking;
   /** Whether what it is to have comes, perhaps by way of others, from the one that waits for it: nobody would begin. */
   const isCircle = (id: string, seen: readonly string[]): boolean =>
@@ -144,7 +130,7 @@ function holdersLeaving(cluster: Cluster, cib: Cib, taking: Taking): string[] {
       return (
         other.id !== resourceId &&
         wanted !== undefined &&
-        !isIdle(cluster, other.id) &&
+        !session.program.unchanged.has(other.id) &&
         wanted.every((value) => !holds(other, value)) &&
         !isCircle(other.id, [other.id])
       );
@@ -154,7 +140,7 @@ function holdersLeaving(cluster: Cluster, cib: Cib, taking: Taking): string[] {
 
 /** The resources for which `holds` is true, in the order of the configuration. */
 function holdersOf(cib: Cib, value: string): Primitive[] {
-  const unit = shortName(value);
+  const unit = shortUnitName(value);
   const template = templateOf(unit);
   const keys = [
     canonicalAddress(value),
@@ -173,7 +159,7 @@ function indexHolders(primitives: Cib["primitives"]): Lookup<Primitive> {
   return indexBy([...primitives.values()], ({ agent, options }) => {
     if (!agent.startsWith("systemd:"))
       return options.ip === undefined ? [] : [canonicalAddress(options.ip)];
-    const unit = shortName(agent.slice("systemd:".length));
+    const unit = shortUnitName(agent.slice("systemd:".length));
     return [unit, `${templateOf(unit)}@*`];
   });
 }
@@ -183,7 +169,9 @@ function holds({ agent, options }: Primitive, value: string): boolean {
   if (agent === "ocf:heartbeat:IPaddr2")
     return options.ip !== undefined && sameAddress(options.ip, value);
   if (!agent.startsWith("systemd:")) return false;
-  const [unit, other] = [agent.slice("systemd:".length), value].map(shortName);
+  const [unit, other] = [agent.slice("systemd:".length), value].map(
+    shortUnitName,
+  );
   return unit!.includes("@") && other!.includes("@")
     ? unit === other
     : templateOf(unit!) === templateOf(other!);

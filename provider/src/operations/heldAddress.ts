@@ -6,8 +6,8 @@ import { PacemakerError } from "../common/errors";
 import type { Primitive } from "../model/cib";
 import { isFalse, isTrue } from "../model/placement";
 import { sameValue } from "../model/values";
-import type { Declared } from "../plan/primitive";
-import { heldByOperator, inMaintenance } from "../diagnosis/explain";
+import type { DeclaredPrimitive } from "../plan/primitive";
+import { findOperatorHold, findMaintenanceHold } from "../diagnosis/explain";
 import type { Observation } from "../cluster/cibReader";
 
 type Values = Readonly<Record<string, string>>;
@@ -39,14 +39,14 @@ export function changesAddress(
  */
 export function refuseHeldAddress(
   { cib, status }: Pick<Observation, "cib" | "status">,
-  wanted: Pick<Declared, "id" | "options" | "meta">,
-  previous: Pick<Declared, "meta"> | undefined,
+  wanted: Pick<DeclaredPrimitive, "id" | "options" | "meta">,
+  previous: Pick<DeclaredPrimitive, "meta"> | undefined,
 ): void {
   const { id, options } = wanted;
   const found = cib.primitives.get(id);
   const nodes = status.resources.get(id)?.nodes ?? [];
   if (!found || nodes.length === 0 || !changesAddress(found, options)) return;
-  const held = heldByOperator(status, cib, [id]);
+  const held = findOperatorHold(status, cib, [id]);
   if (!held) return;
   const kept = Object.entries(found.meta).filter(
     ([name]) => previous?.meta?.[name] === undefined,
@@ -54,7 +54,7 @@ export function refuseHeldAddress(
   const metaAfter = { ...Object.fromEntries(kept), ...wanted.meta };
   // The same change may make it managed again.
   if (
-    !inMaintenance(status, [id]) &&
+    !findMaintenanceHold(status, [id]) &&
     unmanages(found.meta) &&
     !unmanages(metaAfter)
   )
@@ -62,7 +62,7 @@ export function refuseHeldAddress(
   throw new PacemakerError(
     "conflict",
     `${id}: its address cannot be changed, because ${held.why}: the old address would stay on ${nodes.join(", ")}. ` +
-      `Nothing was changed. "${held.wayOut}" ends it; then run this again.`,
+      `Nothing was changed. "${held.remedy}" ends it; then run this again.`,
   );
 }
 

@@ -2,15 +2,22 @@
  * Removing a resource from the CIB also removes the constraints that name it. This module keeps its dependents from
  * starting without it.
  */
-import { contentOf } from "../model/cib";
-import { banExcept, holdsIn, type NewHold } from "../model/holds";
-import { isFalse, parsePlacement, resolve } from "../model/placement";
-import { infinity } from "../model/score";
+import { clonedPrimitives } from "../model/cib";
+import { holdBanningAllExcept, holdsIn, type NewHold } from "../model/holds";
+import {
+  isFalse,
+  parsePlacement,
+  resolveResourceIds,
+} from "../model/placement";
+import { infinityScore } from "../model/score";
 import type { PcsCommand } from "../pcs/commands";
-import type { Cluster } from "../cluster/nodes/nodeSet";
-import { colocations, orders } from "../diagnosis/causes/dependencies";
+import {
+  listColocations,
+  listMandatoryOrders,
+} from "../diagnosis/causes/dependencies";
 import type { Observation } from "../cluster/cibReader";
-import { removedWith, replacementPlanOf } from "./restore";
+import { removedWith } from "./restore";
+import type { ClusterSession } from "../session/clusterSession";
 
 /** A resource that cannot start, or cannot be promoted, without another one. */
 interface Dependent {
@@ -27,20 +34,20 @@ interface Dependent {
  * @param coming the ids of the objects that the same transaction writes
  */
 export function holdDependents(
-  cluster: Cluster,
+  session: ClusterSession,
   observation: Observation,
   id: string,
   coming: ReadonlySet<string>,
 ): PcsCommand[] {
   const { cib } = observation;
-  const replacement = replacementPlanOf(cluster, id);
+  const replacement = session.journal.replacements.plans.get(id);
   const deleting = new Set(
     holdsIn(cib)
       .filter(({ purpose }) => purpose === "deleting")
       .map(({ resource }) => resource),
   );
   if (!replacement && deleting.size === 0) return [];
-  const removed = removedWith(cluster, cib, id);
+  const removed = removedWith(session, cib, id);
   const holds = dependentsOf(observation, removed).flatMap(
     ({ resource, role, constraint }): NewHold[] => {
       const hold = { resource, role, cause: id };
@@ -69,7 +76,9 @@ export function holdDependents(
     );
   // A colocation and an order between the same two resources can ask for the same hold.
   const unique = new Map(holds.map((hold) => [JSON.stringify(hold), hold]));
-  return [...unique.values()].flatMap((hold) => banExcept(cib, hold));
+  return [...unique.values()].flatMap((hold) =>
+    holdBanningAllExcept(cib, hold),
+  );
 }
 
 /**
@@ -85,13 +94,15 @@ function dependentsOf(
   const placement = parsePlacement(cib.text);
   const isRemoved = (id: string): boolean => removed.includes(id);
   const isActive = (id: string): boolean =>
-    contentOf(cib, cib.clones.get(id)?.content ?? id).some(
+    clonedPrimitives(cib, cib.clones.get(id)?.content ?? id).some(
       (primitive) => status.resources.get(primitive)?.active === true,
     );
   return (["start", "promote"] as const).flatMap((aim) =>
     [
-      ...colocations(placement, aim).filter(({ score }) => score >= infinity),
-      ...orders(placement, aim).map(({ id, first, then }) => ({
+      ...listColocations(placement, aim).filter(
+        ({ score }) => score >= infinityScore,
+      ),
+      ...listMandatoryOrders(placement, aim).map(({ id, first, then }) => ({
         id,
         primary: first,
         dependent: then,
@@ -100,14 +111,14 @@ function dependentsOf(
       .filter(({ primary }) =>
         how === "by name"
           ? isRemoved(primary)
-          : resolve(placement, primary).some(isRemoved),
+          : resolveResourceIds(placement, primary).some(isRemoved),
       )
       .flatMap(({ id, dependent }) => {
         // An asymmetrical order lets a dependent that already runs keep running.
         const mayKeepRunning = isFalse(
           placement.byId.get(id)?.attributes.symmetrical,
         );
-        return resolve(placement, dependent)
+        return resolveResourceIds(placement, dependent)
           .filter((resource) => !isRemoved(resource))
           .filter((resource) => !(mayKeepRunning && isActive(resource)))
           .map((resource): Dependent => ({

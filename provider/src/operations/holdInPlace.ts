@@ -1,6 +1,6 @@
 /** Keeps resources that are about to be deleted from starting, moving or being promoted. */
-import { contentOf, type Cib } from "../model/cib";
-import { banExcept, preferNode, type NewHold } from "../model/holds";
+import { clonedPrimitives, type Cib } from "../model/cib";
+import { holdBanningAllExcept, holdOnNode, type NewHold } from "../model/holds";
 import { indexById } from "../model/lookup";
 import type { Reference } from "../model/references";
 import { isTrue } from "../model/placement";
@@ -24,12 +24,12 @@ export function holdInPlace(
 ): PcsCommand[] {
   return resources.flatMap((resource) => {
     const clone = cib.clones.get(resource);
-    const primitives = contentOf(cib, clone?.content ?? resource);
+    const primitives = clonedPrimitives(cib, clone?.content ?? resource);
     if (primitives.length === 0) return [];
     const keepOn = (hold: NewHold, nodes: readonly string[]): PcsCommand[] =>
       nodes.length === 0 || (clone && !isConstraintKept)
-        ? banExcept(cib, hold, nodes)
-        : nodes.flatMap((node) => preferNode(cib, hold, node));
+        ? holdBanningAllExcept(cib, hold, nodes)
+        : nodes.flatMap((node) => holdOnNode(cib, hold, node));
     const hold: NewHold = { purpose: "deleting", constraint, resource };
     const active = primitives.flatMap(
       (id) => status.resources.get(id)?.nodes ?? [],

@@ -1,25 +1,24 @@
 import type { Cib, Group } from "../model/cib";
-import { takeOut } from "../model/removal";
-import { refuseParent } from "../model/unsupported";
-import { waitingMark } from "../model/waitingMark";
-import { hasMarkSet, setAttributes, setMarks } from "../model/cibEdits";
+import { removeMembersCommands } from "../model/removal";
+import { assertNotInCloneOrBundle } from "../model/unsupported";
+import { formatWaitingMark } from "../model/waitingMark";
+import { hasMarksSet, setAttributes, setMarks } from "../model/cibEdits";
 import { clearMeta, type PcsCommand } from "../pcs/commands";
 import {
-  arrive,
+  finishMoveCommands,
   isDisabled,
-  isStaged,
+  hasStagedMark,
   movingMark,
   stagedMark,
-  stopCommand,
-  unstage,
+  holdStoppedCommands,
+  releaseHeldStoppedCommands,
 } from "../model/staging";
 import { observe, observeRecent } from "../cluster/cibReader";
-import { type Cluster } from "../cluster/nodes/nodeSet";
 import { emptyGroup, refuseEmptied, warnOfEmptied } from "./references";
 import { startedOn } from "../cluster/await/start";
 import { refuseWhereHeld, waitStopped } from "./stop";
 import { transact } from "../cluster/transaction/transact";
-import { noteDisabled } from "./restore";
+import type { ClusterSession } from "../session/clusterSession";
 
 /**
  * Takes members out of their group one by one, from last to first, each stopping where it is: none runs on without one
@@ -29,44 +28,46 @@ import { noteDisabled } from "./restore";
  * @param clone the program's own clone that the group may be in
  */
 export async function leaveGroup(
-  cluster: Cluster,
+  session: ClusterSession,
   group: string,
   members: readonly string[],
   to?: string,
   clone?: string,
 ): Promise<void> {
   if (members.length === 0) return;
-  warnOfEmptied(cluster, (await observeRecent(cluster)).cib, members);
+  warnOfEmptied(session, (await observeRecent(session)).cib, members);
   for (const id of [...members].reverse()) {
     const { cib } = await transact(
-      cluster,
+      session,
       `take ${id} out of ${group}`,
       (observation) => {
         const { cib: current } = observation;
         const holder = current.groups.get(group);
         if (!holder?.members.includes(id)) return [];
-        refuseParent(holder, clone === undefined ? [] : [clone]);
+        assertNotInCloneOrBundle(holder, clone === undefined ? [] : [clone]);
         refuseWhereHeld(observation, group, [id]);
         refuseEmptied(current, [id]);
         // Nobody has said yet where it goes: it may be declared to stand alone a moment later.
         const isLeftOpen =
           to === undefined && !current.primitives.get(id)?.meta[movingMark];
-        if (isLeftOpen && isDisabled(holder)) noteDisabled(cluster, id);
+        if (isLeftOpen && isDisabled(holder))
+          session.journal.removed.disabled.add(id);
         return [
           ...emptyGroup(current, [id]),
-          ...takeOut(current, holder, [id]),
-          ...stopCommand(current, id, to),
+          ...removeMembersCommands(current, holder, [id]),
+          ...holdStoppedCommands(current, id, to),
           ...keepDisabled(current, holder, [id]),
         ];
       },
     );
     try {
-      await waitStopped(cluster, cib, [id]);
+      await waitStopped(session, cib, [id]);
     } catch (error) {
-      const { cib: now } = await observe(cluster);
+      const { cib: now } = await observe(session);
       const found = now.primitives.get(id);
       // Whoever was to start it has done so already.
-      const isTaken = found && (found.group !== undefined || !isStaged(found));
+      const isTaken =
+        found && (found.group !== undefined || !hasStagedMark(found));
       if (!isTaken) throw error;
     }
   }
@@ -89,9 +90,9 @@ export function waitingOnes(
   return new Map(
     ids.flatMap((id): [string, PcsCommand][] => {
       const found = cib.primitives.get(id);
-      if (!found || !isStaged(found)) return [];
+      if (!found || !hasStagedMark(found)) return [];
       const awaited = awaitedBy(cib, id, coming);
-      const mark = { [stagedMark]: waitingMark(awaited) };
+      const mark = { [stagedMark]: formatWaitingMark(awaited) };
       return awaited.length > 0 ? [[id, setMarks(cib, found, mark)]] : [];
     }),
   );
@@ -103,23 +104,23 @@ export function waitingOnes(
  * @throws PacemakerError when one does not start.
  */
 export async function startAlone(
-  cluster: Cluster,
+  session: ClusterSession,
   members: readonly string[],
   awaitedBy: AwaitedBy = () => [],
 ): Promise<void> {
   let waiting: ReadonlyMap<string, PcsCommand> = new Map();
   const { cib } = await transact(
-    cluster,
+    session,
     `start ${members.join(" and ")}`,
     ({ cib: current }, coming) => {
       const alone = standingAlone(current, members);
       waiting = waitingOnes(current, alone, awaitedBy, coming);
       const starting = alone.filter((id) => !waiting.has(id));
-      return [...arrive(current, starting), ...waiting.values()];
+      return [...finishMoveCommands(current, starting), ...waiting.values()];
     },
   );
   for (const id of standingAlone(cib, members))
-    if (!waiting.has(id)) await startedOn(cluster, id, [id]);
+    if (!waiting.has(id)) await startedOn(session, id, [id]);
 }
 
 /** Those that are in no group, and were declared to be in none. */
@@ -139,7 +140,7 @@ export function keepDisabled(
   const isAlone = (id: string) => {
     const meta = cib.primitives.get(id)?.meta ?? {};
     // A role of its own weighs more than the group's.
-    const hasRole = "target-role" in meta && !isStaged({ meta });
+    const hasRole = "target-role" in meta && !hasStagedMark({ meta });
     return meta[movingMark] === id && !hasRole;
   };
   return isDisabled(group) ? leaveDisabled(cib, members.filter(isAlone)) : [];
@@ -149,11 +150,11 @@ export function keepDisabled(
 export function leaveDisabled(cib: Cib, ids: readonly string[]): PcsCommand[] {
   // Where our marks stand in a set of their own, the role goes with them.
   const [apart, among] = [true, false].map((isApart) =>
-    ids.filter((id) => hasMarkSet(cib, cib.primitives.get(id)!) === isApart),
+    ids.filter((id) => hasMarksSet(cib, cib.primitives.get(id)!) === isApart),
   ) as [string[], string[]];
   return [
     ...(among.length > 0 ? [clearMeta(among, [stagedMark, movingMark])] : []),
-    ...unstage(apart),
+    ...releaseHeldStoppedCommands(apart),
     ...apart.flatMap((id) =>
       setAttributes(cib, cib.primitives.get(id)!, "meta_attributes", {
         "target-role": "Stopped",

@@ -1,12 +1,12 @@
 import type { Cib } from "../model/cib";
-import { isStaged, movingMark } from "../model/staging";
-import { isUnderWay, type ClusterStatus } from "../model/status";
-import { roleOf } from "../model/values";
+import { hasStagedMark, movingMark } from "../model/staging";
+import { hasOperationInProgress, type ClusterStatus } from "../model/status";
+import { normalizeRole } from "../model/values";
 import { cleanUp, observeRecent, observeShared } from "../cluster/cibReader";
-import { type Cluster } from "../cluster/nodes/nodeSet";
 import { leaveGroup, startAlone } from "./leaveGroup";
 import { noteFailed } from "../cluster/await/start";
-import { hasPlace, noteBelongs, noteStaged } from "./restore";
+import { hasPlace } from "./restore";
+import type { ClusterSession } from "../session/clusterSession";
 
 /** Where a member belongs. */
 interface Place {
@@ -16,43 +16,44 @@ interface Place {
 
 /** What comes before a change of a member, once nothing forbids it. */
 export async function prepareMember(
-  cluster: Cluster,
+  session: ClusterSession,
   member: Place,
   previous: Place | undefined,
 ): Promise<void> {
-  noteBelongs(cluster, member);
+  session.journal.reconcile.declaredGroups.set(member.resourceId, member.group);
   const isRepeated = previous !== undefined && "incomplete" in previous;
-  const observation = await (previous ? observeRecent : observeShared)(cluster);
-  noteFailed(cluster, observation, member.resourceId, isRepeated);
-  await leaveForeignGroup(cluster, member, previous);
+  const observation = await (previous ? observeRecent : observeShared)(session);
+  noteFailed(session, observation, member.resourceId, isRepeated);
+  await leaveForeignGroup(session, member, previous);
 }
 
 /**
  * What a change has made of a member, given the configuration before: a new one waits, staged, for its group.
  */
 export async function madeMember(
-  cluster: Cluster,
+  session: ClusterSession,
   before: Cib,
   member: Place,
 ): Promise<{ existed: boolean; isStaged: boolean }> {
   const { resourceId, group } = member;
   const existed = before.primitives.has(resourceId);
   const hasStarted =
-    hasPlace(cluster, member) &&
-    !isStagedIn((await observeRecent(cluster)).cib, resourceId);
+    hasPlace(session, member) &&
+    !isStagedIn((await observeRecent(session)).cib, resourceId);
   // An earlier run may have made it, and not have got to its group.
   const isNewMember =
     group !== undefined &&
     !hasStarted &&
     (!existed || waits(before, resourceId));
-  if (isNewMember) noteStaged(cluster, resourceId, group);
+  if (isNewMember)
+    session.journal.reconcile.stagedMembers.set(resourceId, group);
   // What stands alone may wait for what the program puts on it.
   const isStaged =
     isNewMember ||
     (group === undefined &&
-      isStagedIn((await observeRecent(cluster)).cib, resourceId));
+      isStagedIn((await observeRecent(session)).cib, resourceId));
   // Its group looks at the cluster next, so that look begins here. What goes wrong is the group's to meet.
-  if (isStaged) observeRecent(cluster).catch(() => undefined);
+  if (isStaged) observeRecent(session).catch(() => undefined);
   return { existed, isStaged };
 }
 
@@ -63,7 +64,7 @@ function waits(cib: Cib, id: string): boolean {
 
 function isStagedIn(cib: Cib, id: string): boolean {
   const found = cib.primitives.get(id);
-  return found !== undefined && isStaged(found);
+  return found !== undefined && hasStagedMark(found);
 }
 
 /**
@@ -71,16 +72,16 @@ function isStagedIn(cib: Cib, id: string): boolean {
  * any more. It stops, leaves and starts.
  */
 async function leaveForeignGroup(
-  cluster: Cluster,
+  session: ClusterSession,
   { resourceId: id, group }: Place,
   previous: Place | undefined,
 ): Promise<void> {
   if (!previous || previous.group !== undefined || group !== undefined) return;
-  const { cib } = await observeRecent(cluster);
+  const { cib } = await observeRecent(session);
   const found = cib.primitives.get(id);
   if (found?.group === undefined || found.meta[movingMark] !== id) return;
-  await leaveGroup(cluster, found.group, [id]);
-  await startAlone(cluster, [id]);
+  await leaveGroup(session, found.group, [id]);
+  await startAlone(session, [id]);
 }
 
 /**
@@ -88,11 +89,11 @@ async function leaveForeignGroup(
  * been mended since, and Pacemaker cannot know.
  */
 export async function cleanUpFailures(
-  cluster: Cluster,
+  session: ClusterSession,
   status: ClusterStatus,
   resources: readonly string[],
 ): Promise<void> {
-  for (const id of failedOf(status, resources)) await cleanUp(cluster, id);
+  for (const id of failedOf(status, resources)) await cleanUp(session, id);
 }
 
 /**
@@ -102,19 +103,19 @@ export async function cleanUpFailures(
  * @param before as things stood before the change: what ran then is only being restarted, and its old failures keep it off their nodes
  */
 export async function tryAgain(
-  cluster: Cluster,
+  session: ClusterSession,
   id: string,
   before: ClusterStatus,
 ): Promise<void> {
   const role = before.resources.get(id)?.role;
   if (role === undefined || isRunning(role)) return;
-  const { status } = await observeRecent(cluster);
-  await cleanUpFailures(cluster, status, [id]);
+  const { status } = await observeRecent(session);
+  await cleanUpFailures(session, status, [id]);
 }
 
 /** The same of a clone's content that runs on some nodes, and has failed on others. */
 export async function tryEverywhere(
-  cluster: Cluster,
+  session: ClusterSession,
   { resources, failures }: ClusterStatus,
   content: readonly string[],
 ): Promise<void> {
@@ -123,7 +124,7 @@ export async function tryEverywhere(
     const isPartial = failures.some(
       ({ resource, node }) => resource === id && !nodes.includes(node),
     );
-    if (nodes.length > 0 && isPartial) await cleanUp(cluster, id);
+    if (nodes.length > 0 && isPartial) await cleanUp(session, id);
   }
 }
 
@@ -135,14 +136,15 @@ export function failedOf(
   return resources.filter((id) => {
     const failed = status.failures.some((failure) => failure.resource === id);
     const found = status.resources.get(id);
-    if (!failed || !found || found.blocked || isUnderWay(found)) return false;
+    if (!failed || !found || found.blocked || hasOperationInProgress(found))
+      return false;
     return !isRunning(found.role);
   });
 }
 
 /** What runs in a promotable clone is no "Started". */
 const isRunning = (role: string): boolean =>
-  ["started", "promoted", "unpromoted"].includes(roleOf(role));
+  ["started", "promoted", "unpromoted"].includes(normalizeRole(role));
 
 /**
  * Gives back into Pacemaker's hands what it leaves alone since a stop of it failed, once it is no more to stop: before that, the
@@ -151,11 +153,11 @@ const isRunning = (role: string): boolean =>
  * @param status as it was before the change
  */
 export async function freeLeftAlone(
-  cluster: Cluster,
+  session: ClusterSession,
   status: ClusterStatus,
   resources: readonly string[],
 ): Promise<void> {
-  for (const id of leftAloneOf(status, resources)) await cleanUp(cluster, id);
+  for (const id of leftAloneOf(status, resources)) await cleanUp(session, id);
 }
 
 export function leftAloneOf(

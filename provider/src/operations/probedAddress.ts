@@ -3,15 +3,18 @@
  * by a probe, for example after `pcs resource refresh`, does not know these and passes the new ones. The agent would then
  * leave the old address on the interface.
  */
-import { parseHistory } from "../model/history";
-import { unstage, waitingFor } from "../model/staging";
-import type { Declared } from "../plan/primitive";
-import type { Cluster } from "../cluster/nodes/nodeSet";
+import { parseOperationHistory } from "../model/history";
+import {
+  releaseHeldStoppedCommands,
+  idsWaitingOnlyFor,
+} from "../model/staging";
+import type { DeclaredPrimitive } from "../plan/primitive";
 import type { Plan } from "../cluster/transaction/changes";
 import type { Observation } from "../cluster/cibReader";
 import { rehearse, transact } from "../cluster/transaction/transact";
 import { changesAddress } from "./heldAddress";
 import { sayingWhatStays, stopResources } from "./stop";
+import type { ClusterSession } from "../session/clusterSession";
 
 /**
  * Makes a change of a primitive. If it changes an address that was found by a probe, the address is stopped first.
@@ -20,23 +23,23 @@ import { sayingWhatStays, stopResources } from "./stop";
  * @param commit writes the change
  */
 export async function withProbedAddressStopped<Result>(
-  cluster: Cluster,
+  session: ClusterSession,
   seen: Observation,
-  wanted: Declared,
+  wanted: DeclaredPrimitive,
   plan: Plan,
   commit: () => Promise<Result>,
 ): Promise<Result> {
   if (!changesProbedAddress(seen, wanted)) return commit();
   const { id } = wanted;
   // Nothing may stop for a change that pcs refuses.
-  await rehearse(cluster, plan);
-  return sayingWhatStays(cluster, [id], async () => {
-    await stopResources(cluster, id, () => [id], id);
+  await rehearse(session, plan);
+  return sayingWhatStays(session, [id], async () => {
+    await stopResources(session, id, () => [id], id);
     try {
       return await commit();
     } catch (error) {
-      await transact(cluster, `start ${id} again`, ({ cib }) =>
-        unstage(waitingFor(cib, id)),
+      await transact(session, `start ${id} again`, ({ cib }) =>
+        releaseHeldStoppedCommands(idsWaitingOnlyFor(cib, id)),
       ).catch(() => undefined);
       throw error;
     }
@@ -45,7 +48,7 @@ export async function withProbedAddressStopped<Result>(
 
 function changesProbedAddress(
   { cib, status, whole }: Observation,
-  { id, group, options }: Declared,
+  { id, group, options }: DeclaredPrimitive,
 ): boolean {
   const found = cib.primitives.get(id);
   if (!found || found.group !== group || !changesAddress(found, options))
@@ -53,7 +56,7 @@ function changesProbedAddress(
   // An address that Pacemaker does not manage cannot be stopped.
   const { nodes = [], managed } = status.resources.get(id) ?? {};
   if (!managed) return false;
-  const history = parseHistory(whole).filter(
+  const history = parseOperationHistory(whole).filter(
     ({ resource, interval, exitCode }) =>
       resource === id && interval === 0 && exitCode === 0,
   );

@@ -3,39 +3,11 @@ import { PacemakerError } from "../common/errors";
 import type { Cib, Constraint } from "../model/cib";
 import { isHold } from "../model/constraints";
 import { deferredConstraints } from "../model/holds";
-import { resourcesOf } from "../model/references";
+import { directResourceIds } from "../model/references";
 import type { PcsCommand } from "../pcs/commands";
-import { leaveTags, tagsOnlyOf } from "../model/removal";
+import { removeFromTagsCommands, tagsEmptiedBy } from "../model/removal";
 import { isDisabled } from "../model/staging";
-import type { Cluster } from "../cluster/nodes/nodeSet";
-import { warn } from "../common/reporter";
-
-/** By cluster: constraints that Pulumi has deleted in this run, and that stay until their resources are deleted. */
-const theirOwn = new WeakMap<Cluster, Set<string>>();
-
-/** Leaves a constraint to the resource that it is on, which is deleted next: without it, that might start where it must not run. */
-export function leaveToResource(cluster: Cluster, constraint: string): void {
-  const all = theirOwn.get(cluster) ?? new Set();
-  theirOwn.set(cluster, all.add(constraint));
-}
-
-/** By cluster: what is made again at once, under the same id. */
-const returning = new WeakMap<Cluster, Set<string>>();
-
-/** What names a resource by itself is put back with it: see `returnConstraints`. */
-export function noteReturning(cluster: Cluster, id: string): void {
-  returning.set(cluster, (returning.get(cluster) ?? new Set()).add(id));
-}
-
-/** Whether the resource is being replaced by one with the same id. */
-export function isReturning(cluster: Cluster, id: string): boolean {
-  return returning.get(cluster)?.has(id) === true;
-}
-
-/** It was made again, and is taken away for good. */
-export function noteGone(cluster: Cluster, id: string): void {
-  returning.get(cluster)?.delete(id);
-}
+import type { ClusterSession } from "../session/clusterSession";
 
 /** The constraints that pcs takes away with what they name; of one with sets, it takes that out of the set alone. */
 export const goingWith = (cib: Cib, ids: readonly string[]): Constraint[] =>
@@ -43,27 +15,37 @@ export const goingWith = (cib: Cib, ids: readonly string[]): Constraint[] =>
     const hasSets = element.children.some(
       ({ name }) => name === "resource_set",
     );
-    return !hasSets && resourcesOf(element).some((one) => ids.includes(one));
+    return (
+      !hasSets && directResourceIds(element).some((one) => ids.includes(one))
+    );
   });
 
 /** A test for the constraints that are meant to be removed with their resources: holds, and those that Pulumi has deleted. */
 export function leftToResources(
-  cluster: Cluster,
+  session: ClusterSession,
   cib: Cib,
 ): (constraint: string) => boolean {
   const deferred = deferredConstraints(cib);
   return (id) =>
-    isHold(id) || deferred.has(id) || theirOwn.get(cluster)?.has(id) === true;
+    isHold(id) ||
+    deferred.has(id) ||
+    session.journal.removed.deferredConstraints.has(id);
 }
 
 /**
  * Says which constraints, tags and ACL roles name a resource that is about to go. The configuration would be invalid with them, so
  * they go with it: pcs removes constraints, `leaveTags` the rest.
  */
-export function warnOfReferences(cluster: Cluster, cib: Cib, id: string): void {
-  const going = [id, ...tagsOnlyOf(cib, id)];
-  const isLeft = leftToResources(cluster, cib);
-  const back = isReturning(cluster, id) ? goingWith(cib, [id]) : [];
+export function warnOfReferences(
+  session: ClusterSession,
+  cib: Cib,
+  id: string,
+): void {
+  const going = [id, ...tagsEmptiedBy(cib, id)];
+  const isLeft = leftToResources(session, cib);
+  const back = session.journal.replacements.sameId.has(id)
+    ? goingWith(cib, [id])
+    : [];
   const named = cib.references.filter(
     (one) =>
       one.resources.some((each) => going.includes(each)) &&
@@ -71,7 +53,7 @@ export function warnOfReferences(cluster: Cluster, cib: Cib, id: string): void {
       !back.some((constraint) => constraint.id === one.id),
   );
   if (named.length > 0)
-    warn(
+    session.reporter.warn(
       id,
       `is named by ${named.map((one) => `the ${one.kind} ${one.id}`).join(", ")}: ` +
         `constraints on it and permissions for it are removed with it, and tags no longer name it.`,
@@ -87,17 +69,17 @@ export function emptiedGroup(cib: Cib, leaving: readonly string[]) {
 }
 
 export function warnOfEmptied(
-  cluster: Cluster,
+  session: ClusterSession,
   cib: Cib,
   leaving: readonly string[],
 ): void {
   const group = emptiedGroup(cib, leaving);
   if (!group) return;
-  warnOfReferences(cluster, cib, group.id);
+  warnOfReferences(session, cib, group.id);
   const meta = Object.entries(group.meta).map(
     ([name, value]) => `${name}=${value}`,
   );
-  warn(
+  session.reporter.warn(
     group.id,
     `goes with its last member ${leaving.join(", ")}` +
       `${meta.length > 0 ? `, and so do its meta attributes (${meta.join(", ")}), but for those that a program declares` : ""}.`,
@@ -118,5 +100,5 @@ export function refuseEmptied(cib: Cib, leaving: readonly string[]): void {
 
 export function emptyGroup(cib: Cib, leaving: readonly string[]): PcsCommand[] {
   const group = emptiedGroup(cib, leaving);
-  return group ? leaveTags(cib, group.id) : [];
+  return group ? removeFromTagsCommands(cib, group.id) : [];
 }

@@ -1,22 +1,25 @@
-import { withFollowers } from "../model/cib";
-import { unstage, waitingFor } from "../model/staging";
-import type { Cluster } from "../cluster/nodes/nodeSet";
+import { withLaterGroupMembers } from "../model/cib";
+import {
+  releaseHeldStoppedCommands,
+  idsWaitingOnlyFor,
+} from "../model/staging";
 import { startedOn } from "../cluster/await/start";
 import { observeRecent } from "../cluster/cibReader";
 import { transact } from "../cluster/transaction/transact";
 import { sayingWhatStays, stopResources } from "./stop";
+import type { ClusterSession } from "../session/clusterSession";
 
 /** Starts what a restart of ours, which was broken off, has left stopped. What an operator has disabled stays. */
 export async function startWaiting(
-  cluster: Cluster,
+  session: ClusterSession,
   id: string,
 ): Promise<void> {
-  const { cib: seen } = await observeRecent(cluster);
-  if (waitingFor(seen, id).length === 0) return;
-  await transact(cluster, `start ${id} again`, ({ cib }) =>
-    unstage(waitingFor(cib, id)),
+  const { cib: seen } = await observeRecent(session);
+  if (idsWaitingOnlyFor(seen, id).length === 0) return;
+  await transact(session, `start ${id} again`, ({ cib }) =>
+    releaseHeldStoppedCommands(idsWaitingOnlyFor(cib, id)),
   );
-  await startedOn(cluster, id, withFollowers(seen, id));
+  await startedOn(session, id, withLaterGroupMembers(seen, id));
 }
 
 /**
@@ -26,21 +29,21 @@ export async function startWaiting(
  * @throws PacemakerError when one does not stop, or does not start again.
  */
 export async function restartByCluster(
-  cluster: Cluster,
+  session: ClusterSession,
   id: string,
 ): Promise<void> {
-  const { cib: seen } = await observeRecent(cluster);
-  let stopped = withFollowers(seen, id);
-  await sayingWhatStays(cluster, stopped, async () => {
+  const { cib: seen } = await observeRecent(session);
+  let stopped = withLaterGroupMembers(seen, id);
+  await sayingWhatStays(session, stopped, async () => {
     await stopResources(
-      cluster,
+      session,
       id,
-      (cib) => (stopped = withFollowers(cib, id)),
+      (cib) => (stopped = withLaterGroupMembers(cib, id)),
       id,
     );
-    await transact(cluster, `start ${id} again`, ({ cib }) =>
-      unstage(waitingFor(cib, id)),
+    await transact(session, `start ${id} again`, ({ cib }) =>
+      releaseHeldStoppedCommands(idsWaitingOnlyFor(cib, id)),
     );
   });
-  await startedOn(cluster, id, stopped);
+  await startedOn(session, id, stopped);
 }

@@ -2,19 +2,23 @@ import { PacemakerError } from "../common/errors";
 import type { Cib } from "../model/cib";
 import { boundFor } from "../cluster/await/timeout";
 import {
-  explainNotStopped,
-  heldByOperator,
-  type Held,
+  findOperatorHold,
+  type OperatorHold,
+  diagnoseNotStopped,
 } from "../diagnosis/explain";
 import { disabledBy } from "../cluster/await/start";
-import { freezingTickets } from "../diagnosis/causes/dependencies";
-import { chainOf, parsePlacement } from "../model/placement";
-import { isStaged, stopCommand, unstage } from "../model/staging";
+import { explainFreezingTickets } from "../diagnosis/causes/dependencies";
+import { resourceAndAncestors, parsePlacement } from "../model/placement";
+import {
+  hasStagedMark,
+  holdStoppedCommands,
+  releaseHeldStoppedCommands,
+} from "../model/staging";
 import type { ClusterStatus } from "../model/status";
 import { observe, type Observation } from "../cluster/cibReader";
-import { type Cluster } from "../cluster/nodes/nodeSet";
 import { transact } from "../cluster/transaction/transact";
 import { waitFor } from "../cluster/await/wait";
+import type { ClusterSession } from "../session/clusterSession";
 
 /** The bound on a stop: pcs gives a systemd resource 100 s. */
 export const stopSeconds = 180;
@@ -27,25 +31,29 @@ export const stopSeconds = 180;
  * @throws PacemakerError when one does not stop; it is still in the configuration then.
  */
 export async function stopResources(
-  cluster: Cluster,
+  session: ClusterSession,
   what: string,
   resources: (cib: Cib) => readonly string[],
   starter?: string,
 ): Promise<void> {
-  const { cib } = await transact(cluster, `stop ${what}`, (observation) => {
+  const { cib } = await transact(session, `stop ${what}`, (observation) => {
     const stopping = resources(observation.cib);
     refuseWhereHeld(observation, what, stopping);
-    return stopping.flatMap((id) => stopCommand(observation.cib, id, starter));
+    return stopping.flatMap((id) =>
+      holdStoppedCommands(observation.cib, id, starter),
+    );
   });
   let stopping = resources(cib);
   while (stopping.length > 0)
     try {
-      return await waitStopped(cluster, cib, stopping);
+      return await waitStopped(session, cib, stopping);
     } catch (error) {
-      const left = await stillStopping(cluster, stopping);
+      const left = await stillStopping(session, stopping);
       if (left.length === stopping.length) {
-        const ours = stopping.filter((id) => stopCommand(cib, id).length > 0);
-        await startAgainWhereHeld(cluster, what, ours);
+        const ours = stopping.filter(
+          (id) => holdStoppedCommands(cib, id).length > 0,
+        );
+        await startAgainWhereHeld(session, what, ours);
         throw error;
       }
       stopping = left;
@@ -54,13 +62,15 @@ export async function stopResources(
 
 /** Without those that another change of ours has taken elsewhere meanwhile, and started there. */
 async function stillStopping(
-  cluster: Cluster,
+  session: ClusterSession,
   stopping: readonly string[],
 ): Promise<readonly string[]> {
-  const seen = await observe(cluster).catch(() => undefined);
+  const seen = await observe(session).catch(() => undefined);
   return stopping.filter((id) => {
     const found = seen?.cib.primitives.get(id);
-    return !found || disabledBy(seen!.cib, id) !== undefined || isStaged(found);
+    return (
+      !found || disabledBy(seen!.cib, id) !== undefined || hasStagedMark(found)
+    );
   });
 }
 
@@ -71,7 +81,7 @@ async function stillStopping(
  * @param resources what is to stop
  */
 export async function sayingWhatStays<Result>(
-  cluster: Cluster,
+  session: ClusterSession,
   resources: readonly string[],
   work: () => Promise<Result>,
 ): Promise<Result> {
@@ -79,10 +89,10 @@ export async function sayingWhatStays<Result>(
     return await work();
   } catch (error) {
     if (!(error instanceof PacemakerError)) throw error;
-    const seen = await observe(cluster).catch(() => undefined);
+    const seen = await observe(session).catch(() => undefined);
     const stopped = resources.filter((id) => {
       const found = seen?.cib.primitives.get(id);
-      return !seen || (found !== undefined && isStaged(found));
+      return !seen || (found !== undefined && hasStagedMark(found));
     });
     if (stopped.length === 0) throw error;
     throw new PacemakerError(
@@ -103,19 +113,19 @@ export function refuseWhereHeld(
   const running = stopping.filter(
     (id) => (status.resources.get(id)?.nodes ?? []).length > 0,
   );
-  const held = running.length > 0 && heldByOperator(status, cib, running);
+  const held = running.length > 0 && findOperatorHold(status, cib, running);
   if (held) throw cannotStop(what, running, held);
 }
 
 export function cannotStop(
   what: string,
   running: readonly string[],
-  held: Held,
+  held: OperatorHold,
 ): PacemakerError {
   return new PacemakerError(
     "conflict",
     `${what}: ${running.join(", ")} cannot be stopped, because ${held.why}. Nothing was changed. ` +
-      `"${held.wayOut}" ends it; then run this again.`,
+      `"${held.remedy}" ends it; then run this again.`,
   );
 }
 
@@ -124,16 +134,16 @@ export function cannotStop(
  * the moment when that ends. One whose stop failed stays marked: its way out begins with stopping it by hand.
  */
 async function startAgainWhereHeld(
-  cluster: Cluster,
+  session: ClusterSession,
   what: string,
   stopping: readonly string[],
 ): Promise<void> {
-  await transact(cluster, `start ${what} again`, ({ cib, status }) =>
-    heldByOperator(status, cib, stopping)
-      ? unstage(
+  await transact(session, `start ${what} again`, ({ cib, status }) =>
+    findOperatorHold(status, cib, stopping)
+      ? releaseHeldStoppedCommands(
           stopping.filter((id) => {
             const found = cib.primitives.get(id);
-            return found && isStaged(found);
+            return found && hasStagedMark(found);
           }),
         )
       : [],
@@ -141,11 +151,11 @@ async function startAgainWhereHeld(
 }
 
 export async function waitStopped(
-  cluster: Cluster,
+  session: ClusterSession,
   cib: Cib,
   stopping: readonly string[],
 ): Promise<void> {
-  await waitFor(cluster, {
+  await waitFor(session, {
     what: `${stopping.join(" and ")} to stop`,
     resources: stopping,
     timeoutSeconds: boundFor(cib, stopping, stopSeconds, ["stop"]),
@@ -153,7 +163,7 @@ export async function waitStopped(
     reached: (status) =>
       stopping.map((id) => hasStopped(status, cib, id)).every(Boolean) ||
       undefined,
-    explain: (status) => explainNotStopped(status, cib, stopping),
+    explain: (status) => diagnoseNotStopped(status, cib, stopping),
   });
 }
 
@@ -187,9 +197,9 @@ function whyLeft(cib: Cib, id: string, times: number): string {
       `"pcs resource refresh ${id}"`
     );
   const placement = parsePlacement(cib.text);
-  const tickets = freezingTickets(
+  const tickets = explainFreezingTickets(
     { placement, now: Date.now() },
-    chainOf(placement, id).map((one) => one.id),
+    resourceAndAncestors(placement, id).map((one) => one.id),
   );
   return tickets.length > 0
     ? tickets.join("; ")

@@ -22,7 +22,7 @@ export function withSecrets(
 }
 
 /** Formats a command for a message, as an operator would type it. Possible secrets are replaced with "...". */
-export function shown(command: PcsCommand): string {
+export function formatCommand(command: PcsCommand): string {
   const { secrets = [] } = command;
   const words = command.map((word) => {
     // XML that was copied from the CIB may contain secrets that the command does not list.
@@ -43,7 +43,7 @@ const fencingAgentPrefix = "stonith:";
  * Rewrites a "pcs resource" command on a fencing device as a "pcs stonith" command, and returns other commands
  * unchanged. pcs 0.12 requires this form, and all earlier versions accept it.
  */
-export function forFencing(
+export function toStonithCommand(
   command: PcsCommand,
   isDevice: (id: string) => boolean,
 ): PcsCommand {
@@ -295,7 +295,7 @@ export function deleteByXPath(xpath: string): PcsCommand {
 }
 
 /** Sets values in one attribute set of a resource, and creates the set if it does not exist. */
-export function modifyResource(
+export function modifyResourceSet(
   elementName: string,
   id: string,
   setName: string,
@@ -323,7 +323,7 @@ export function setProperties(
 }
 
 /** Sets values in an attribute set that is a direct child of a configuration section, such as `crm_config`. */
-export function modifySet(
+export function modifySectionSet(
   section: string,
   setName: string,
   setId: string,
@@ -358,7 +358,7 @@ export function setNodeAttribute(
 }
 
 /** Changes the value of the `<nvpair>` with the given id, anywhere in the CIB. */
-export function changePair(id: string, value: string): PcsCommand {
+export function changeNvpair(id: string, value: string): PcsCommand {
   return [
     ...[cibadminWord, "--modify", "--xml-text"],
     `<nvpair id="${escapeXml(id)}" value="${escapeXml(value)}"/>`,
@@ -379,15 +379,15 @@ export function setNodeUtilization(
 }
 
 /** Selects resource defaults (`rsc_defaults`) or operation defaults (`op_defaults`). */
-export type DefaultsOf = "resources" | "operations";
+export type DefaultsScope = "resources" | "operations";
 
-const defaultsSetArgs = (scope: DefaultsOf): string[] => [
+const defaultsSetArgs = (scope: DefaultsScope): string[] => [
   ...(scope === "resources" ? ["resource"] : ["resource", "op"]),
   ...["defaults", "set"],
 ];
 
 export interface NewDefaults {
-  readonly of: DefaultsOf;
+  readonly of: DefaultsScope;
   readonly id: string;
   readonly values: Readonly<Record<string, string>>;
   /** A rule in pcs syntax, such as "resource ocf:heartbeat:IPaddr2". */
@@ -408,7 +408,7 @@ export function createDefaults(set: NewDefaults): PcsCommand {
 
 /** Sets values in a set of defaults. An empty value removes the attribute. */
 export function setDefaults(
-  scope: DefaultsOf,
+  scope: DefaultsScope,
   id: string,
   values: Readonly<Record<string, string>>,
 ): PcsCommand {
@@ -421,12 +421,12 @@ export function setDefaults(
   ];
 }
 
-export function deleteDefaults(scope: DefaultsOf, id: string): PcsCommand {
+export function deleteDefaults(scope: DefaultsScope, id: string): PcsCommand {
   return [...defaultsSetArgs(scope), "delete", id];
 }
 
 /** Changes the score of an attribute set. Uses cibadmin, because pcs cannot change the score. */
-export function setScore(
+export function changeSetScore(
   section: string,
   setName: string,
   id: string,
@@ -528,7 +528,7 @@ export function deleteResource(id: string): PcsCommand {
  * Removes a resource's operation history and fail counts from a copy of the CIB, as `crm_resource --cleanup` does on a
  * live cluster.
  */
-export function forgetFailures(id: string): PcsCommand[] {
+export function clearFailureRecords(id: string): PcsCommand[] {
   return [
     deleteByXPath(`//lrm_resource[@id="${id}"]`),
     deleteByXPath(
@@ -538,7 +538,7 @@ export function forgetFailures(id: string): PcsCommand[] {
 }
 
 /** Creates a Dummy primitive in a copy of the CIB, as a placeholder for a primitive that does not exist yet. */
-export function createStandIn(id: string): PcsCommand {
+export function createPlaceholderPrimitive(id: string): PcsCommand {
   return [
     ...[cibadminWord, "--create", "--scope", "resources", "--xml-text"],
     `<primitive id="${escapeXml(id)}" class="ocf" provider="pacemaker" type="Dummy"/>`,
@@ -549,7 +549,7 @@ export function createStandIn(id: string): PcsCommand {
  * Deletes a top-level primitive that nothing refers to. This is faster than pcs 0.11, which runs cibadmin a dozen times
  * to search for references.
  */
-export function deleteUnnamed(id: string): PcsCommand {
+export function deleteUnreferencedPrimitive(id: string): PcsCommand {
   return [
     cibadminWord,
     "--delete",
@@ -584,18 +584,18 @@ export function writeTag(id: string, resources: readonly string[]): PcsCommand {
 }
 
 /** An attribute set to write to an alert or to an alert recipient. */
-export interface WrittenSet {
+export interface AlertAttributeSet {
   readonly kind: "instance_attributes" | "meta_attributes";
   readonly id: string;
   readonly pairs: readonly { id: string; name: string; value: string }[];
 }
 
 /** The parts of an alert, or of an alert recipient, that `writeAlert` writes. */
-export interface WrittenPart {
+export interface AlertElement {
   readonly id: string;
   readonly attributes: Readonly<Record<string, string>>;
   readonly description?: string | undefined;
-  readonly sets: readonly WrittenSet[];
+  readonly sets: readonly AlertAttributeSet[];
 }
 
 /**
@@ -603,8 +603,8 @@ export interface WrittenPart {
  * for the alert and for each recipient, and their ids would have to be queried first.
  */
 export function writeAlert(
-  alert: WrittenPart,
-  recipients: readonly WrittenPart[],
+  alert: AlertElement,
+  recipients: readonly AlertElement[],
 ): PcsCommand {
   const formatAttributes = (
     pairs: Readonly<Record<string, string | undefined>>,
@@ -616,7 +616,7 @@ export function writeAlert(
       .join("");
   const renderElement = (
     tag: string,
-    { id, attributes, description, sets }: WrittenPart,
+    { id, attributes, description, sets }: AlertElement,
     inner = "",
   ): string =>
     `<${tag}${formatAttributes({ id, ...attributes, description })}>` +
@@ -685,7 +685,7 @@ export function writeAclRole(
 }
 
 /** Assigns an ACL role to a user or group, and adds the user or group to the CIB if it is missing. */
-export function giveAclRole(
+export function assignAclRole(
   kind: AclSubject,
   id: string,
   companion: string,
@@ -714,7 +714,7 @@ export function removeFromTag(
  * Changes the class and type of a primitive's agent in place. pcs could only delete and re-create the primitive, which
  * would drop all references to it.
  */
-export function changeType(
+export function changeAgentType(
   id: string,
   standard: string,
   type: string,

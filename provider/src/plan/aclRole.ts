@@ -2,20 +2,20 @@
 import { PacemakerError } from "../common/errors";
 import type { Cib } from "../model/cib";
 import { configurationOf } from "../model/settings";
-import { freeId } from "../model/cibEdits";
+import { unusedId } from "../model/cibEdits";
 import { child, children, type XmlElement } from "../model/xml";
 import {
   deleteByXPath,
-  giveAclRole,
+  assignAclRole,
   writeAclRole,
   type AclPermission,
   type AclSubject,
   type PcsCommand,
 } from "../pcs/commands";
-import { refuseDifferent, refuseTaken } from "./refusals";
+import { assertNoDifferences, assertIdUnused } from "./refusals";
 
 /** An ACL role as a program declares it. */
-export interface DeclaredRole {
+export interface DeclaredAclRole {
   readonly id: string;
   readonly description?: string | undefined;
   readonly permissions: readonly AclPermission[];
@@ -24,7 +24,7 @@ export interface DeclaredRole {
 }
 
 /** An ACL role as read from the CIB, with the id of each permission. */
-export interface Role extends DeclaredRole {
+export interface AclRoleInCib extends DeclaredAclRole {
   readonly permissions: readonly (AclPermission & { readonly id: string })[];
 }
 
@@ -44,7 +44,7 @@ const findRoleElement = (cib: Cib, id: string): XmlElement | undefined =>
   );
 
 /** Returns the ACL role with this id and the users and groups that have it, or undefined if the role does not exist. */
-export function roleIn(cib: Cib, id: string): Role | undefined {
+export function readAclRole(cib: Cib, id: string): AclRoleInCib | undefined {
   const acls = aclsOf(cib);
   const element = findRoleElement(cib, id);
   if (!element) return undefined;
@@ -92,9 +92,9 @@ const formatPermission = ({
   `${access} ${xpath === undefined ? `id ${reference}` : `xpath ${xpath}`}`;
 
 /** Returns the ids that the role's permissions refer to and that are not in the CIB. */
-export function missingForRole(
+export function missingAclReferences(
   cib: Cib,
-  { permissions }: DeclaredRole,
+  { permissions }: DeclaredAclRole,
 ): string[] {
   return permissions.flatMap(({ reference }) =>
     reference === undefined || cib.ids.has(reference) ? [] : [reference],
@@ -110,16 +110,16 @@ export function missingForRole(
  * @throws PacemakerError (conflict) if the id is in use, an existing role differs, or a permission refers to a missing
  *   object
  */
-export function planRole(
+export function planAclRole(
   cib: Cib,
-  declared: DeclaredRole,
-  previous: DeclaredRole | undefined,
+  declared: DeclaredAclRole,
+  previous: DeclaredAclRole | undefined,
   adopts: boolean,
 ): PcsCommand[] {
   const { id, description } = declared;
-  const existing = roleIn(cib, id);
-  if (!existing) refuseTaken(cib, id);
-  const missing = missingForRole(cib, declared);
+  const existing = readAclRole(cib, id);
+  if (!existing) assertIdUnused(cib, id);
+  const missing = missingAclReferences(cib, declared);
   if (missing.length > 0)
     throw new PacemakerError(
       "conflict",
@@ -141,7 +141,7 @@ export function planRole(
         `Nothing was changed.`,
     );
   if (existing && !previous && !adopts)
-    refuseDifferent(id, roleDifferences(existing, declared));
+    assertNoDifferences(id, roleDifferences(existing, declared));
   const permissionsToAdd = declared.permissions.filter(
     (permission) =>
       !existing?.permissions.some((other) =>
@@ -212,7 +212,7 @@ function withPermissionIds(
 ): (AclPermission & { id: string })[] {
   const ids = new Map(cib.ids);
   return permissions.map((permission) => {
-    const id = freeId({ ...cib, ids }, `${role}-${permission.access}`);
+    const id = unusedId({ ...cib, ids }, `${role}-${permission.access}`);
     ids.set(id, "acl_permission");
     return { ...permission, id };
   });
@@ -229,7 +229,7 @@ function planRoleAssignment(
 ): PcsCommand[] {
   const subject = findSubject(cib, kind, name);
   if (subject && assignedRoleIds(subject).includes(role)) return [];
-  return [giveAclRole(kind, subject?.attributes.id ?? name, role)];
+  return [assignAclRole(kind, subject?.attributes.id ?? name, role)];
 }
 
 /**
@@ -257,17 +257,17 @@ function planRoleUnassignment(
  * Plans deleting the role together with its assignments, which would otherwise make the CIB invalid. If permissions or
  * assignments were added outside Pulumi, only the declared parts are removed, and `kept` describes the rest.
  */
-export function removeRole(
+export function planAclRoleDeletion(
   cib: Cib,
-  declared: DeclaredRole,
+  declared: DeclaredAclRole,
 ): { commands: PcsCommand[]; kept: readonly string[] } {
   const { id } = declared;
-  const existing = roleIn(cib, id);
+  const existing = readAclRole(cib, id);
   if (!existing) return { commands: [], kept: [] };
   const kept = describeUndeclaredParts(cib, existing, declared);
   const emptyRole = { id, permissions: [], users: [], groups: [] };
   if (kept.length > 0)
-    return { commands: planRole(cib, emptyRole, declared, false), kept };
+    return { commands: planAclRole(cib, emptyRole, declared, false), kept };
   return {
     commands: [
       ...existing.users.flatMap((name) =>
@@ -288,8 +288,8 @@ export function removeRole(
  */
 function describeUndeclaredParts(
   cib: Cib,
-  existing: Role,
-  declared: DeclaredRole,
+  existing: AclRoleInCib,
+  declared: DeclaredAclRole,
 ): string[] {
   const declaredPermissions = existing.permissions.filter((permission) =>
     declared.permissions.some((other) => isSamePermission(permission, other)),
@@ -312,7 +312,10 @@ function describeUndeclaredParts(
 }
 
 /** Returns one line of text for each declared part of the role that is missing or different in the CIB. */
-function roleDifferences(existing: Role, declared: DeclaredRole): string[] {
+function roleDifferences(
+  existing: AclRoleInCib,
+  declared: DeclaredAclRole,
+): string[] {
   const { description, permissions } = declared;
   const describeMissingSubjects = (
     label: string,

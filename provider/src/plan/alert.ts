@@ -1,19 +1,23 @@
 /** Plans the creation, update and deletion of an alert and its recipients. */
-import { holdsSecret } from "../model/secrets";
+import { containsSecret } from "../model/secrets";
 import type { Cib } from "../model/cib";
-import { configurationOf, readSet, type SettingSet } from "../model/settings";
+import {
+  configurationOf,
+  parseSettingSet,
+  type SettingSet,
+} from "../model/settings";
 import { sameText, sameValue } from "../model/values";
-import { freeId } from "../model/cibEdits";
+import { unusedId as freeId } from "../model/cibEdits";
 import { child, children, type XmlElement } from "../model/xml";
 import {
   deleteByXPath,
   writeAlert,
   type PcsCommand,
-  type WrittenPart,
-  type WrittenSet,
+  type AlertElement,
+  type AlertAttributeSet,
 } from "../pcs/commands";
-import { assign } from "./primitive";
-import { refuseDifferent, refuseTaken } from "./refusals";
+import { diffAttributes } from "./primitive";
+import { assertNoDifferences, assertIdUnused } from "./refusals";
 
 type Values = Readonly<Record<string, string>>;
 
@@ -51,7 +55,7 @@ function findSetWithoutRule(
   kind: (typeof attributeSetNames)[number],
 ): SettingSet | undefined {
   return children(element, kind)
-    .map(readSet)
+    .map(parseSettingSet)
     .find(({ isRuled }) => !isRuled);
 }
 
@@ -62,7 +66,7 @@ const readSettings = (element: XmlElement): AlertSettings => ({
 });
 
 /** Returns the alert with this id from the CIB, or undefined if it does not exist. */
-export function alertIn(cib: Cib, id: string): DeclaredAlert | undefined {
+export function readAlert(cib: Cib, id: string): DeclaredAlert | undefined {
   const element = findAlertElement(cib, id);
   return (
     element && {
@@ -93,10 +97,10 @@ export function planAlert(
 ): PcsCommand[] {
   const { id, path } = declared;
   const element = findAlertElement(cib, id);
-  if (!element) refuseTaken(cib, id);
-  const existing = alertIn(cib, id);
+  if (!element) assertIdUnused(cib, id);
+  const existing = readAlert(cib, id);
   if (existing && !previous && !adopts)
-    refuseDifferent(id, alertDifferences(existing, declared));
+    assertNoDifferences(id, alertDifferences(existing, declared));
   const ids = new Map(cib.ids);
   const allocateId = (preferredId: string): string => {
     const unusedId = freeId({ ...cib, ids }, preferredId);
@@ -173,15 +177,15 @@ function planSettings(
   previous: AlertSettings | undefined,
   allocateId: (preferredId: string) => string,
 ): {
-  part: Omit<WrittenPart, "attributes">;
+  part: Omit<AlertElement, "attributes">;
   isChanged: boolean;
   removals: PcsCommand[];
 } {
   const removals: PcsCommand[] = [];
-  const setsToWrite = attributeSetNames.flatMap((kind): WrittenSet[] => {
+  const setsToWrite = attributeSetNames.flatMap((kind): AlertAttributeSet[] => {
     const set = findSetWithoutRule(element, kind);
     const name = kind === "meta_attributes" ? "meta" : "options";
-    const changes = assign(
+    const changes = diffAttributes(
       set?.values ?? {},
       declared[name],
       previous?.[name],
@@ -223,7 +227,7 @@ function planSettings(
  * Plans deleting the alert. If recipients, attributes or a filter were added outside Pulumi, only the declared parts
  * are removed, and `kept` describes the rest.
  */
-export function removeAlert(
+export function planAlertDeletion(
   cib: Cib,
   declared: DeclaredAlert,
 ): { commands: PcsCommand[]; kept: readonly string[] } {
@@ -242,7 +246,7 @@ export function removeAlert(
  * Returns a recipient's value for a message, or `fallback` if the value may contain a secret, such as a webhook token.
  */
 const recipientLabel = (value: string, fallback: string): string =>
-  holdsSecret(value) ? fallback : value;
+  containsSecret(value) ? fallback : value;
 
 /** Describes the recipients, options, meta attributes and filter of an alert that the program did not declare. */
 function describeUndeclaredParts(
@@ -255,7 +259,7 @@ function describeUndeclaredParts(
     declaredValues: Values,
   ) =>
     children(element, kind)
-      .map(readSet)
+      .map(parseSettingSet)
       .flatMap(({ isRuled, values }) =>
         Object.keys(values).filter(
           (name) => isRuled || !(name in declaredValues),

@@ -1,14 +1,21 @@
 /** Plans the creation, update and deletion of a clone. */
 import { PacemakerError } from "../common/errors";
-import { contentOf, tagOf, type Cib } from "../model/cib";
-import { stagedMark, unstage } from "../model/staging";
-import { forget, leaveTags, takeOutOfClone } from "../model/removal";
-import { parentProblem } from "../model/unsupported";
-import { released, waitingMark } from "../model/waitingMark";
+import { clonedPrimitives, elementNameOf, type Cib } from "../model/cib";
+import { stagedMark, releaseHeldStoppedCommands } from "../model/staging";
+import {
+  deleteReferencesCommands,
+  removeFromTagsCommands,
+  uncloneCommands,
+} from "../model/removal";
+import { cloneOrBundleProblem } from "../model/unsupported";
+import {
+  releaseWaitersCommands,
+  formatWaitingMark,
+} from "../model/waitingMark";
 import { setAttributes, setMarks } from "../model/cibEdits";
 import { sameValue } from "../model/values";
 import { indexBy, indexById, type Lookup } from "../model/lookup";
-import { renamed } from "../model/references";
+import { mapResourceIds } from "../model/references";
 import type { Constraint } from "../model/constraints";
 import { child, descendants, renderXml } from "../model/xml";
 import {
@@ -17,7 +24,7 @@ import {
   setMeta,
   type PcsCommand,
 } from "../pcs/commands";
-import { assign } from "./primitive";
+import { diffAttributes } from "./primitive";
 
 /** A clone as a program declares it. */
 export interface DeclaredClone {
@@ -48,18 +55,24 @@ export function planClone(
 ): PcsCommand[] {
   const { id, content, meta } = declared;
   const existing = cib.clones.get(id);
-  refuseClone(cib, declared, previous !== undefined);
-  const metaChanges = assign(existing?.meta ?? {}, meta, previous?.meta);
+  assertNoCloneConflict(cib, declared, previous !== undefined);
+  const metaChanges = diffAttributes(
+    existing?.meta ?? {},
+    meta,
+    previous?.meta,
+  );
   const remainingBlockers = startBlockers.filter((blocker) => blocker !== id);
   // Primitives that are held stopped, but not for a group, may still be waiting for an earlier clone of the same
   // content.
-  const heldPrimitives = contentOf(cib, content).filter((primitiveId) => {
-    const mark = cib.primitives.get(primitiveId)?.meta[stagedMark];
-    return (
-      mark !== undefined &&
-      !mark.split(",").some((part) => cib.groups.has(part))
-    );
-  });
+  const heldPrimitives = clonedPrimitives(cib, content).filter(
+    (primitiveId) => {
+      const mark = cib.primitives.get(primitiveId)?.meta[stagedMark];
+      return (
+        mark !== undefined &&
+        !mark.split(",").some((part) => cib.groups.has(part))
+      );
+    },
+  );
   // If constraints are still missing, the content must wait for those instead, because the earlier clone never comes
   // back.
   const markUpdates = heldPrimitives.flatMap((primitiveId) => {
@@ -69,7 +82,7 @@ export function planClone(
       ? []
       : [
           setMarks(cib, primitive, {
-            [stagedMark]: waitingMark(remainingBlockers),
+            [stagedMark]: formatWaitingMark(remainingBlockers),
           }),
         ];
   });
@@ -83,7 +96,7 @@ export function planClone(
             : []),
         ]),
     // When pcs creates the clone, it updates all constraints to name the clone, except tickets and those with sets.
-    ...renaming(
+    ...retargetConstraints(
       cib,
       (constraintId) =>
         isDeclaredConstraint(constraintId) &&
@@ -91,8 +104,10 @@ export function planClone(
       content,
       id,
     ),
-    ...released(cib, id),
-    ...(remainingBlockers.length === 0 ? unstage(heldPrimitives) : markUpdates),
+    ...releaseWaitersCommands(cib, id),
+    ...(remainingBlockers.length === 0
+      ? releaseHeldStoppedCommands(heldPrimitives)
+      : markUpdates),
   ];
 }
 
@@ -111,7 +126,7 @@ function isNotRenamedByPcs({ constraints, memo }: Cib, id: string): boolean {
  * @param isDeclaredConstraint returns whether the program still declares a constraint. Such a constraint is changed to
  *   name the content; other constraints on the clone are deleted.
  */
-export function planNoClone(
+export function planCloneDeletion(
   cib: Cib,
   id: string,
   isDeclaredConstraint: (constraint: string) => boolean = () => false,
@@ -119,16 +134,16 @@ export function planNoClone(
   const existing = cib.clones.get(id);
   return existing
     ? [
-        ...leaveTags(cib, id),
-        ...renaming(cib, isDeclaredConstraint, id, existing.content),
-        ...forget(id),
-        ...takeOutOfClone(cib, existing),
+        ...removeFromTagsCommands(cib, id),
+        ...retargetConstraints(cib, isDeclaredConstraint, id, existing.content),
+        ...deleteReferencesCommands(id),
+        ...uncloneCommands(cib, existing),
       ]
     : [];
 }
 
 /** Returns the commands that replace the resource id `from` with `to` in the constraints that `isSelected` accepts. */
-export function renaming(
+export function retargetConstraints(
   { constraints, memo }: Pick<Cib, "constraints" | "memo">,
   isSelected: (constraint: string) => boolean,
   from: string,
@@ -141,7 +156,7 @@ export function renaming(
     .filter(({ id }) => isSelected(id))
     .flatMap(({ id, element }) => {
       const xml = renderXml(
-        renamed(element, (name) => (name === from ? to : name)),
+        mapResourceIds(element, (name) => (name === from ? to : name)),
       );
       return xml === renderXml(element) ? [] : [replaceConstraint(id, xml)];
     });
@@ -172,7 +187,7 @@ const cloneMetaDefaults: Readonly<Record<string, string>> = {
  * @param allowMissingContent whether the primitive or group to clone may still be created later in this run
  * @throws PacemakerError (conflict) that lists every problem
  */
-export function refuseClone(
+export function assertNoCloneConflict(
   cib: Cib,
   { id, content, meta }: DeclaredClone,
   isManaged: boolean,
@@ -186,7 +201,7 @@ export function refuseClone(
   const isFixedByMasterTag = (name: string) =>
     name === "promotable" &&
     existing !== undefined &&
-    tagOf(existing) === "master";
+    elementNameOf(existing) === "master";
   const different = Object.entries(meta).filter(
     ([name, value]) =>
       !sameValue(name, existing?.meta[name] ?? cloneMetaDefaults[name], value),
@@ -207,7 +222,7 @@ export function refuseClone(
           `${content} is no resource and no group of the cluster's configuration`,
         ]
       : []),
-    ...(hasOtherParent ? [parentProblem(resource) ?? ""] : []),
+    ...(hasOtherParent ? [cloneOrBundleProblem(resource) ?? ""] : []),
     ...(group !== undefined
       ? [`${content} is a member of the group ${group}: clone the group`]
       : []),

@@ -3,27 +3,27 @@ import { PacemakerError } from "../common/errors";
 import type { Cib } from "../model/cib";
 import {
   findProperty,
-  knowsNewNames,
+  acceptsNewPropertyNames,
   propertyNames,
-  withoutOverridden,
+  withoutOverriddenProperties,
 } from "../model/propertyNames";
 import {
-  firstPropertySet,
+  bootstrapPropertySetId,
   propertySets,
-  valuesOf,
+  unconditionalValues,
   type SettingSet,
 } from "../model/settings";
 import { sameValue } from "../model/values";
 import {
   deleteByXPath,
-  modifySet,
+  modifySectionSet,
   setProperties,
   type PcsCommand,
 } from "../pcs/commands";
 import {
-  assignOwned,
+  planOwnedValues,
   type DeclaredValues,
-  type Owned,
+  type OwnedValues,
   type ValueChanges,
 } from "./values";
 
@@ -38,17 +38,17 @@ export interface PropertiesPlan extends ValueChanges {
  * @param declaredElsewhere the names that another resource of the program declares, which are not removed or restored
  * @throws PacemakerError (conflict) if a declared property was set outside Pulumi to a different value or under a rule
  */
-export function planProperties(
+export function planClusterProperties(
   cib: Cib,
   declared: DeclaredValues,
-  owned?: Owned,
+  owned?: OwnedValues,
   declaredElsewhere?: ReadonlySet<string>,
 ): PropertiesPlan {
   const sets = propertySets(cib);
   assertNotSetUnderRule(cib, sets, declared);
-  const existing = valuesOf(sets);
-  const plan = assignOwned(existing, declared, owned, declaredElsewhere);
-  if (knowsNewNames(cib.text))
+  const existing = unconditionalValues(sets);
+  const plan = planOwnedValues(existing, declared, owned, declaredElsewhere);
+  if (acceptsNewPropertyNames(cib.text))
     assertNoAliasConflict(cib, existing, declared, plan.changes, owned);
   return {
     ...plan,
@@ -66,15 +66,15 @@ function assertNoAliasConflict(
   existing: Readonly<Record<string, string>>,
   { what, values, adopts }: DeclaredValues,
   changes: Readonly<Record<string, string>>,
-  owned: Owned | undefined,
+  owned: OwnedValues | undefined,
 ): void {
   const after = Object.fromEntries(
     Object.entries({ ...existing, ...changes }).filter(
       ([, value]) => value !== "",
     ),
   );
-  const effectiveBefore = withoutOverridden(existing, cib.text);
-  const effectiveAfter = withoutOverridden(after, cib.text);
+  const effectiveBefore = withoutOverriddenProperties(existing, cib.text);
+  const effectiveAfter = withoutOverriddenProperties(after, cib.text);
   for (const [name, value] of Object.entries(values)) {
     const differs = (other: ReturnType<typeof findProperty>): boolean =>
       other.name !== name && !sameValue(name, other.value, value);
@@ -107,7 +107,7 @@ function assertNotSetUnderRule(
   { what, values }: DeclaredValues,
 ): void {
   const names = Object.keys(values).flatMap((name) =>
-    knowsNewNames(cib.text) ? propertyNames(name) : [name],
+    acceptsNewPropertyNames(cib.text) ? propertyNames(name) : [name],
   );
   for (const { id, isRuled, values: setValues } of sets) {
     const name = names.find((candidate) => candidate in setValues);
@@ -139,12 +139,12 @@ function writePropertyCommands(
   // rule.
   if (otherSets.length === 0 && !firstSet?.isRuled)
     return [setProperties(changes)];
-  const bootstrapSet = sets.find(({ id }) => id === firstPropertySet);
+  const bootstrapSet = sets.find(({ id }) => id === bootstrapPropertySetId);
   if (!bootstrapSet || bootstrapSet.isRuled)
     throw new PacemakerError(
       "conflict",
       `${label}: the cluster's properties stand in several sets (${sets.map(({ id }) => id).join(", ")}), and there is no ` +
-        `${firstPropertySet} without a rule, which would count before them. Make one ("pcs property set" on a cluster ` +
+        `${bootstrapPropertySetId} without a rule, which would count before them. Make one ("pcs property set" on a cluster ` +
         `without further sets does), and run this again. Nothing was changed.`,
     );
   const toSet = Object.entries(changes).filter(([, value]) => value !== "");
@@ -157,7 +157,7 @@ function writePropertyCommands(
     ),
     ...(toSet.length > 0
       ? [
-          modifySet(
+          modifySectionSet(
             "crm_config",
             "cluster_property_set",
             bootstrapSet.id,

@@ -4,15 +4,15 @@
  */
 import { PacemakerError } from "../common/errors";
 import type { Cib, Constraint } from "../model/cib";
-import { temporary } from "../model/constraints";
+import { asTemporaryConstraint } from "../model/constraints";
 import { indexById } from "../model/lookup";
-import { renamed } from "../model/references";
-import { parseRule, sameRule, withIds } from "../model/ruleLanguage";
-import { spellRule } from "../model/ruleText";
+import { mapResourceIds as renamed } from "../model/references";
+import { parseRule, sameRule, withRuleIds } from "../model/ruleLanguage";
+import { formatRule } from "../model/ruleText";
 import { parseScore } from "../model/score";
-import { released } from "../model/waitingMark";
-import { parseBoolean, roleOf } from "../model/values";
-import { freeId, wordsFor } from "../model/cibEdits";
+import { releaseWaitersCommands } from "../model/waitingMark";
+import { parseBoolean, normalizeRole } from "../model/values";
+import { unusedId, roleNameTranslator } from "../model/cibEdits";
 import {
   child,
   children,
@@ -26,7 +26,7 @@ import {
   replaceConstraint,
   type PcsCommand,
 } from "../pcs/commands";
-import { refuseDifferent, refuseTaken } from "./refusals";
+import { assertNoDifferences, assertIdUnused } from "./refusals";
 
 type Values = Readonly<Record<string, string>>;
 
@@ -52,7 +52,7 @@ export interface DeclaredSet {
 export type PreviousConstraint = Omit<DeclaredConstraint, "kind" | "id">;
 
 /** The previous declaration to pass when adopting a constraint: nothing was declared, but differences are updated. */
-export const constraintTakenOver: PreviousConstraint = { attributes: {} };
+export const adoptedConstraintBaseline: PreviousConstraint = { attributes: {} };
 
 /**
  * The attributes that define what a constraint applies to, and a location constraint's node and score. Unlike other
@@ -68,27 +68,28 @@ const definingAttributes: Readonly<
 };
 
 /** Pacemaker's defaults for the attributes of each kind of constraint. */
-export const usual: Readonly<Record<Constraint["kind"], Values>> = {
-  location: { role: "Started", "resource-discovery": "always" },
-  colocation: {
-    "rsc-role": "Started",
-    "with-rsc-role": "Started",
-    influence: "true",
-  },
-  order: {
-    kind: "Mandatory",
-    symmetrical: "true",
-    "first-action": "start",
-    "then-action": "start",
-  },
-  ticket: { "rsc-role": "Started", "loss-policy": "stop" },
-};
+export const constraintDefaults: Readonly<Record<Constraint["kind"], Values>> =
+  {
+    location: { role: "Started", "resource-discovery": "always" },
+    colocation: {
+      "rsc-role": "Started",
+      "with-rsc-role": "Started",
+      influence: "true",
+    },
+    order: {
+      kind: "Mandatory",
+      symmetrical: "true",
+      "first-action": "start",
+      "then-action": "start",
+    },
+    ticket: { "rsc-role": "Started", "loss-policy": "stop" },
+  };
 
 /**
  * Returns the defaults for a constraint that has these attributes. Some defaults depend on other attributes: for
  * example, `then-action` defaults to `first-action`.
  */
-export function usualBeside(
+export function constraintDefaultsFor(
   kind: Constraint["kind"],
   attributes: Values,
 ): Values {
@@ -100,20 +101,20 @@ export function usualBeside(
   const isSerialized = attributes.kind?.toLowerCase() === "serialize";
   if (kind === "order")
     return {
-      ...usual.order,
+      ...constraintDefaults.order,
       ...(firstAction === undefined ? {} : { "then-action": firstAction }),
       ...(score !== undefined && parseScore(score) === 0
         ? { kind: "Optional" }
         : {}),
       ...(isSerialized ? { symmetrical: "false" } : {}),
     };
-  return kind === "ticket" && roleOf(role) === "promoted"
-    ? { ...usual.ticket, "loss-policy": "demote" }
-    : usual[kind];
+  return kind === "ticket" && normalizeRole(role) === "promoted"
+    ? { ...constraintDefaults.ticket, "loss-policy": "demote" }
+    : constraintDefaults[kind];
 }
 
 /** Pacemaker's defaults for the attributes of a `<resource_set>`. */
-export const usualOfSet: Values = {
+export const resourceSetDefaults: Values = {
   sequential: "true",
   "require-all": "true",
   action: "start",
@@ -156,7 +157,7 @@ export function planConstraint(
       : xml === renderXml(stored.element)
         ? []
         : [replaceConstraint(id, xml)]),
-    ...released(cib, id),
+    ...releaseWaitersCommands(cib, id),
   ];
 }
 
@@ -181,7 +182,9 @@ function withDeclaredIds(
   ...declarations: readonly PreviousConstraint[]
 ): Constraint {
   const declaredIds = new Map(
-    declarations.flatMap(namedBy).map((id) => [cloneIdResolver(cib)(id), id]),
+    declarations
+      .flatMap(constraintResourceIds)
+      .map((id) => [cloneIdResolver(cib)(id), id]),
   );
   return mapResourceIds(constraint, (id) => declaredIds.get(id) ?? id);
 }
@@ -191,7 +194,7 @@ function withDeclaredIds(
  * the CIB wrongly names a cloned resource instead of its clone, the clone's id is recorded. That causes a diff, so the
  * next update repairs the constraint.
  */
-export function asSeen(
+export function constraintForRefresh(
   cib: Cib,
   constraint: Constraint,
   declared: PreviousConstraint,
@@ -211,7 +214,7 @@ function mapResourceIds(
 }
 
 /** Returns the command that deletes the constraint, or no command if it does not exist. */
-export function planNoConstraint(
+export function planConstraintDeletion(
   cib: Cib,
   kind: Constraint["kind"],
   id: string,
@@ -224,7 +227,10 @@ export function planNoConstraint(
 }
 
 /** Returns the ids of the resources, groups, clones and tags that a declared constraint refers to. */
-export function namedBy({ attributes, sets = [] }: PreviousConstraint) {
+export function constraintResourceIds({
+  attributes,
+  sets = [],
+}: PreviousConstraint) {
   const ids = [
     ...["rsc", "with-rsc", "first", "then"].flatMap(
       (name) => attributes[name] ?? [],
@@ -235,23 +241,26 @@ export function namedBy({ attributes, sets = [] }: PreviousConstraint) {
 }
 
 /** Returns the ids that a declared constraint refers to and that are not in the CIB. */
-export function missingFor(cib: Cib, declared: PreviousConstraint): string[] {
-  return namedBy(declared).filter((id) => !cib.ids.has(id));
+export function missingConstraintResources(
+  cib: Cib,
+  declared: PreviousConstraint,
+): string[] {
+  return constraintResourceIds(declared).filter((id) => !cib.ids.has(id));
 }
 
 /**
  * Returns the pairs of resources that the constraint stops in the reverse of their start order. In each pair, `first`
  * starts first and stops last. Only a mandatory, symmetrical order of start or promote actions has such pairs.
  */
-export function stopOrders({
+export function stopOrderPairs({
   kind,
   attributes,
-  sets = namedBy({ attributes }).map((id): DeclaredSet => ({
+  sets = constraintResourceIds({ attributes }).map((id): DeclaredSet => ({
     resources: [id],
     attributes: {},
   })),
 }: DeclaredConstraint): [first: string, then: string][] {
-  const values: Values = { ...usual.order, ...attributes };
+  const values: Values = { ...constraintDefaults.order, ...attributes };
   const actions = [
     ...[values["first-action"], values["then-action"]],
     ...sets.map((set) => set.attributes.action ?? "start"),
@@ -291,9 +300,9 @@ function assertNoConstraintConflict(
   isAboutToChange: (id: string) => boolean,
 ): void {
   const { id, kind } = declared;
-  if (existing?.kind !== kind) refuseTaken(cib, id);
+  if (existing?.kind !== kind) assertIdUnused(cib, id);
   if (existing && !isManaged)
-    refuseDifferent(id, constraintDifferences(existing, declared));
+    assertNoDifferences(id, constraintDifferences(existing, declared));
   const duplicate =
     existing || isManaged
       ? undefined
@@ -302,7 +311,7 @@ function assertNoConstraintConflict(
             constraint.kind === kind &&
             // An operator's `pcs resource ban` or `move` is no duplicate: it is temporary, and the declared constraint
             // is not.
-            !temporary(constraint) &&
+            !asTemporaryConstraint(constraint) &&
             !isAboutToChange(constraint.id) &&
             constraintDifferences(
               withDeclaredIds(cib, constraint, declared),
@@ -315,7 +324,7 @@ function assertNoConstraintConflict(
       `${id}: the constraint ${duplicate.id} in the cluster says the same already. Set resourceId to "${duplicate.id}" to take it ` +
         `over, or delete it ("pcs constraint delete ${duplicate.id}"). Nothing was changed.`,
     );
-  const missing = missingFor(cib, declared);
+  const missing = missingConstraintResources(cib, declared);
   if (missing.length > 0)
     throw new PacemakerError(
       "conflict",
@@ -332,7 +341,7 @@ export function constraintDifferences(
   declared: DeclaredConstraint,
 ): string[] {
   const { rule, sets } = declared;
-  const defaults = usualBeside(kind, element.attributes);
+  const defaults = constraintDefaultsFor(kind, element.attributes);
   const existingRule = child(element, "rule");
   const existingSets = children(element, "resource_set");
   const unsupportedChildren = element.children.filter(
@@ -358,12 +367,12 @@ export function constraintDifferences(
         : element.attributes,
       declared.attributes,
       defaults,
-      usualBeside(kind, declared.attributes),
+      constraintDefaultsFor(kind, declared.attributes),
     ),
     ...(isSameRule
       ? []
       : [
-          `its rule is ${quoteOrNone(existingRule && spellRule(existingRule))}, declared is ${quoteOrNone(rule?.text)}`,
+          `its rule is ${quoteOrNone(existingRule && formatRule(existingRule))}, declared is ${quoteOrNone(rule?.text)}`,
         ]),
     ...(rule && existingRule
       ? attributeDifferences(existingRule.attributes, rule.attributes, {
@@ -401,7 +410,7 @@ function attributeDifferences(
   return [...names].flatMap((name) => {
     const actual = existing[name] ?? existingDefaults[name];
     const desired = declared[name] ?? declaredDefaults[name];
-    if (desired !== undefined && sameAttribute(name, actual, desired))
+    if (desired !== undefined && sameConstraintAttribute(name, actual, desired))
       return [];
     return [
       `its ${name} is ${actual ?? "not set"}, declared is ${desired ?? "none"}`,
@@ -410,7 +419,7 @@ function attributeDifferences(
 }
 
 /** Whether two spellings of an attribute of a constraint mean the same. */
-export function sameAttribute(
+export function sameConstraintAttribute(
   name: string,
   actual: string | undefined,
   declared: string,
@@ -418,7 +427,8 @@ export function sameAttribute(
   if (actual === undefined) return false;
   if (actual === declared) return true;
   if (name === "score") return parseScore(actual) === parseScore(declared);
-  if (name.endsWith("role")) return roleOf(actual) === roleOf(declared);
+  if (name.endsWith("role"))
+    return normalizeRole(actual) === normalizeRole(declared);
   if (["symmetrical", "sequential", "require-all", "influence"].includes(name))
     return parseBoolean(actual) === parseBoolean(declared);
   return (
@@ -430,8 +440,11 @@ export function sameAttribute(
 function isSameSet(existing: XmlElement, declared: DeclaredSet): boolean {
   return (
     membersOf(existing).join() === declared.resources.join() &&
-    attributeDifferences(existing.attributes, declared.attributes, usualOfSet)
-      .length === 0
+    attributeDifferences(
+      existing.attributes,
+      declared.attributes,
+      resourceSetDefaults,
+    ).length === 0
   );
 }
 
@@ -471,11 +484,11 @@ function buildConstraintElement(
   const allocateId = (preferredId: string): string => {
     // Copy the id map lazily: most constraints need no new id, and the map has an entry for every id in the CIB.
     usedIds ??= new Map([...cib.ids].filter(([usedId]) => !ownIds.has(usedId)));
-    const newId = freeId({ ...cib, ids: usedIds }, preferredId);
+    const newId = unusedId({ ...cib, ids: usedIds }, preferredId);
     usedIds.set(newId, "");
     return newId;
   };
-  const spellForSchema = wordsFor(cib);
+  const spellForSchema = roleNameTranslator(cib);
   const undeclaredDefining = definingAttributes[kind].filter(
     (name) => !(name in declared.attributes),
   );
@@ -487,7 +500,7 @@ function buildConstraintElement(
       ...undeclaredDefining.map((name) => [name, ""] as const),
     ]),
     spellForSchema,
-    (mergedAttributes) => usualBeside(kind, mergedAttributes),
+    (mergedAttributes) => constraintDefaultsFor(kind, mergedAttributes),
   );
   return {
     name: `rsc_${kind}`,
@@ -544,7 +557,7 @@ function mergeAttributes(
   const defaults = defaultsFor({ ...Object.fromEntries(kept), ...declared });
   const changed = Object.entries(declared).filter(
     ([name, value]) =>
-      !sameAttribute(name, existing[name] ?? defaults[name], value) ||
+      !sameConstraintAttribute(name, existing[name] ?? defaults[name], value) ||
       // A new element has only its id so far. It gets every declared attribute, even one that has the default value.
       Object.keys(existing).length <= 1,
   );
@@ -612,7 +625,7 @@ function ruleMatchesText(rule: XmlElement, text: string): boolean {
   const isLiteral = [...descendants(rule)].every(({ attributes }) =>
     [undefined, "literal"].includes(attributes["value-source"]),
   );
-  if (isLiteral && spellRule(rule) === text) return true;
+  if (isLiteral && formatRule(rule) === text) return true;
   try {
     return sameRule(rule, parseRule(text));
   } catch {
@@ -635,7 +648,7 @@ function buildRuleElement(
   const isSame = existingRule && ruleMatchesText(existingRule, rule.text);
   const base = isSame
     ? existingRule
-    : withIds(parsedRule, `${id}-rule`, allocateId);
+    : withRuleIds(parsedRule, `${id}-rule`, allocateId);
   return {
     ...base,
     attributes: mergeAttributes(
@@ -664,9 +677,9 @@ function buildSetElements(
 ): XmlElement[] {
   if (sets.length === 0) return [];
   const existingSets = children(existing?.element, "resource_set");
-  const managedSets = paired(existingSets, previous?.sets ?? []);
+  const managedSets = matchResourceSets(existingSets, previous?.sets ?? []);
   // If no sets were declared before, as on adoption, a declared set may match any existing set.
-  const matchedSets = paired(
+  const matchedSets = matchResourceSets(
     previous?.sets
       ? managedSets.filter((set) => set !== undefined)
       : existingSets,
@@ -690,7 +703,7 @@ function buildSetElements(
         set.attributes,
         previousSet?.attributes ?? {},
         spellForSchema,
-        () => (existingSet ? usualOfSet : {}),
+        () => (existingSet ? resourceSetDefaults : {}),
       ),
       children: insertForeignIds(
         set.resources,
@@ -742,7 +755,7 @@ function insertForeignIds(
  * Returns the existing `<resource_set>` for each declared set: an equal set if there is one, otherwise the first set
  * that is still unmatched, otherwise undefined.
  */
-export function paired(
+export function matchResourceSets(
   existingSets: readonly XmlElement[],
   sets: readonly DeclaredSet[],
 ): (XmlElement | undefined)[] {
@@ -766,19 +779,19 @@ export function readConstraint(
 ): PreviousConstraint {
   const rule = declared.rule && findDeclaredRule(element, [declared.rule.text]);
   const sets = children(element, "resource_set");
-  const matchedSets = paired(sets, declared.sets ?? []);
+  const matchedSets = matchResourceSets(sets, declared.sets ?? []);
   return {
     attributes: readValues(
       element.attributes,
       declared.attributes,
-      usualBeside(kind, element.attributes),
+      constraintDefaultsFor(kind, element.attributes),
     ),
     ...(declared.rule && rule
       ? {
           rule: {
             text: ruleMatchesText(rule, declared.rule.text)
               ? declared.rule.text
-              : spellRule(rule),
+              : formatRule(rule),
             attributes: readValues(rule.attributes, declared.rule.attributes, {
               role: "Started",
             }),
@@ -799,7 +812,7 @@ export function readConstraint(
                 attributes: readValues(
                   existingSet.attributes,
                   set.attributes,
-                  usualOfSet,
+                  resourceSetDefaults,
                 ),
               },
             ];
@@ -822,7 +835,9 @@ function readValues(
     Object.entries(declared).flatMap(([name, value]) => {
       const actual = existing[name] ?? defaults[name];
       if (actual === undefined) return [];
-      return [[name, sameAttribute(name, actual, value) ? value : actual]];
+      return [
+        [name, sameConstraintAttribute(name, actual, value) ? value : actual],
+      ];
     }),
   );
 }

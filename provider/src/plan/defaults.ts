@@ -1,27 +1,31 @@
 /** Plans the creation, update and deletion of a set of resource defaults or operation defaults. */
 import type { Cib } from "../model/cib";
-import { sameSpelling, spellRule } from "../model/ruleText";
+import { sameRuleText, formatRule } from "../model/ruleText";
 import { parseScore } from "../model/score";
-import { configurationOf, readSet, type SettingSet } from "../model/settings";
+import {
+  configurationOf,
+  parseSettingSet,
+  type SettingSet,
+} from "../model/settings";
 import { sameValue } from "../model/values";
 import { child, children } from "../model/xml";
 import {
   createDefaults,
   deleteDefaults,
   setDefaults,
-  setScore,
-  type DefaultsOf,
+  changeSetScore,
+  type DefaultsScope,
   type PcsCommand,
 } from "../pcs/commands";
-import { assign } from "./primitive";
-import { refuseDifferent, refuseTaken } from "./refusals";
+import { diffAttributes } from "./primitive";
+import { assertNoDifferences, assertIdUnused } from "./refusals";
 
 type Values = Readonly<Record<string, string>>;
 
 /** A set of defaults as a program declares it. */
 export interface DeclaredDefaults {
   /** Whether the set holds defaults for resources (`rsc_defaults`) or for operations (`op_defaults`). */
-  readonly of: DefaultsOf;
+  readonly of: DefaultsScope;
   readonly id: string;
   readonly values: Values;
   readonly rule?: string | undefined;
@@ -42,22 +46,22 @@ export interface PreviousDefaults extends Pick<
 const sections = { resources: "rsc_defaults", operations: "op_defaults" };
 
 /** Returns the set of resource or operation defaults with this id, or undefined if it does not exist. */
-export function defaultsIn(
+export function findDefaultsSet(
   cib: Cib,
-  of: DefaultsOf,
+  of: DefaultsScope,
   id: string,
 ): SettingSet | undefined {
   const element = children(
     child(configurationOf(cib), sections[of]),
     "meta_attributes",
   ).find(({ attributes }) => attributes.id === id);
-  return element && readSet(element);
+  return element && parseSettingSet(element);
 }
 
 /** Returns the rule of a set of defaults in pcs syntax, or undefined if it has none. */
-export function ruleOf({ element }: SettingSet): string | undefined {
+export function readDefaultsRule({ element }: SettingSet): string | undefined {
   const rule = child(element, "rule");
-  return rule && spellRule(rule);
+  return rule && formatRule(rule);
 }
 
 /**
@@ -75,15 +79,15 @@ export function planDefaults(
   adopts: boolean,
 ): PcsCommand[] {
   const { of, id, values } = declared;
-  const existing = defaultsIn(cib, of, id);
+  const existing = findDefaultsSet(cib, of, id);
   if (!existing) {
-    refuseTaken(cib, id);
+    assertIdUnused(cib, id);
     return [createDefaults(declared)];
   }
   if (!previous && !adopts)
-    refuseDifferent(id, defaultsDifferences(existing, declared));
+    assertNoDifferences(id, defaultsDifferences(existing, declared));
   const changes = {
-    ...assign(existing.values, values),
+    ...diffAttributes(existing.values, values),
     ...restoreOriginalValues(
       existing,
       Object.fromEntries(
@@ -113,18 +117,18 @@ export function planDefaults(
   return [
     ...(Object.keys(changes).length > 0 ? [setDefaults(of, id, changes)] : []),
     ...(score !== undefined && !hasScore(existing, score)
-      ? [setScore(sections[of], "meta_attributes", id, score)]
+      ? [changeSetScore(sections[of], "meta_attributes", id, score)]
       : []),
   ];
 }
 
 /** Returns the original value of each declared name, to be restored when the name is no longer declared. */
-export function beforeDefaults(
+export function originalDefaultValues(
   cib: Cib,
   { of, id, values }: Pick<DeclaredDefaults, "of" | "id" | "values">,
   previous: PreviousDefaults | undefined,
 ): Values {
-  const existingValues = defaultsIn(cib, of, id)?.values ?? {};
+  const existingValues = findDefaultsSet(cib, of, id)?.values ?? {};
   return Object.fromEntries(
     Object.keys(values).flatMap((name) => {
       const wasDeclared = previous !== undefined && name in previous.values;
@@ -175,8 +179,8 @@ function isSameRule(
   { rule }: DeclaredDefaults,
   previous: PreviousDefaults | undefined,
 ): boolean {
-  const actual = ruleOf(existing);
-  if (sameSpelling(actual, rule)) return true;
+  const actual = readDefaultsRule(existing);
+  if (sameRuleText(actual, rule)) return true;
   return (
     previous?.rule === rule &&
     (previous?.spelledRule === undefined || previous.spelledRule === actual) &&
@@ -190,7 +194,7 @@ function defaultsDifferences(
   declared: DeclaredDefaults,
 ): string[] {
   const { values, rule, score } = declared;
-  const actual = ruleOf(existing);
+  const actual = readDefaultsRule(existing);
   return [
     ...Object.entries(values)
       .filter(([name, value]) => !sameValue(name, existing.values[name], value))
@@ -198,7 +202,7 @@ function defaultsDifferences(
         ([name, value]) =>
           `its ${name} is ${existing.values[name] ?? "not set"}, declared is ${value}`,
       ),
-    ...(sameSpelling(actual, rule)
+    ...(sameRuleText(actual, rule)
       ? []
       : [`its rule is ${actual ?? "none"}, declared is ${rule ?? "none"}`]),
     ...(score === undefined || hasScore(existing, score)
@@ -213,7 +217,7 @@ function defaultsDifferences(
  * Plans removing the declared values and restoring the original ones. The set itself is deleted if no value remains;
  * otherwise `kept` lists the remaining names.
  */
-export function removeDefaults(
+export function planDefaultsDeletion(
   cib: Cib,
   {
     of,
@@ -223,7 +227,7 @@ export function removeDefaults(
   }: Pick<DeclaredDefaults, "of" | "id" | "values"> &
     Pick<PreviousDefaults, "before">,
 ): { commands: PcsCommand[]; kept: readonly string[] } {
-  const existing = defaultsIn(cib, of, id);
+  const existing = findDefaultsSet(cib, of, id);
   if (!existing) return { commands: [], kept: [] };
   const changes = restoreOriginalValues(existing, values, before);
   const kept = Object.keys(existing.values).filter(

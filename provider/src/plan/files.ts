@@ -1,17 +1,17 @@
 /** Plans which files to replace or rebuild on a node. */
 import {
   buildDifferences,
-  differences,
-  type Build,
+  fileDifferences,
+  type FileBuild,
   type FileCheck,
-  type SeenFiles,
-  type WantedFile,
+  type ObservedFiles,
+  type DesiredFile,
 } from "../model/files";
 
 /** The desired files of a node, with the commands that build and check them. */
-export interface WantedFiles {
-  readonly files: readonly WantedFile[];
-  readonly builds: readonly Build[];
+export interface DesiredFiles {
+  readonly files: readonly DesiredFile[];
+  readonly builds: readonly FileBuild[];
   readonly checks?: readonly FileCheck[];
 }
 
@@ -20,7 +20,7 @@ export interface FilesPlan {
   /** The paths of the files to replace, including the outputs of `builds`. */
   readonly paths: readonly string[];
   /** The build commands to run again, because their input or output file differs. */
-  readonly builds: readonly Build[];
+  readonly builds: readonly FileBuild[];
   /**
    * Whether an earlier rollout was interrupted after it replaced files, so that their service has yet to be notified.
    */
@@ -31,12 +31,13 @@ export interface FilesPlan {
 
 /** Compares the desired files with those found on a node, and returns the changes that the node needs. */
 export function planFiles(
-  { files, builds }: WantedFiles,
-  actualFiles: SeenFiles,
+  { files, builds }: DesiredFiles,
+  actualFiles: ObservedFiles,
 ): FilesPlan {
   const differingFiles = [
     ...files.map(
-      (file) => [file.path, differences(file, actualFiles[file.path])] as const,
+      (file) =>
+        [file.path, fileDifferences(file, actualFiles[file.path])] as const,
     ),
     ...builds.map(
       (build) => [build.makes, buildDifferences(build, actualFiles)] as const,
@@ -62,13 +63,13 @@ export function planFiles(
 }
 
 /** Whether the node needs no work: it has no file to replace, and no interrupted rollout to finish. */
-export function isDone({ paths, isUnfinished }: FilesPlan): boolean {
+export function isFilesPlanEmpty({ paths, isUnfinished }: FilesPlan): boolean {
   return paths.length === 0 && !isUnfinished;
 }
 
 /** Returns the check commands, as argument lists, that cover at least one file that the plan replaces. */
-export function checksFor(
-  { checks = [] }: WantedFiles,
+export function checkCommandsForPlan(
+  { checks = [] }: DesiredFiles,
   plan: FilesPlan,
 ): (readonly string[])[] {
   return checks

@@ -1,8 +1,8 @@
 /** Plans the creation and update of a resource group: its members, their order and its meta attributes. */
 import { PacemakerError } from "../common/errors";
 import type { Cib, Group } from "../model/cib";
-import { parentProblem } from "../model/unsupported";
-import { waitingMark } from "../model/waitingMark";
+import { cloneOrBundleProblem } from "../model/unsupported";
+import { formatWaitingMark } from "../model/waitingMark";
 import { setAttributes, setMarks } from "../model/cibEdits";
 import {
   addToGroup,
@@ -10,8 +10,13 @@ import {
   setMeta,
   type PcsCommand,
 } from "../pcs/commands";
-import { arrive, isStaged, movingMark, stagedMark } from "../model/staging";
-import { assign } from "./primitive";
+import {
+  finishMoveCommands,
+  hasStagedMark,
+  movingMark,
+  stagedMark,
+} from "../model/staging";
+import { diffAttributes } from "./primitive";
 
 /** A group as a program declares it. */
 export interface DeclaredGroup {
@@ -45,7 +50,11 @@ export function planGroup(
   const { id, members } = declared;
   const existing = cib.groups.get(id);
   assertNoGroupConflict(cib, declared, existing, previous !== undefined);
-  const meta = assign(existing?.meta ?? {}, declared.meta, previous?.meta);
+  const meta = diffAttributes(
+    existing?.meta ?? {},
+    declared.meta,
+    previous?.meta,
+  );
   return [
     ...(existing
       ? planMemberOrder(existing, members)
@@ -75,22 +84,23 @@ function planMemberStarts(
   members: readonly string[],
   awaits: readonly string[] = [],
 ): PcsCommand[] {
-  if (awaits.length === 0) return arrive(cib, members);
+  if (awaits.length === 0) return finishMoveCommands(cib, members);
   const existing = members.flatMap(
     (member) => cib.primitives.get(member) ?? [],
   );
-  const stagedMarkValue = waitingMark(awaits);
+  const stagedMarkValue = formatWaitingMark(awaits);
   return [
-    ...arrive(
+    ...finishMoveCommands(
       cib,
       existing
-        .filter((primitive) => !isStaged(primitive))
+        .filter((primitive) => !hasStagedMark(primitive))
         .map((primitive) => primitive.id),
     ),
     ...existing
       .filter(
         (primitive) =>
-          isStaged(primitive) && primitive.meta[stagedMark] !== stagedMarkValue,
+          hasStagedMark(primitive) &&
+          primitive.meta[stagedMark] !== stagedMarkValue,
       )
       .map((primitive) =>
         setMarks(cib, primitive, { [stagedMark]: stagedMarkValue }),
@@ -143,7 +153,9 @@ function assertNoGroupConflict(
     ...resources.flatMap((resource) => {
       const isInDeclaredClone =
         resource?.parent && resource.parent.id === clone;
-      const problem = isInDeclaredClone ? undefined : parentProblem(resource);
+      const problem = isInDeclaredClone
+        ? undefined
+        : cloneOrBundleProblem(resource);
       return problem === undefined ? [] : [problem];
     }),
     ...(!existing && elementWithId !== undefined
@@ -170,7 +182,7 @@ function assertNoGroupConflict(
             : [
                 `its members are ${existing.members.join(", ")}, declared are ${members.join(", ")}`,
               ]),
-          ...Object.entries(assign(existing.meta, meta)).map(
+          ...Object.entries(diffAttributes(existing.meta, meta)).map(
             ([name, value]) =>
               `meta: its ${name} is ${existing.meta[name] ?? "not set"}, declared is ${value}`,
           ),
@@ -192,7 +204,7 @@ function planMemberOrder(
   { id, members: current }: Group,
   desired: readonly string[],
 ): PcsCommand[] {
-  const unmoved = longestInOrder(current, desired);
+  const unmoved = longestCommonOrder(current, desired);
   const anchor = desired.find((member) => unmoved.has(member)) ?? current[0];
   return desired.flatMap((member, index) => {
     if (unmoved.has(member)) return [];
@@ -213,7 +225,7 @@ function planMemberOrder(
 }
 
 /** Returns the members that this group is to take from other groups, by the id of the group that holds them now. */
-export function arrivals(
+export function incomingMembersByGroup(
   cib: Cib,
   { id, members, expected = [] }: DeclaredGroup,
 ): Map<string, string[]> {
@@ -230,7 +242,7 @@ export function arrivals(
 }
 
 /** Returns the members that are still in the group but are no longer declared, in the group's order. */
-export function departures(
+export function departingMembers(
   cib: Cib,
   { id, members }: DeclaredGroup,
   previous: readonly string[],
@@ -241,7 +253,7 @@ export function departures(
 }
 
 /** Returns the largest set of members that have the same relative order in both lists. */
-export function longestInOrder(
+export function longestCommonOrder(
   current: readonly string[],
   desired: readonly string[],
 ): Set<string> {

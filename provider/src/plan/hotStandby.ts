@@ -6,14 +6,23 @@
 import { PacemakerError } from "../common/errors";
 import type { Cib, Clone, Constraint, Group } from "../model/cib";
 import {
-  bindingsBetween,
-  bindingsOf,
-  cloneOf,
-  isBinding,
+  findStandbyConstraints,
+  desiredStandbyConstraints,
+  hotStandbyCloneId,
+  matchesStandbyConstraint,
 } from "../model/hotStandby";
-import { arrive, isDisabled, narrowingMeta } from "../model/staging";
-import { dissolve, forget, leaveTags, takeOutOfClone } from "../model/removal";
-import { parentProblem } from "../model/unsupported";
+import {
+  finishMoveCommands,
+  isDisabled,
+  hotToColdMeta,
+} from "../model/staging";
+import {
+  ungroupCommands,
+  deleteReferencesCommands,
+  removeFromTagsCommands,
+  uncloneCommands,
+} from "../model/removal";
+import { cloneOrBundleProblem } from "../model/unsupported";
 import { sameValue } from "../model/values";
 import { setAttributes, setMarks } from "../model/cibEdits";
 import {
@@ -23,9 +32,9 @@ import {
   setMeta,
   type PcsCommand,
 } from "../pcs/commands";
-import { renaming } from "./clone";
+import { retargetConstraints } from "./clone";
 import { planGroup, type DeclaredGroup } from "./group";
-import { assign } from "./primitive";
+import { diffAttributes } from "./primitive";
 
 /** The previous declaration of a group. It determines which members and meta attributes an update may remove. */
 export type PreviousGroup = Pick<DeclaredGroup, "members" | "meta" | "standby">;
@@ -37,7 +46,7 @@ export type PreviousGroup = Pick<DeclaredGroup, "members" | "meta" | "standby">;
  * @param isDeclaredConstraint returns whether the program still declares a constraint, which then survives the deletion
  *   of the clone
  */
-export function planMembers(
+export function planGroupOrHotStandby(
   cib: Cib,
   declared: DeclaredGroup,
   previous: PreviousGroup | undefined,
@@ -48,9 +57,13 @@ export function planMembers(
   if (previous?.standby !== "hot") return planGroup(cib, declared, previous);
   // Switch from hot to cold. Find the service in the previous member list, because the new list may have members after
   // it.
-  const { service, clone } = partsOf(previous, cib);
+  const { service, clone } = hotStandbyParts(previous, cib);
   assertNotDisabled(declared, clone);
-  const teardown = takeApart(cib, previous.members, isDeclaredConstraint);
+  const teardown = planHotStandbyTeardown(
+    cib,
+    previous.members,
+    isDeclaredConstraint,
+  );
   const servicePrimitive = cib.primitives.get(service);
   return [
     ...teardown.commands,
@@ -62,7 +75,7 @@ export function planMembers(
           setMarks(
             teardown.cib,
             teardown.cib.primitives.get(service)!,
-            narrowingMeta(declared.id),
+            hotToColdMeta(declared.id),
           ),
         ]
       : []),
@@ -73,7 +86,7 @@ export function planMembers(
  * Splits hot standby members into the service, which is the last member, and the addresses. Also returns the service's
  * clone, if it exists.
  */
-export function partsOf(
+export function hotStandbyParts(
   { members }: Pick<DeclaredGroup, "members">,
   cib: Cib,
 ): {
@@ -85,7 +98,7 @@ export function partsOf(
   return {
     service,
     addresses: members.slice(0, -1),
-    clone: cib.clones.get(cloneOf(service)),
+    clone: cib.clones.get(hotStandbyCloneId(service)),
   };
 }
 
@@ -106,25 +119,29 @@ function planHotStandby(
   declared: DeclaredGroup,
   previous: PreviousGroup | undefined,
 ): PcsCommand[] {
-  const { service, addresses, clone } = partsOf(declared, cib);
+  const { service, addresses, clone } = hotStandbyParts(declared, cib);
   const group = cib.groups.get(declared.id);
   const previousHot = previous?.standby === "hot" ? previous : undefined;
   assertHotStandbyPossible(cib, declared, previous, group);
   const groupRemoval = group
-    ? [...leaveTags(cib, group.id), ...dissolve(cib, group)]
+    ? [...removeFromTagsCommands(cib, group.id), ...ungroupCommands(cib, group)]
     : [];
   const desiredMeta = cloneMeta(declared);
-  const existingBindings = bindingsBetween(
+  const existingBindings = findStandbyConstraints(
     cib,
     [...new Set([...addresses, ...(previousHot?.members ?? [])])],
-    cloneOf(service),
+    hotStandbyCloneId(service),
   );
-  const bindings = bindingsOf(addresses, cloneOf(service));
+  const bindings = desiredStandbyConstraints(
+    addresses,
+    hotStandbyCloneId(service),
+  );
   const kept = existingBindings.filter((constraint) =>
-    bindings.some((binding) => isBinding(constraint, binding)),
+    bindings.some((binding) => matchesStandbyConstraint(constraint, binding)),
   );
   const missing = bindings.filter(
-    (binding) => !kept.some((constraint) => isBinding(constraint, binding)),
+    (binding) =>
+      !kept.some((constraint) => matchesStandbyConstraint(constraint, binding)),
   );
   // Delete a constraint that has one of our ids but was edited outside Pulumi, and any that binds an address which is
   // no longer declared.
@@ -150,15 +167,15 @@ function planHotStandby(
     ...(clone
       ? setAttributes(
           ...[cib, clone, "meta_attributes" as const],
-          assign(
+          diffAttributes(
             clone.meta,
             desiredMeta,
             previousHot && cloneMeta(previousHot),
           ),
         )
       : [
-          cloneResource(service, cloneOf(service)),
-          setMeta(cloneOf(service), desiredMeta),
+          cloneResource(service, hotStandbyCloneId(service)),
+          setMeta(hotStandbyCloneId(service), desiredMeta),
         ]),
     ...[...stale, ...previousServiceBindings(cib, previousHot, service)]
       // Keep the constraints that bind the addresses to each other.
@@ -167,7 +184,7 @@ function planHotStandby(
     ...missing.map(({ name, id, attributes }) =>
       createConstraint(name, { id, ...attributes }),
     ),
-    ...arrive(cib, declared.members),
+    ...finishMoveCommands(cib, declared.members),
   ];
 }
 
@@ -181,12 +198,13 @@ function previousServiceBindings(
   service: string,
 ): Constraint[] {
   if (!previous) return [];
-  const parts = partsOf(previous, cib);
+  const parts = hotStandbyParts(previous, cib);
   if (parts.service === service) return [];
-  const clone = cloneOf(parts.service);
-  const bindings = bindingsOf(parts.addresses, clone);
-  return bindingsBetween(cib, parts.addresses, clone).filter((constraint) =>
-    bindings.some((binding) => isBinding(constraint, binding)),
+  const clone = hotStandbyCloneId(parts.service);
+  const bindings = desiredStandbyConstraints(parts.addresses, clone);
+  return findStandbyConstraints(cib, parts.addresses, clone).filter(
+    (constraint) =>
+      bindings.some((binding) => matchesStandbyConstraint(constraint, binding)),
   );
 }
 
@@ -197,13 +215,17 @@ function previousServiceBindings(
  * @param isDeclaredConstraint returns whether the program still declares a constraint. Such a constraint is changed to
  *   name the service instead of the clone.
  */
-export function takeApart(
+export function planHotStandbyTeardown(
   cib: Cib,
   members: readonly string[],
   isDeclaredConstraint: (constraint: string) => boolean = () => false,
 ): { readonly commands: PcsCommand[]; readonly cib: Cib } {
-  const { service, addresses, clone } = partsOf({ members }, cib);
-  const bindings = bindingsBetween(cib, addresses, cloneOf(service));
+  const { service, addresses, clone } = hotStandbyParts({ members }, cib);
+  const bindings = findStandbyConstraints(
+    cib,
+    addresses,
+    hotStandbyCloneId(service),
+  );
   const primitives = new Map(cib.primitives);
   const servicePrimitive = primitives.get(service);
   if (servicePrimitive && clone) {
@@ -212,7 +234,7 @@ export function takeApart(
     primitives.set(service, { ...uncloned, isAlone: true });
   }
   const clones = new Map(cib.clones);
-  clones.delete(cloneOf(service));
+  clones.delete(hotStandbyCloneId(service));
   const constraints = cib.constraints.filter(
     (constraint) => !bindings.includes(constraint),
   );
@@ -223,15 +245,15 @@ export function takeApart(
       ),
       ...(clone && clone.content === service
         ? [
-            ...leaveTags(cib, clone.id),
-            ...renaming(
+            ...removeFromTagsCommands(cib, clone.id),
+            ...retargetConstraints(
               { ...cib, constraints },
               isDeclaredConstraint,
               clone.id,
               service,
             ),
-            ...forget(clone.id),
-            ...takeOutOfClone(cib, clone),
+            ...deleteReferencesCommands(clone.id),
+            ...uncloneCommands(cib, clone),
           ]
         : []),
     ],
@@ -268,8 +290,8 @@ function assertHotStandbyPossible(
   group: Group | undefined,
 ): void {
   const { id, members, meta } = declared;
-  const { service, addresses, clone } = partsOf(declared, cib);
-  const elementWithCloneId = cib.ids.get(cloneOf(service));
+  const { service, addresses, clone } = hotStandbyParts(declared, cib);
+  const elementWithCloneId = cib.ids.get(hotStandbyCloneId(service));
   assertNotDisabled(declared, group);
   const undeclaredMembers = (group?.members ?? []).filter(
     (member) => !members.includes(member),
@@ -308,7 +330,7 @@ function assertHotStandbyPossible(
       : []),
     ...(!clone && elementWithCloneId !== undefined
       ? [
-          `the cluster's configuration uses the id ${cloneOf(service)} already, for a <${elementWithCloneId}>`,
+          `the cluster's configuration uses the id ${hotStandbyCloneId(service)} already, for a <${elementWithCloneId}>`,
         ]
       : []),
     ...(clone && clone.content !== service
@@ -323,8 +345,11 @@ function assertHotStandbyPossible(
     ...members.flatMap((member) => {
       const primitive = cib.primitives.get(member);
       const isInServiceClone =
-        member === service && primitive?.parent?.id === cloneOf(service);
-      const problem = isInServiceClone ? undefined : parentProblem(primitive);
+        member === service &&
+        primitive?.parent?.id === hotStandbyCloneId(service);
+      const problem = isInServiceClone
+        ? undefined
+        : cloneOrBundleProblem(primitive);
       return [
         ...(problem === undefined ? [] : [problem]),
         ...(primitive?.group !== undefined && primitive.group !== id
@@ -336,7 +361,7 @@ function assertHotStandbyPossible(
       ];
     }),
     ...(clone && !previous
-      ? Object.entries(assign(clone.meta, cloneMeta({ meta }))).map(
+      ? Object.entries(diffAttributes(clone.meta, cloneMeta({ meta }))).map(
           ([name, value]) =>
             `the clone ${clone.id}: its ${name} is ${clone.meta[name] ?? "not set"}, declared is ${value}`,
         )

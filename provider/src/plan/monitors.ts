@@ -1,8 +1,8 @@
 /** Matches declared monitors to the recurring monitor operations in the CIB. A resource has one monitor per role. */
 import { PacemakerError } from "../common/errors";
-import type { Operation, Primitive } from "../model/cib";
+import type { ConfiguredOperation, Primitive } from "../model/cib";
 import { parseDuration } from "../model/duration";
-import { roleOf } from "../model/values";
+import { normalizeRole } from "../model/values";
 
 type Values = Readonly<Record<string, string>>;
 
@@ -10,17 +10,21 @@ type Values = Readonly<Record<string, string>>;
 const monitorRoles = ["Started", "Stopped", "Promoted", "Unpromoted"];
 
 /** Returns the current spelling of a monitor's role, or undefined if it is not a role. No role means "Started". */
-export function monitorRole(role = "Started"): string | undefined {
-  return monitorRoles.find((candidate) => roleOf(candidate) === roleOf(role));
+export function canonicalMonitorRole(role = "Started"): string | undefined {
+  return monitorRoles.find(
+    (candidate) => normalizeRole(candidate) === normalizeRole(role),
+  );
 }
 
 /** Whether two role names mean the same, such as "Master" and "Promoted". No role means "Started". */
 export function sameRole(left = "Started", right = "Started"): boolean {
-  return roleOf(left) === roleOf(right);
+  return normalizeRole(left) === normalizeRole(right);
 }
 
 /** Returns the primitive's monitor operations that have an interval above zero, which excludes probes. */
-export function recurringMonitors({ operations }: Primitive): Operation[] {
+export function recurringMonitors({
+  operations,
+}: Primitive): ConfiguredOperation[] {
   return operations.filter(
     ({ name, interval }) =>
       name === "monitor" && (parseDuration(interval) ?? 0) > 0,
@@ -28,10 +32,10 @@ export function recurringMonitors({ operations }: Primitive): Operation[] {
 }
 
 /** Returns the primitive's first recurring monitor for a role. The default role is "Started". */
-export function monitorOf(
+export function findMonitor(
   primitive: Primitive,
   role?: string,
-): Operation | undefined {
+): ConfiguredOperation | undefined {
   return recurringMonitors(primitive).find(({ attributes }) =>
     sameRole(attributes.role, role),
   );
@@ -42,17 +46,17 @@ export function monitorOf(
  * checks the unpromoted instances of a clone, so it and an "Unpromoted" monitor can substitute for each other, unless
  * `roles` includes both.
  */
-export function monitorsFor(
+export function findMonitorsForRoles(
   primitive: Primitive,
   roles: readonly (string | undefined)[],
-): (Operation | undefined)[] {
-  const exactMatches = roles.map((role) => monitorOf(primitive, role));
+): (ConfiguredOperation | undefined)[] {
+  const exactMatches = roles.map((role) => findMonitor(primitive, role));
   return roles.map((role, index) => {
     if (exactMatches[index]) return exactMatches[index];
     const substitute = sameRole(role, "Started")
-      ? monitorOf(primitive, "Unpromoted")
+      ? findMonitor(primitive, "Unpromoted")
       : sameRole(role, "Unpromoted")
-        ? monitorOf(primitive, "Started")
+        ? findMonitor(primitive, "Started")
         : undefined;
     return exactMatches.includes(substitute) ? undefined : substitute;
   });
@@ -65,15 +69,15 @@ export function monitorsFor(
  * @param except the monitor whose role the program is removing; it does not count as a per-role monitor
  * @throws PacemakerError (conflict) that shows the list of monitors to declare instead
  */
-export function refuseMonitorWithoutRole(
+export function assertMonitorUnambiguous(
   primitive: Primitive,
   declared: Values,
-  except?: Operation,
+  except?: ConfiguredOperation,
 ): void {
   if (declared.role !== undefined || Object.keys(declared).length === 0) return;
-  if (monitorOf(primitive)) return;
+  if (findMonitor(primitive)) return;
   const perRole = ["Promoted", "Unpromoted"].flatMap((role) => {
-    const monitor = monitorOf(primitive, role);
+    const monitor = findMonitor(primitive, role);
     return monitor ? [{ role, monitor }] : [];
   });
   if (perRole.every(({ monitor }) => monitor === except)) return;
@@ -118,7 +122,7 @@ export function unusedInterval(used: readonly string[]): string {
  *
  * @param used the intervals of the resource's other monitors
  */
-export function withIntervals(
+export function withDefaultIntervals(
   monitors: readonly Values[],
   used: readonly string[] = [],
 ): Values[] {
@@ -141,7 +145,7 @@ export function withIntervals(
  * @param otherIntervals the intervals of the monitors that are not being changed
  * @throws PacemakerError (conflict) if the interval is in use
  */
-export function refuseSharedInterval(
+export function assertIntervalUnused(
   { id }: Primitive,
   interval: string,
   otherIntervals: readonly string[],

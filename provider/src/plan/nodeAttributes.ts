@@ -4,50 +4,50 @@ import type { Cib } from "../model/cib";
 import { nodeNames } from "../model/nodeNames";
 import {
   nodeSettings,
-  valuesOf,
+  unconditionalValues,
   type NodeSettings,
   type SettingSet,
 } from "../model/settings";
-import { freeId } from "../model/cibEdits";
+import { unusedId } from "../model/cibEdits";
 import {
   addRemoteNode,
-  changePair,
+  changeNvpair,
   deleteByXPath,
-  modifyResource,
+  modifyResourceSet,
   setNodeAttribute,
   setNodeUtilization,
   withSecrets,
   type PcsCommand,
 } from "../pcs/commands";
-import { assignOwned, nothingOwned, type Owned } from "./values";
+import { planOwnedValues, noOwnedValues, type OwnedValues } from "./values";
 
 type Values = Readonly<Record<string, string>>;
 
 /** The settings that a program declares for a node. */
-export interface DeclaredNode {
+export interface DeclaredNodeSettings {
   /** The name of the Pulumi resource, for error messages. */
   readonly what: string;
   readonly node: string;
   readonly attributes: Values;
   readonly utilization: Values;
   /** Whether the node is in standby and in maintenance. A mode that is omitted here is not managed. */
-  readonly modes: Readonly<Partial<Record<Mode, boolean>>>;
+  readonly modes: Readonly<Partial<Record<NodeMode, boolean>>>;
   /** Whether a value that an operator or another tool has set may be overwritten (`adopt: "update"`). */
   readonly adopts: boolean;
   /** Returns whether the value of this attribute is a secret, which messages must not show. */
   readonly isSecret?: (name: string) => boolean;
 }
 
-export const modes = ["standby", "maintenance"] as const;
-export type Mode = (typeof modes)[number];
+export const nodeModes = ["standby", "maintenance"] as const;
+export type NodeMode = (typeof nodeModes)[number];
 
 /** The node attributes and utilization values that a Pulumi resource manages, as recorded in its state. */
-export interface OwnedNode {
-  readonly attributes: Owned;
-  readonly utilization: Owned;
+export interface OwnedNodeSettings {
+  readonly attributes: OwnedValues;
+  readonly utilization: OwnedValues;
 }
 
-export interface NodePlan {
+export interface NodeSettingsPlan {
   readonly commands: readonly PcsCommand[];
   /** The original values of the declared names, to be restored when they are no longer declared. */
   readonly before: {
@@ -62,11 +62,11 @@ export interface NodePlan {
 const modeOff = "off";
 
 /** Converts the declared modes to node attributes with the value "on" or "off". */
-export function modeValues(
-  declaredModes: Readonly<Partial<Record<Mode, boolean>>>,
+export function nodeModesToAttributes(
+  declaredModes: Readonly<Partial<Record<NodeMode, boolean>>>,
 ): Values {
   return Object.fromEntries(
-    modes.flatMap((mode) =>
+    nodeModes.flatMap((mode) =>
       declaredModes[mode] === undefined
         ? []
         : [[mode, declaredModes[mode] ? "on" : modeOff]],
@@ -91,21 +91,27 @@ function findNodeSettings(cib: Cib, node: string): NodeSettings | undefined {
  * Returns a node's attributes, including `standby` and `maintenance`, or undefined if there is no such node. Sets with
  * a rule are ignored.
  */
-export function attributesOf(cib: Cib, node: string): Values | undefined {
+export function readNodeAttributes(cib: Cib, node: string): Values | undefined {
   const settings = findNodeSettings(cib, node);
   return (
-    settings && { ...defaultModeAttributes, ...valuesOf(settings.attributes) }
+    settings && {
+      ...defaultModeAttributes,
+      ...unconditionalValues(settings.attributes),
+    }
   );
 }
 
-const defaultModeAttributes = modeValues({
+const defaultModeAttributes = nodeModesToAttributes({
   standby: false,
   maintenance: false,
 });
 
-export function utilizationOfNode(cib: Cib, node: string): Values | undefined {
+export function readNodeUtilization(
+  cib: Cib,
+  node: string,
+): Values | undefined {
   const settings = findNodeSettings(cib, node);
-  return settings && valuesOf(settings.utilization);
+  return settings && unconditionalValues(settings.utilization);
 }
 
 /**
@@ -115,12 +121,17 @@ export function utilizationOfNode(cib: Cib, node: string): Values | undefined {
  * @throws PacemakerError (conflict) if the node does not exist, or a declared name was set outside Pulumi to a
  *   different value or under a rule
  */
-export function planNode(
+export function planNodeSettings(
   cib: Cib,
-  declared: DeclaredNode,
-  owned: OwnedNode = { attributes: nothingOwned, utilization: nothingOwned },
-  declaredElsewhere: Partial<Record<keyof OwnedNode, ReadonlySet<string>>> = {},
-): NodePlan {
+  declared: DeclaredNodeSettings,
+  owned: OwnedNodeSettings = {
+    attributes: noOwnedValues,
+    utilization: noOwnedValues,
+  },
+  declaredElsewhere: Partial<
+    Record<keyof OwnedNodeSettings, ReadonlySet<string>>
+  > = {},
+): NodeSettingsPlan {
   const { what, node, adopts } = declared;
   const settings = findNodeSettings(cib, node);
   if (!settings)
@@ -128,10 +139,13 @@ export function planNode(
       "conflict",
       `${what}: the cluster has no node ${node}: it has ${nodeNames(cib).join(", ")}. Correct "node". Nothing was changed.`,
     );
-  const desired = { ...declared.attributes, ...modeValues(declared.modes) };
+  const desired = {
+    ...declared.attributes,
+    ...nodeModesToAttributes(declared.modes),
+  };
   assertNotSetUnderRule(what, node, settings.attributes, desired);
-  const actual = valuesOf(settings.attributes);
-  const attributes = assignOwned(
+  const actual = unconditionalValues(settings.attributes);
+  const attributes = planOwnedValues(
     actual,
     {
       ...{ what: `${what} (${node})`, values: desired, adopts },
@@ -141,8 +155,8 @@ export function planNode(
     owned.attributes,
     declaredElsewhere.attributes,
   );
-  const utilization = assignOwned(
-    valuesOf(settings.utilization),
+  const utilization = planOwnedValues(
+    unconditionalValues(settings.utilization),
     {
       what: `${what} (${node}, utilization)`,
       values: declared.utilization,
@@ -152,7 +166,8 @@ export function planNode(
     owned.utilization,
     declaredElsewhere.utilization,
   );
-  const isMode = (name: string) => (modes as readonly string[]).includes(name);
+  const isMode = (name: string) =>
+    (nodeModes as readonly string[]).includes(name);
   const commands = [
     ...Object.entries(attributes.changes).flatMap(([name, value]) => {
       const setsWithName = settings.attributes.filter(
@@ -194,11 +209,11 @@ function setSecretAttribute(
   const set =
     setsWithoutRule.find((candidate) => name in candidate.values) ??
     setsWithoutRule[0];
-  const setId = set?.id ?? freeId(cib, `nodes-${id}`);
-  const pairId = set?.ids[name] ?? freeId(cib, `${setId}-${name}`);
+  const setId = set?.id ?? unusedId(cib, `nodes-${id}`);
+  const pairId = set?.ids[name] ?? unusedId(cib, `${setId}-${name}`);
   const pair = { id: pairId, name, value };
   return withSecrets(
-    modifyResource("node", id, "instance_attributes", { id: setId }, [pair]),
+    modifyResourceSet("node", id, "instance_attributes", { id: setId }, [pair]),
     [value],
   );
 }
@@ -215,7 +230,7 @@ function changeInEffectiveSet(
   const id = setsWithName.find(({ isRuled }) => !isRuled)!.ids[name]!;
   return value === ""
     ? deleteByXPath(`//nodes/node/instance_attributes/nvpair[@id="${id}"]`)
-    : changePair(id, value);
+    : changeNvpair(id, value);
 }
 
 /**

@@ -1,9 +1,9 @@
 /** Plans changes to the operations (monitor, start, stop, ...) of a primitive, and reads them back for a refresh. */
 import { PacemakerError } from "../common/errors";
-import type { Cib, Operation, Primitive } from "../model/cib";
+import type { Cib, ConfiguredOperation, Primitive } from "../model/cib";
 import { sameDuration } from "../model/duration";
 import { sameValue } from "../model/values";
-import { freeId, wordsFor } from "../model/cibEdits";
+import { unusedId, roleNameTranslator } from "../model/cibEdits";
 import { renderXml, type XmlElement } from "../model/xml";
 import {
   addOperation,
@@ -14,17 +14,15 @@ import {
   type PcsCommand,
 } from "../pcs/commands";
 import {
-  monitorOf,
-  monitorRole,
-  monitorsFor,
+  findMonitor,
+  canonicalMonitorRole,
+  findMonitorsForRoles,
   recurringMonitors,
-  refuseMonitorWithoutRole,
-  refuseSharedInterval,
+  assertMonitorUnambiguous,
+  assertIntervalUnused,
   sameRole,
-  withIntervals,
+  withDefaultIntervals,
 } from "./monitors";
-
-export { monitorOf };
 
 type Values = Readonly<Record<string, string>>;
 
@@ -57,7 +55,7 @@ export function operationsToCreate(declared: Operations): Operations {
   return Object.fromEntries(
     Object.entries(declared).map(([name, entries]) => [
       name,
-      isList(entries) ? withIntervals(entries) : entries,
+      isList(entries) ? withDefaultIntervals(entries) : entries,
     ]),
   );
 }
@@ -70,7 +68,7 @@ export interface Timeouts {
 }
 
 /** Converts the `monitorInterval` and `timeouts` inputs to operations. */
-export function operationsFor(
+export function operationsFromInputs(
   monitorInterval: string,
   timeouts: Timeouts | undefined,
 ): Operations {
@@ -101,7 +99,10 @@ const agentTimeouts: readonly [agent: RegExp, timeouts: Values][] = [
 const defaultTimeout = "20s";
 
 /** Returns the timeout that an operation of this agent has if the program declares none. */
-export function usualTimeout(agent: string, operation: string): string {
+export function impliedOperationTimeout(
+  agent: string,
+  operation: string,
+): string {
   const [, timeouts = {}] =
     agentTimeouts.find(([pattern]) => pattern.test(agent)) ?? [];
   return timeouts[operation] ?? defaultTimeout;
@@ -116,14 +117,14 @@ function matchOperations(
   primitive: Primitive,
   name: string,
   declared: OneOrList<InputValues> | undefined,
-): (Operation | undefined)[] {
+): (ConfiguredOperation | undefined)[] {
   const roles = entriesOf(declared).map(({ role }) =>
     role === undefined ? undefined : String(role),
   );
   // A single declared monitor without a role never matches a monitor in the CIB that has a role.
   return name === "monitor" && (isList(declared) || roles[0] !== undefined)
-    ? monitorsFor(primitive, roles)
-    : roles.map(() => operationOf(primitive, name));
+    ? findMonitorsForRoles(primitive, roles)
+    : roles.map(() => findOperation(primitive, name));
 }
 
 /**
@@ -137,7 +138,7 @@ export function operationDifferences(
 ): string[] {
   return Object.entries(declared).flatMap(([name, entries]) => {
     if (name === "monitor" && !isList(entries))
-      refuseMonitorWithoutRole(primitive, entries);
+      assertMonitorUnambiguous(primitive, entries);
     const operations = matchOperations(primitive, name, entries);
     return entriesOf(entries).flatMap((values, index) => {
       const operation = operations[index];
@@ -165,7 +166,7 @@ export function operationDifferences(
  *
  * @throws PacemakerError (conflict) if a declared monitor needs a role, or has the same interval as another monitor
  */
-export function operationChanges(
+export function planOperations(
   cib: Cib,
   primitive: Primitive,
   declared: Operations,
@@ -176,7 +177,7 @@ export function operationChanges(
     const [declaredEntries, previousEntries] = [declared[name], previous[name]];
     if (name === "monitor")
       return planMonitors(cib, primitive, declaredEntries, previousEntries);
-    const operation = operationOf(primitive, name);
+    const operation = findOperation(primitive, name);
     const values = changedValues(
       primitive,
       name,
@@ -203,7 +204,7 @@ function planMonitors(
   const declaredMonitors = matchOperations(primitive, "monitor", declared);
   const hasList = isList(declared) || isList(previous);
   if (declared !== undefined && !isList(declared)) {
-    refuseMonitorWithoutRole(
+    assertMonitorUnambiguous(
       primitive,
       declared,
       hasList ? undefined : previousMonitors[0],
@@ -212,11 +213,11 @@ function planMonitors(
     if (!hasList) declaredMonitors[0] ??= previousMonitors[0];
   }
   const previousValuesOf = (
-    operation: Operation | undefined,
+    operation: ConfiguredOperation | undefined,
   ): Values | undefined =>
     operation && entriesOf(previous)[previousMonitors.indexOf(operation)];
   const dropped = previousMonitors.filter(
-    (monitor): monitor is Operation =>
+    (monitor): monitor is ConfiguredOperation =>
       monitor !== undefined && !declaredMonitors.includes(monitor),
   );
   // A monitor that is removed from a list is deleted. If the program declares no monitor at all, the existing monitors
@@ -281,7 +282,7 @@ function planMonitors(
     ...missing,
   ].flatMap(({ interval }) => interval ?? []);
   for (const interval of newIntervals)
-    refuseSharedInterval(primitive, interval, unchangedIntervals);
+    assertIntervalUnused(primitive, interval, unchangedIntervals);
   return [
     ...deleted.map(({ id }) =>
       deleteByXPath(`/cib/configuration/resources//op[@id="${id}"]`),
@@ -289,9 +290,11 @@ function planMonitors(
     ...updates.map(({ operation, values }) =>
       writeOperationCommand(cib, primitive, "monitor", operation, values),
     ),
-    ...withIntervals(missing, [...unchangedIntervals, ...newIntervals]).map(
-      (values) =>
-        writeOperationCommand(cib, primitive, "monitor", undefined, values),
+    ...withDefaultIntervals(missing, [
+      ...unchangedIntervals,
+      ...newIntervals,
+    ]).map((values) =>
+      writeOperationCommand(cib, primitive, "monitor", undefined, values),
     ),
   ];
 }
@@ -303,7 +306,7 @@ function planMonitors(
 function changedValues(
   primitive: Primitive,
   name: string,
-  operation: Operation | undefined,
+  operation: ConfiguredOperation | undefined,
   declared: Values = {},
   previous: Values = {},
 ): Record<string, string> {
@@ -341,11 +344,11 @@ function writeOperationCommand(
   cib: Cib,
   primitive: Primitive,
   name: string,
-  operation: Operation | undefined,
+  operation: ConfiguredOperation | undefined,
   values: Values,
 ): PcsCommand {
   const { id } = primitive;
-  const spellForSchema = wordsFor(cib);
+  const spellForSchema = roleNameTranslator(cib);
   // When the operation is written as XML, a removed timeout is set to Pacemaker's default instead. Otherwise the
   // timeout of another operation of the same name would apply.
   const xmlValues = Object.fromEntries(
@@ -355,11 +358,11 @@ function writeOperationCommand(
         ? defaultTimeout
         : spellForSchema(
             key,
-            key === "role" ? (monitorRole(value) ?? value) : value,
+            key === "role" ? (canonicalMonitorRole(value) ?? value) : value,
           ),
     ]),
   );
-  const { [checkLevel]: level, ...attributes } = xmlValues;
+  const { [checkLevelAttribute]: level, ...attributes } = xmlValues;
   const newOperationId = idForXmlOperation(
     cib,
     primitive,
@@ -439,7 +442,7 @@ function copyWithNewIds(
     attributes:
       id === undefined
         ? attributes
-        : { ...attributes, id: freeId(cib, `${operationId}-${id}`) },
+        : { ...attributes, id: unusedId(cib, `${operationId}-${id}`) },
     children: children.map((child) => copyWithNewIds(cib, child, operationId)),
   };
 }
@@ -449,8 +452,8 @@ function copyWithNewIds(
  * removed or the check level changes.
  */
 function updateOperationAsXml(
-  { id, name, interval, attributes, nested = [] }: Operation,
-  { [checkLevel]: level, ...values }: Values,
+  { id, name, interval, attributes, nested = [] }: ConfiguredOperation,
+  { [checkLevelAttribute]: level, ...values }: Values,
 ): PcsCommand {
   if (level === undefined && !Object.values(values).includes(""))
     return changeOperation(id, values);
@@ -483,7 +486,7 @@ function idForXmlOperation(
   cib: Cib,
   primitive: Primitive,
   name: string,
-  operation: Operation | undefined,
+  operation: ConfiguredOperation | undefined,
   declaredRole: string | undefined,
 ): string | undefined {
   const sharesOperations = primitive.source?.element.children.some(
@@ -502,35 +505,41 @@ function idForXmlOperation(
   const role = declaredRole ?? operation?.attributes.role;
   const hasRole = !sameRole(role, "Started");
   if (primitive.template === undefined && !hasRole) return undefined;
-  const suffix = hasRole ? (monitorRole(role) ?? "own").toLowerCase() : "own";
-  return freeId(cib, `${primitive.id}-${name}-${suffix}`);
+  const suffix = hasRole
+    ? (canonicalMonitorRole(role) ?? "own").toLowerCase()
+    : "own";
+  return unusedId(cib, `${primitive.id}-${name}-${suffix}`);
 }
 
 /** Returns the primitive's operation with this name. For `monitor`, returns the recurring monitor for `role`. */
-export function operationOf(primitive: Primitive, name: string, role?: string) {
+export function findOperation(
+  primitive: Primitive,
+  name: string,
+  role?: string,
+) {
   return name === "monitor"
-    ? monitorOf(primitive, role)
+    ? findMonitor(primitive, role)
     : primitive.operations.find((operation) => operation.name === name);
 }
 
 /** Returns an attribute of an operation, including `interval` and the nested `OCF_CHECK_LEVEL`. */
 function operationAttribute(
-  operation: Operation | undefined,
+  operation: ConfiguredOperation | undefined,
   key: string,
 ): string | undefined {
-  if (key === checkLevel) return operation && checkLevelOf(operation);
+  if (key === checkLevelAttribute) return operation && checkLevelOf(operation);
   return key === "interval" ? operation?.interval : operation?.attributes[key];
 }
 
 /** pcs accepts this name like any attribute of an operation, but the CIB stores it as a nested instance attribute. */
-export const checkLevel = "OCF_CHECK_LEVEL";
+export const checkLevelAttribute = "OCF_CHECK_LEVEL";
 
 const isCheckLevel = ({ attributes }: XmlElement): boolean =>
-  attributes.name === checkLevel;
+  attributes.name === checkLevelAttribute;
 
 export function checkLevelOf({
   nested = [],
-}: Pick<Operation, "nested">): string | undefined {
+}: Pick<ConfiguredOperation, "nested">): string | undefined {
   return nested.flatMap(({ children }) => children).find(isCheckLevel)
     ?.attributes.value;
 }
@@ -547,10 +556,10 @@ export function withCheckLevel(
     return remaining.length > 0 ? [{ ...set, children: remaining }] : [];
   });
   if (level === "") return otherSets;
-  const id = `${operationId}-${checkLevel}`;
+  const id = `${operationId}-${checkLevelAttribute}`;
   const pair = {
     ...{ name: "nvpair", children: [] },
-    attributes: { id, name: checkLevel, value: level },
+    attributes: { id, name: checkLevelAttribute, value: level },
   };
   const set = { id: `${operationId}-check-level` };
   return [
@@ -589,7 +598,7 @@ export function readOperations(
 }
 
 function readOperation(
-  operation: Operation | undefined,
+  operation: ConfiguredOperation | undefined,
   declared: InputValues,
 ): InputValues {
   return Object.fromEntries(
@@ -610,7 +619,7 @@ export function readTimeouts(
   return Object.fromEntries(
     Object.entries(declared).flatMap(([name, value]) => {
       const actual = operationAttribute(
-        operationOf(primitive, name),
+        findOperation(primitive, name),
         "timeout",
       );
       if (actual === undefined) return [];
@@ -623,7 +632,10 @@ export function readTimeouts(
  * Reads the monitor interval from the CIB for a refresh. An equivalent duration keeps its declared spelling. Returns
  * "0s" if there is no recurring monitor.
  */
-export function readInterval(primitive: Primitive, declared: string): string {
-  const actual = monitorOf(primitive)?.interval ?? "0s";
+export function readMonitorInterval(
+  primitive: Primitive,
+  declared: string,
+): string {
+  const actual = findMonitor(primitive)?.interval ?? "0s";
   return sameDuration(actual, declared) ? declared : actual;
 }

@@ -1,9 +1,9 @@
 /** Plans the creation and update of a primitive, and reads its attributes back for a refresh. */
 import { PacemakerError } from "../common/errors";
 import type { Cib, Primitive } from "../model/cib";
-import { refuseParent } from "../model/unsupported";
+import { assertNotInCloneOrBundle } from "../model/unsupported";
 import { respelledOptions, sameOption } from "../model/options";
-import { sameText, sameValue, type Comparison } from "../model/values";
+import { sameText, sameValue, type ValueComparison } from "../model/values";
 import { setAttributes, setMarks } from "../model/cibEdits";
 import {
   clearMeta,
@@ -12,27 +12,27 @@ import {
   withSecrets,
   type PcsCommand,
 } from "../pcs/commands";
-import { waitingMark } from "../model/waitingMark";
+import { formatWaitingMark } from "../model/waitingMark";
 import { children, type XmlElement } from "../model/xml";
 import {
-  operationChanges,
+  planOperations,
   operationDifferences,
   operationsToCreate,
   type Operations,
 } from "./operations";
 import {
-  isStaged,
-  isUnfinished,
+  hasStagedMark,
+  hasUnfinishedMark,
   movingMark,
   stagedMark,
-  stagedMeta,
-  unstage,
-  waitingFor,
+  heldStoppedMeta,
+  releaseHeldStoppedCommands,
+  idsWaitingOnlyFor,
 } from "../model/staging";
-import { refuseTaken } from "./refusals";
+import { assertIdUnused } from "./refusals";
 
 /** A primitive as a program declares it. */
-export interface Declared {
+export interface DeclaredPrimitive {
   readonly id: string;
   /** The acceptable resource agents, as pcs spells them. A new primitive is created with the first. */
   readonly agents: readonly string[];
@@ -53,8 +53,8 @@ export interface Declared {
 }
 
 /** The previous declaration of a primitive. It determines which attributes an update may remove. */
-export interface Previously extends Pick<
-  Declared,
+export interface PreviousPrimitive extends Pick<
+  DeclaredPrimitive,
   "options" | "meta" | "group" | "clone" | "utilization"
 > {
   readonly operations?: Operations;
@@ -65,7 +65,11 @@ export interface Previously extends Pick<
 }
 
 /** The previous declaration to pass when adopting a primitive: nothing was declared, but differences are updated. */
-export const takenOver: Previously = { options: {}, meta: {}, anyGroup: true };
+export const adoptedPrimitiveBaseline: PreviousPrimitive = {
+  options: {},
+  meta: {},
+  anyGroup: true,
+};
 
 /**
  * Returns the commands that create or update the primitive. Attributes that were never declared are not touched.
@@ -77,13 +81,13 @@ export const takenOver: Previously = { options: {}, meta: {}, anyGroup: true };
  */
 export function planPrimitive(
   cib: Cib,
-  declared: Declared,
-  previous?: Previously,
+  declared: DeclaredPrimitive,
+  previous?: PreviousPrimitive,
 ): PcsCommand[] {
   const { id } = declared;
   const existing = cib.primitives.get(id);
   if (!existing) {
-    refuseTaken(cib, id);
+    assertIdUnused(cib, id);
     if (declared.group !== undefined && previous?.group === declared.group)
       throw new PacemakerError(
         "conflict",
@@ -93,7 +97,7 @@ export function planPrimitive(
     assertGroupUsable(cib, declared);
     return planCreation(declared);
   }
-  refuseParent(
+  assertNotInCloneOrBundle(
     existing,
     [declared.clone, previous?.clone].filter(
       (cloneId) => cloneId !== undefined,
@@ -124,10 +128,10 @@ export function planPrimitive(
  * Throws if the declared group is inside a clone or bundle, or if another element has its id. Checking this early
  * avoids creating a member, or stopping anything for it, when its group is certain to fail.
  */
-function assertGroupUsable(cib: Cib, { id, group }: Declared): void {
+function assertGroupUsable(cib: Cib, { id, group }: DeclaredPrimitive): void {
   if (group === undefined) return;
   const existingGroup = cib.groups.get(group);
-  refuseParent(existingGroup);
+  assertNotInCloneOrBundle(existingGroup);
   const elementWithId = cib.ids.get(group);
   if (!existingGroup && elementWithId !== undefined)
     throw new PacemakerError(
@@ -141,7 +145,10 @@ function assertGroupUsable(cib: Cib, { id, group }: Declared): void {
  * Whether the existing and the declared agents are all systemd units, and the primitive uses no template. Only then can
  * the agent be changed in place; any other change of agent needs a new resource.
  */
-function isUnitChange(existing: Primitive, declared: Declared): boolean {
+function isUnitChange(
+  existing: Primitive,
+  declared: DeclaredPrimitive,
+): boolean {
   return (
     existing.template === undefined &&
     [existing.agent, ...declared.agents].every((agent) =>
@@ -154,8 +161,11 @@ function isUnitChange(existing: Primitive, declared: Declared): boolean {
  * Returns the commands that recreate a primitive, stopped and outside any group. This is for a resource that is gone
  * from the CIB but still running, so that it can be stopped and deleted normally.
  */
-export function planToGo(cib: Cib, declared: Declared): PcsCommand[] {
-  refuseTaken(cib, declared.id);
+export function planRecreateForDeletion(
+  cib: Cib,
+  declared: DeclaredPrimitive,
+): PcsCommand[] {
+  assertIdUnused(cib, declared.id);
   return planCreation({ ...declared, group: declared.id });
 }
 
@@ -163,10 +173,10 @@ export function planToGo(cib: Cib, declared: Declared): PcsCommand[] {
  * Returns the commands that create the primitive. A group member, or a primitive that waits for other objects, is
  * created stopped, with a `pulumi-staged` mark that names what it waits for.
  */
-function planCreation(declared: Declared): PcsCommand[] {
+function planCreation(declared: DeclaredPrimitive): PcsCommand[] {
   const { id, group, awaits = [], utilization = {} } = declared;
   const stagedMarkValue =
-    group ?? (awaits.length > 0 ? waitingMark(awaits) : undefined);
+    group ?? (awaits.length > 0 ? formatWaitingMark(awaits) : undefined);
   return [
     withSecretOptions(
       createPrimitive({
@@ -176,7 +186,7 @@ function planCreation(declared: Declared): PcsCommand[] {
         operations: operationsToCreate(declared.operations),
         meta: {
           ...declared.meta,
-          ...(stagedMarkValue ? stagedMeta(stagedMarkValue) : {}),
+          ...(stagedMarkValue ? heldStoppedMeta(stagedMarkValue) : {}),
         },
       }),
       declared,
@@ -188,7 +198,7 @@ function planCreation(declared: Declared): PcsCommand[] {
 /** Marks the option values in a command as secrets, if the declaration says that they may be secret. */
 function withSecretOptions(
   command: PcsCommand,
-  { hidesOptions, options }: Declared,
+  { hidesOptions, options }: DeclaredPrimitive,
 ): PcsCommand {
   return hidesOptions ? withSecrets(command, Object.values(options)) : command;
 }
@@ -196,7 +206,7 @@ function withSecretOptions(
 /** Returns one line of text for each difference that prevents adopting the existing primitive as it is. */
 function primitiveDifferences(
   existing: Primitive,
-  declared: Declared,
+  declared: DeclaredPrimitive,
 ): string[] {
   return [
     ...attributeDifferences(
@@ -215,7 +225,7 @@ function primitiveDifferences(
       (line) => `meta: ${line}`,
     ),
     ...attributeDifferences(
-      utilizationOf(existing),
+      primitiveUtilization(existing),
       declared.utilization ?? {},
       sameText,
     ).map((line) => `utilization: ${line}`),
@@ -230,7 +240,7 @@ function primitiveDifferences(
 function attributeDifferences(
   existing: Readonly<Record<string, string>>,
   declared: Readonly<Record<string, string>>,
-  isSame: Comparison,
+  isSame: ValueComparison,
   hidesValues = false,
 ): string[] {
   return Object.entries(declared)
@@ -247,7 +257,7 @@ function attributeDifferences(
  * Returns the names of the options that the program has not changed, and that the CIB only spells differently, such as
  * "false" for "no".
  */
-export function keptOptions(
+export function optionsKeepingCibSpelling(
   existing: Primitive,
   declared: Readonly<Record<string, string>>,
   previous: Readonly<Record<string, string>>,
@@ -263,14 +273,14 @@ export function keptOptions(
 function planUpdate(
   cib: Cib,
   existing: Primitive,
-  declared: Declared,
-  previous: Previously | undefined,
+  declared: DeclaredPrimitive,
+  previous: PreviousPrimitive | undefined,
 ): PcsCommand[] {
   const keptSpellings = previous?.keepsSpellings
-    ? keptOptions(existing, declared.options, previous.options)
+    ? optionsKeepingCibSpelling(existing, declared.options, previous.options)
     : [];
   const options = {
-    ...assign(
+    ...diffAttributes(
       existing.options,
       declared.options,
       previous?.options,
@@ -284,9 +294,9 @@ function planUpdate(
         .map((name) => [name, ""]),
     ),
   };
-  const meta = assign(existing.meta, declared.meta, previous?.meta);
-  const utilization = assign(
-    utilizationOf(existing),
+  const meta = diffAttributes(existing.meta, declared.meta, previous?.meta);
+  const utilization = diffAttributes(
+    primitiveUtilization(existing),
     declared.utilization ?? {},
     previous?.utilization,
     sameText,
@@ -299,7 +309,7 @@ function planUpdate(
     ),
     // pcs validates the options on every update, so these commands could print secret options too.
     ...[
-      ...operationChanges(
+      ...planOperations(
         cib,
         existing,
         declared.operations,
@@ -321,7 +331,9 @@ function planUpdate(
 }
 
 /** Returns the primitive's utilization, including values that it inherits from its template. */
-export function utilizationOf({ source }: Primitive): Record<string, string> {
+export function primitiveUtilization({
+  source,
+}: Primitive): Record<string, string> {
   return {
     ...readUtilization(source?.template),
     ...readUtilization(source?.element),
@@ -347,28 +359,28 @@ function readUtilization(
 function planMembershipMarks(
   cib: Cib,
   existing: Primitive,
-  declared: Declared,
-  previous: Previously | undefined,
+  declared: DeclaredPrimitive,
+  previous: PreviousPrimitive | undefined,
 ): PcsCommand[] {
   const { id, group, awaits = [] } = declared;
   const currentMoveTarget = existing.meta[movingMark];
   if (existing.group === group) {
     const idsToStart = new Set([
       // Resources that were stopped for a change of this primitive, and that an interrupted run left stopped.
-      ...waitingFor(cib, id),
-      ...(group === undefined && isStaged(existing) && awaits.length === 0
+      ...idsWaitingOnlyFor(cib, id),
+      ...(group === undefined && hasStagedMark(existing) && awaits.length === 0
         ? [id]
         : []),
     ]);
     // A primitive that has left its group stays stopped until the constraints or the clone declared for it exist.
-    const stagedMarkValue = waitingMark(awaits);
+    const stagedMarkValue = formatWaitingMark(awaits);
     const needsNewStagedMark =
       group === undefined &&
-      isStaged(existing) &&
+      hasStagedMark(existing) &&
       !idsToStart.has(id) &&
       existing.meta[stagedMark] !== stagedMarkValue;
     return [
-      ...unstage([...idsToStart]),
+      ...releaseHeldStoppedCommands([...idsToStart]),
       ...(needsNewStagedMark
         ? [setMarks(cib, existing, { [stagedMark]: stagedMarkValue })]
         : []),
@@ -392,11 +404,11 @@ function planMembershipMarks(
  * Returns the attributes to write: each declared value that differs, and an empty string (meaning "remove") for each
  * name that is still set but no longer declared. Names that were never declared are not included.
  */
-export function assign(
+export function diffAttributes(
   existing: Readonly<Record<string, string>>,
   declared: Readonly<Record<string, string>>,
   previous: Readonly<Record<string, string>> = {},
-  isSame: Comparison = sameValue,
+  isSame: ValueComparison = sameValue,
 ): Record<string, string> {
   const changes: Record<string, string> = {};
   for (const [name, value] of Object.entries(declared))
@@ -413,7 +425,7 @@ export function assign(
 export function readAttributes(
   existing: Readonly<Record<string, string>>,
   declared: Readonly<Record<string, string | number | boolean>> | undefined,
-  isSame: Comparison = sameValue,
+  isSame: ValueComparison = sameValue,
 ): Record<string, string | number | boolean> | undefined {
   if (declared === undefined) return undefined;
   const entries = Object.entries(declared).flatMap(([name, value]) => {
@@ -430,16 +442,20 @@ export function readAttributes(
  * Returns `incomplete` for the state if a primitive outside a group is still held stopped. The next update then checks
  * it again, because the object that it waits for may no longer be declared.
  */
-export function waiting(
+export function incompleteIfHeldStopped(
   primitive: Primitive,
   group: string | undefined,
 ): { incomplete?: true } {
-  return group === undefined && isStaged(primitive) ? { incomplete: true } : {};
+  return group === undefined && hasStagedMark(primitive)
+    ? { incomplete: true }
+    : {};
 }
 
 /**
  * Returns `incomplete` for the state if a change of the primitive was interrupted, so that the next update resumes it.
  */
-export function unfinished(primitive: Primitive): { incomplete?: true } {
-  return isUnfinished(primitive) ? { incomplete: true } : {};
+export function incompleteIfInterrupted(primitive: Primitive): {
+  incomplete?: true;
+} {
+  return hasUnfinishedMark(primitive) ? { incomplete: true } : {};
 }

@@ -8,7 +8,7 @@ import type { Cib } from "../model/cib";
  *
  * @throws PacemakerError (conflict) if another element has the id
  */
-export function refuseTaken(cib: Cib, id: string): void {
+export function assertIdUnused(cib: Cib, id: string): void {
   const elementName = cib.ids.get(id);
   if (elementName === undefined) return;
   throw new PacemakerError(
@@ -24,7 +24,7 @@ export function refuseTaken(cib: Cib, id: string): void {
  * @param differences one line of text for each difference; empty if the object matches
  * @throws PacemakerError (conflict) that lists the differences, if there are any
  */
-export function refuseDifferent(
+export function assertNoDifferences(
   id: string,
   differences: readonly string[],
 ): void {

@@ -10,11 +10,11 @@ import {
   type FencingTarget,
   type PcsCommand,
 } from "../pcs/commands";
-import { freeId } from "../model/cibEdits";
-import { refuseTaken } from "./refusals";
+import { unusedId } from "../model/cibEdits";
+import { assertIdUnused } from "./refusals";
 
 /** A level of the fencing topology as a program declares it. */
-export interface DeclaredLevel {
+export interface DeclaredFencingLevel {
   readonly id: string;
   readonly target: FencingTarget;
   readonly level: number;
@@ -22,18 +22,18 @@ export interface DeclaredLevel {
 }
 
 /** A level of the fencing topology as read from the CIB. */
-export interface Level extends DeclaredLevel {
+export interface FencingLevelInCib extends DeclaredFencingLevel {
   readonly id: string;
 }
 
-export function levelsIn(cib: Cib): Level[] {
+export function readFencingLevels(cib: Cib): FencingLevelInCib[] {
   return children(
     child(configurationOf(cib), "fencing-topology"),
     "fencing-level",
   ).map(readLevel);
 }
 
-function readLevel({ attributes }: XmlElement): Level {
+function readLevel({ attributes }: XmlElement): FencingLevelInCib {
   const { target, "target-pattern": pattern } = attributes;
   return {
     id: attributes.id ?? "",
@@ -61,16 +61,19 @@ const formatTarget = (target: FencingTarget): string =>
       : `the nodes with ${target.attribute}=${target.value}`;
 
 /** Whether two levels have the same number and target. Their ids and devices are not compared. */
-const isSameLevel = (left: DeclaredLevel, right: DeclaredLevel): boolean =>
+const isSameLevel = (
+  left: DeclaredFencingLevel,
+  right: DeclaredFencingLevel,
+): boolean =>
   left.level === right.level &&
   formatTarget(left.target) === formatTarget(right.target);
 
 /** Returns the level in the CIB that has the same number and target as the declared one, regardless of its id. */
-export const levelLike = (
+export const findMatchingFencingLevel = (
   cib: Cib,
-  declared: DeclaredLevel,
-): Level | undefined =>
-  levelsIn(cib).find((level) => isSameLevel(level, declared));
+  declared: DeclaredFencingLevel,
+): FencingLevelInCib | undefined =>
+  readFencingLevels(cib).find((level) => isSameLevel(level, declared));
 
 /**
  * Returns the commands that create or update the fencing level.
@@ -83,17 +86,17 @@ export const levelLike = (
  * @throws PacemakerError (conflict) if the level already exists with different devices and is not adopted, or if a node
  *   or device is missing
  */
-export function planLevel(
+export function planFencingLevel(
   cib: Cib,
-  declared: DeclaredLevel,
-  previous: DeclaredLevel | undefined,
+  declared: DeclaredFencingLevel,
+  previous: DeclaredFencingLevel | undefined,
   adopts: boolean,
   willBeCreated: (name: string) => boolean,
   isPreviousHandedOver = false,
 ): PcsCommand[] {
   const { id, target, level, devices } = declared;
   assertNodeAndDevicesExist(cib, declared, willBeCreated);
-  const existing = levelLike(cib, declared);
+  const existing = findMatchingFencingLevel(cib, declared);
   // A matching id only shows ownership if there is a previous declaration. Otherwise the level may have been created
   // outside Pulumi.
   const isManaged =
@@ -111,9 +114,10 @@ export function planLevel(
         `- its devices are ${existing.devices.join(", ")}, declared are ${devices.join(", ")}\n` +
         `Declare what the cluster has, or set adopt to "update" to take it over and change it. Nothing was changed.`,
     );
-  const isUpdate = previous && levelsIn(cib).some((other) => other.id === id);
-  if (!existing && !isUpdate) refuseTaken(cib, id);
-  const newLevelId = isPreviousHandedOver ? freeId(cib, id) : id;
+  const isUpdate =
+    previous && readFencingLevels(cib).some((other) => other.id === id);
+  if (!existing && !isUpdate) assertIdUnused(cib, id);
+  const newLevelId = isPreviousHandedOver ? unusedId(cib, id) : id;
   return [
     ...deletions,
     writeFencingLevel(existing?.id ?? newLevelId, target, level, devices),
@@ -123,17 +127,20 @@ export function planLevel(
 /** Returns the commands that delete the previously declared level, if its target or number has changed. */
 function planPreviousLevelDeletion(
   cib: Cib,
-  declared: DeclaredLevel,
-  previous: DeclaredLevel | undefined,
+  declared: DeclaredFencingLevel,
+  previous: DeclaredFencingLevel | undefined,
 ): PcsCommand[] {
   return previous && !isSameLevel(previous, declared)
-    ? removeLevel(cib, previous)
+    ? planFencingLevelDeletion(cib, previous)
     : [];
 }
 
 /** Returns the commands that delete every level with the declared number and target, regardless of its id. */
-export function removeLevel(cib: Cib, declared: DeclaredLevel): PcsCommand[] {
-  return levelsIn(cib)
+export function planFencingLevelDeletion(
+  cib: Cib,
+  declared: DeclaredFencingLevel,
+): PcsCommand[] {
+  return readFencingLevels(cib)
     .filter((level) => isSameLevel(level, declared))
     .map(({ id }) =>
       deleteByXPath(`//fencing-topology/fencing-level[@id="${id}"]`),
@@ -143,7 +150,7 @@ export function removeLevel(cib: Cib, declared: DeclaredLevel): PcsCommand[] {
 /** Throws a conflict error if the target node or a fencing device neither exists nor will be created by the program. */
 function assertNodeAndDevicesExist(
   cib: Cib,
-  declared: DeclaredLevel,
+  declared: DeclaredFencingLevel,
   willBeCreated: (name: string) => boolean,
 ): void {
   const { id, target, devices } = declared;
@@ -153,7 +160,7 @@ function assertNodeAndDevicesExist(
     "node" in target &&
     !nodes.includes(target.node) &&
     !willBeCreated(target.node) &&
-    !levelLike(cib, declared)
+    !findMatchingFencingLevel(cib, declared)
   )
     throw new PacemakerError(
       "conflict",

@@ -5,7 +5,7 @@ import { indexBy, type Lookup } from "../model/lookup";
 import { configurationOf } from "../model/settings";
 import { child, children, type XmlElement } from "../model/xml";
 import { deleteByXPath, writeTag, type PcsCommand } from "../pcs/commands";
-import { refuseDifferent, refuseTaken } from "./refusals";
+import { assertNoDifferences, assertIdUnused } from "./refusals";
 
 /** A tag as a program declares it. */
 export interface DeclaredTag {
@@ -18,7 +18,10 @@ export interface DeclaredTag {
 const taggableElements = ["primitive", "group", "clone", "master", "bundle"];
 
 /** Returns the ids of the resources in a tag, or undefined if the tag does not exist. */
-export function tagIn(cib: Cib, id: string): readonly string[] | undefined {
+export function readTagResources(
+  cib: Cib,
+  id: string,
+): readonly string[] | undefined {
   const [element] = cib.memo(indexTags, configurationOf(cib))([id]);
   return (
     element &&
@@ -36,7 +39,10 @@ function indexTags(configuration: XmlElement): Lookup<XmlElement> {
 }
 
 /** Returns the declared resources of a tag that are not in the CIB. */
-export function missingForTag(cib: Cib, { resources }: DeclaredTag): string[] {
+export function missingTagResources(
+  cib: Cib,
+  { resources }: DeclaredTag,
+): string[] {
   return resources.filter((resource) => !cib.ids.has(resource));
 }
 
@@ -56,11 +62,11 @@ export function planTag(
 ): PcsCommand[] {
   const { id, resources } = declared;
   assertNoTagConflict(cib, declared);
-  const existing = tagIn(cib, id);
+  const existing = readTagResources(cib, id);
   const existingIds = new Set(existing);
   const toAdd = resources.filter((resource) => !existingIds.has(resource));
   if (existing && !previous && !adopts && toAdd.length > 0)
-    refuseDifferent(id, [
+    assertNoDifferences(id, [
       `it names ${existing.join(", ")}, declared is ${resources.join(", ")}`,
     ]);
   // In a preview, `resources` is empty if none of them exists yet. Remove nothing then, because an empty tag is
@@ -84,7 +90,7 @@ export function planTag(
  *
  * @throws PacemakerError (conflict) if the tag would be deleted while a constraint or another object refers to it
  */
-export function removeTag(
+export function planTagDeletion(
   cib: Cib,
   { id, resources }: DeclaredTag,
 ): {
@@ -92,7 +98,7 @@ export function removeTag(
   kept: readonly string[];
   named: readonly string[];
 } {
-  const existing = tagIn(cib, id);
+  const existing = readTagResources(cib, id);
   if (!existing) return { commands: [], kept: [], named: [] };
   const named = cib.references
     .filter((reference) => reference.resources.includes(id))
@@ -130,8 +136,8 @@ const untagCommand = (tag: string, resource: string): PcsCommand =>
  */
 function assertNoTagConflict(cib: Cib, declared: DeclaredTag): void {
   const { id, resources } = declared;
-  if (tagIn(cib, id) === undefined) refuseTaken(cib, id);
-  const missing = missingForTag(cib, declared);
+  if (readTagResources(cib, id) === undefined) assertIdUnused(cib, id);
+  const missing = missingTagResources(cib, declared);
   if (missing.length > 0)
     throw new PacemakerError(
       "conflict",

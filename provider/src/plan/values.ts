@@ -8,14 +8,14 @@ import { sameValue } from "../model/values";
 type Values = Readonly<Record<string, string>>;
 
 /** The name/value pairs that a Pulumi resource manages, as recorded in its state. */
-export interface Owned {
+export interface OwnedValues {
   /** The values that the program last declared. */
   readonly values: Values;
   /** The original values from before the program declared them. A name that is missing here was not set. */
   readonly before: Values;
 }
 
-export const nothingOwned: Owned = { values: {}, before: {} };
+export const noOwnedValues: OwnedValues = { values: {}, before: {} };
 
 /** The name/value pairs that a program declares, and how to compare them with those in the CIB. */
 export interface DeclaredValues {
@@ -53,10 +53,10 @@ export interface ValueChanges {
  * @param declaredElsewhere the names that another resource of the program declares, which are not removed or restored
  * @throws PacemakerError (conflict) if a newly declared name already has a different value, and `adopts` is false
  */
-export function assignOwned(
+export function planOwnedValues(
   configured: Values,
   declared: DeclaredValues,
-  owned: Owned = nothingOwned,
+  owned: OwnedValues = noOwnedValues,
   declaredElsewhere: ReadonlySet<string> = new Set(),
 ): ValueChanges {
   const effective: Values = { ...declared.unset, ...configured };

@@ -3,7 +3,7 @@ import type { ConstructResult } from "@pulumi/pulumi/provider";
 import { SmtpStack, type SmtpStackArgs } from "../sdk/components/smtpStack";
 import { configuredConnection } from "./configuration";
 import { schema } from "./schema";
-import { configuredVersion } from "./service";
+import type { PluginConfig } from "./service";
 
 const postfixParts = ["main", "master", "maps", "tls", "files", "trial"];
 const healthCheckParts = ["interval", "timeout", "failures", "port"];
@@ -14,6 +14,7 @@ const healthCheckParts = ["interval", "timeout", "failures", "port"];
  * @throws Error where the plugin has no such component
  */
 export function constructed(
+  config: PluginConfig,
   name: string,
   type: string,
   inputs: pulumi.Inputs,
@@ -25,13 +26,16 @@ export function constructed(
     );
   const args = {
     ...inputs,
-    connection: inputs.connection ?? configuredConnection(),
+    connection: inputs.connection ?? configuredConnection(config),
     postfix: withParts(inputs.postfix, postfixParts),
     healthCheck: withParts(inputs.healthCheck, healthCheckParts),
   } as unknown as SmtpStackArgs;
   const stack = new SmtpStack(name, args, {
     ...options,
-    transformations: [...(options.transformations ?? []), inSameProcess],
+    transformations: [
+      ...(options.transformations ?? []),
+      inSameProcess(config),
+    ],
   });
   const shown = Object.keys(schema.resources[type]?.properties ?? {});
   const outputs = shown.map((name) => [name, stack[name as keyof SmtpStack]]);
@@ -42,10 +46,12 @@ export function constructed(
 }
 
 /** What is asked for in another version than the program's other resources is served by another process, which knows nothing of them. */
-const inSameProcess: pulumi.ResourceTransformation = ({ props, opts }) => ({
-  props,
-  opts: { ...opts, version: configuredVersion() },
-});
+const inSameProcess =
+  ({ version }: PluginConfig): pulumi.ResourceTransformation =>
+  ({ props, opts }) => ({
+    props,
+    opts: { ...opts, version },
+  });
 
 /** Turns an Output of an object into an object of Outputs: the component must know at once whether the input is set. */
 function withParts(input: unknown, parts: readonly string[]): unknown {

@@ -2,12 +2,12 @@
 import type { CheckResult } from "@pulumi/pulumi/provider";
 import { unknownValue, unwrapRpcSecret } from "@pulumi/pulumi/runtime/rpc";
 import type { Connection } from "../common/connection";
-import type { Properties } from "../lifecycle/boundary";
 import { connectionSecrets } from "../sdk/connection";
 import { markSecrets } from "../sdk/secrets";
 import { jumpHostRefusal } from "../lifecycle/jumpHosts";
 import { isObject, withoutNull, wrapped } from "./secrets";
-import { configuredText } from "./service";
+import type { PluginConfig } from "./service";
+import type { Properties } from "../lifecycle/resourceType";
 
 export const isProvider = (urn: string): boolean =>
   /[:$]pulumi:providers:pacemaker::/.test(urn);
@@ -44,8 +44,10 @@ export function checkedConfiguration(news: Properties): CheckResult {
 }
 
 /** How the program or the stack says that the cluster is reached, for all resources that say nothing themselves. */
-export function configuredConnection(): Connection | undefined {
-  const text = configuredText("connection");
+export function configuredConnection(
+  config: PluginConfig,
+): Connection | undefined {
+  const text = config.text("connection");
   return text === undefined ? undefined : connectionIn(text);
 }
 

@@ -1,26 +1,23 @@
 /** An object of the cluster that is imported: Pulumi knows its id, and the plugin how to reach the cluster. */
-import { objectsIn } from "../adopt";
+import { convertObjects } from "../adopt";
 import {
   isDeclaration,
   type Declaration,
-  type Found,
+  type ConvertedObject,
   type Inputs,
 } from "../adopt/declaration";
-import { isSecret } from "../model/secrets";
-import { namesOf } from "../adopt/select";
-import { omit, plainValues } from "../adopt/spelling";
-import { clusterOf } from "../cluster/nodes/nodeSet";
+import { isSecretInput } from "../model/secrets";
+import { selectableNames } from "../adopt/select";
+import { omit, toTypedValues } from "../adopt/spelling";
 import { observeShared } from "../cluster/cibReader";
-import type { Connection } from "../common/connection";
 import { PacemakerError } from "../common/errors";
 import type { Cib, Primitive } from "../model/cib";
-import { shortAgent, shortName } from "../model/unit";
-import type { Properties } from "../lifecycle/boundary";
+import { shortAgentName, shortUnitName } from "../model/unit";
 import { asStrings } from "../lifecycle/schema";
-import { kindNamed } from "../lifecycle/registry";
-import { ofFiles } from "../preview/dryRun";
-import { kindOf, typeOf } from "./typeTokens";
+import { kindOf, typeOf, resourceTypeFor } from "./typeTokens";
 import { isObject, wrapped } from "./secrets";
+import type { Properties } from "../lifecycle/resourceType";
+import type { ClusterSession } from "../session/clusterSession";
 
 type Values = Readonly<Record<string, string>>;
 
@@ -36,13 +33,13 @@ const primitives: Readonly<
   },
   SystemdResource(found) {
     if (!found.agent.startsWith("systemd:")) return undefined;
-    const unit = shortName(found.agent.slice("systemd:".length));
+    const unit = shortUnitName(found.agent.slice("systemd:".length));
     return { ...member(found), unit };
   },
   Primitive(found) {
     if (found.agent.startsWith("stonith:")) return undefined;
     return {
-      agent: shortAgent(found.agent),
+      agent: shortAgentName(found.agent),
       group: found.group,
       meta: metaOf(found.meta),
       options: unlessEmpty(found.options),
@@ -89,30 +86,27 @@ function beforeOfDefaults({ values, rule }: Settings): Properties {
  * @throws PacemakerError where the cluster has no such object: Pulumi would tell the user to update the plugin
  */
 export async function stateOfFound(
+  session: ClusterSession,
   type: string,
   id: string,
-  connection: Connection,
 ): Promise<Properties> {
-  const kind = kindOf(type);
-  if (ofFiles.includes(kind))
+  const { traits, normalize } = resourceTypeFor(type).type;
+  if (traits.managesFiles)
     throw new PacemakerError(
       "validation",
       `${id}: resources of the type ${type} cannot be imported. The nodes have its files, and the cluster's configuration does not ` +
         `name them. Write them into the program with the content that the nodes have: "pulumi up" takes them over.`,
     );
-  const { cib } = await observeShared(clusterOf(connection));
+  const { cib } = await observeShared(session);
   const primitive = cib.primitives.get(id);
   const inputs = primitive && primitives[type]?.(primitive);
   const found = inputs ? { id, inputs } : declarationOf(cib, type, id);
   return {
-    ...kindNamed(kind)!.normalise({ ...found.inputs, resourceId: found.id }),
+    ...normalize({ ...found.inputs, resourceId: found.id }),
     ...outputs[type]?.(found.inputs),
-    connection,
+    connection: session.connection,
   };
 }
-
-/** One look at the cluster serves all that is imported at about the same time. */
-const known = new WeakMap<Cib, readonly Found[]>();
 
 /** @throws PacemakerError that says what the id is of, or which ids there are */
 function declarationOf(
@@ -120,10 +114,9 @@ function declarationOf(
   type: string,
   id: string,
 ): Pick<Declaration, "id" | "inputs"> {
-  const all = known.get(cib) ?? Object.values(objectsIn(cib, new Map())).flat();
-  known.set(cib, all);
-  const named = all.filter((one) => namesOf(one).includes(id));
-  const isWanted = (one: Found): one is Declaration =>
+  const all = cib.memo(listObjects, cib);
+  const named = all.filter((one) => selectableNames(one).includes(id));
+  const isWanted = (one: ConvertedObject): one is Declaration =>
     isDeclaration(one) && one.kind === kindOf(type);
   const [found, ...others] = named.filter(isWanted);
   if (!found || others.length > 0)
@@ -141,7 +134,7 @@ function declarationOf(
 function whyNone(
   type: string,
   id: string,
-  named: readonly Found[],
+  named: readonly ConvertedObject[],
   wanted: readonly Declaration[],
 ): string {
   const what = `${type} ${id}`;
@@ -171,7 +164,7 @@ export function withSecrets(
         withSecrets(one, key, name),
       ]),
     );
-  return isSecret(name, value, within) ? wrapped(value) : value;
+  return isSecretInput(name, value, within) ? wrapped(value) : value;
 }
 
 const member = ({ group, meta }: Primitive): Inputs => ({
@@ -191,4 +184,7 @@ const metaOf = (meta: Values): Inputs | undefined =>
   );
 
 const unlessEmpty = (values: Values): Inputs | undefined =>
-  Object.keys(values).length > 0 ? plainValues(values) : undefined;
+  Object.keys(values).length > 0 ? toTypedValues(values) : undefined;
+
+const listObjects = (cib: Cib): readonly ConvertedObject[] =>
+  Object.values(convertObjects(cib, new Map())).flat();

@@ -2,12 +2,20 @@
 import { main } from "@pulumi/pulumi/provider";
 import { registerWithPlugin } from "../sdk/registration";
 import { schema, version } from "./schema";
-import { provider } from "./provider";
-import { completeService } from "./service";
+import { completeService, PluginConfig } from "./service";
+import { startProviderDeployment } from "../session/providerProcess";
+import { resourceTypes } from "../resources/registry";
+import { createProvider } from "./provider";
 
 registerWithPlugin();
-completeService();
+const deployment = startProviderDeployment(resourceTypes);
+const config = new PluginConfig();
+completeService(config);
 void main(
-  { ...provider, version, schema: JSON.stringify(schema) },
+  {
+    ...createProvider(deployment, config),
+    version,
+    schema: JSON.stringify(schema),
+  },
   process.argv.slice(2),
 );

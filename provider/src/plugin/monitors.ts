@@ -3,15 +3,16 @@
  * `operations.monitor`. The generated SDKs type `operations` as a map of maps, so no list may appear there.
  */
 import { isRpcSecret, unwrapRpcSecret } from "@pulumi/pulumi/runtime/rpc";
-import type { Properties } from "../lifecycle/boundary";
 import { holdsUnknown } from "../lifecycle/schema";
-import { kindNamed } from "../lifecycle/registry";
 import { kindOf } from "./typeTokens";
 import { isObject, wrapped } from "./secrets";
+import type { Properties } from "../lifecycle/resourceType";
+import { resourceTypes } from "../resources/registry";
 
 /** Whether resources of a type, such as "Primitive", have the input `monitors`. */
 export function takesMonitors(type: string): boolean {
-  const names: readonly string[] = kindNamed(kindOf(type))?.inputNames ?? [];
+  const names: readonly string[] =
+    resourceTypes.get(kindOf(type))?.inputNames ?? [];
   return names.includes("operations");
 }
 

@@ -7,19 +7,15 @@ import type {
   ReadRequest,
 } from "@pulumi/pulumi/proto/provider_pb";
 
-/** By name: what the provider is configured with, objects as JSON. */
-let configured: ReadonlyMap<string, string> = new Map();
+/** The provider's configuration, from the program or the stack. It is empty until Pulumi calls `configure`. */
+export class PluginConfig {
+  /** By full key. A value that is not a string is JSON. */
+  variables: ReadonlyMap<string, string> = new Map();
+  /** The plugin version that the program has requested. YAML programs request none. */
+  version?: string | undefined;
 
-/** What the provider is configured with, by the program or the stack; what is no text is JSON. */
-export function configuredText(name: string): string | undefined {
-  return configured.get(`pacemaker:config:${name}`);
-}
-
-let askedVersion: string | undefined;
-
-/** The version that the program has asked for the provider in; programs in YAML name none. */
-export function configuredVersion(): string | undefined {
-  return askedVersion;
+  readonly text = (name: string): string | undefined =>
+    this.variables.get(`pacemaker:config:${name}`);
 }
 
 /** Stands before the name of an input that has changed, among those for which a resource is replaced. */
@@ -34,18 +30,18 @@ export function noted(changed: readonly string[]): string[] {
  * Has the server give the plugin its configuration, to check as well, read what is imported, of which there is an id alone, and
  * say which inputs have changed: Pulumi asks for that where a program has the option `replaceOnChanges`.
  */
-export function completeService(): void {
+export function completeService(config: PluginConfig): void {
   checkConfiguration();
   tellChanged();
   onRequest<ConfigureRequest>("configure", (request) => {
-    configured = new Map(
+    config.variables = new Map(
       request
         .getVariablesMap()
         .toArray()
         .map(([name, value]) => [name, value]),
     );
     const { version } = request.getArgs()?.toJavaScript() ?? {};
-    askedVersion = version as string | undefined;
+    config.version = version as string | undefined;
   });
   // The server stumbles over a null where something depends on another resource. What does has its dependencies with it.
   onRequest<ConstructRequest>("construct", (request) => {

@@ -1,40 +1,40 @@
-import "../index"; // all classes, which know their inputs
-import * as providers from "../provider";
-import type { Handlers, Properties } from "../lifecycle/boundary";
-import { classFacts } from "../sdk/resource";
+/** Maps URNs and type tokens to resource types. */
+import * as classes from "../index";
+import type { ResourceType } from "../lifecycle/resourceType";
 import type { Secrets } from "../sdk/secrets";
-import type { ProviderName } from "../sdk/providerText";
+import { resourceTypes } from "../resources/registry";
+import { classFacts } from "../sdk/resource";
 
-/** What serves a kind of resource. */
-interface Served {
-  readonly handlers: Handlers;
-  readonly secrets: Secrets;
-  /** What no two resources of a program may share; undefined where there is nothing of the kind. */
-  readonly exclusive: (inputs: Properties) => unknown;
-}
-
-/** The end of the type token in a urn. */
+/** Returns the last part of the type token in a URN, such as "FloatingIp". */
 export const typeIn = (urn: string): string =>
   urn.split("::")[2]?.split(":").at(-1) ?? "";
 
-/** What serves the type, and the type that it serves. */
-export const kindOf = (type: string): ProviderName =>
-  (type.charAt(0).toLowerCase() + type.slice(1)) as ProviderName;
-export const typeOf = (kind: ProviderName): string =>
+/** Returns the Pulumi name in a URN. */
+export const nameIn = (urn: string): string =>
+  urn.split("::").slice(3).join("::");
+
+/** Converts a class name to the name of its resource type: "FloatingIp" to "floatingIp". */
+export const kindOf = (type: string): string =>
+  type.charAt(0).toLowerCase() + type.slice(1);
+
+/** Converts the name of a resource type to its class name. */
+export const typeOf = (kind: string): string =>
   kind.charAt(0).toUpperCase() + kind.slice(1);
 
-/** @throws Error where the plugin has no such kind */
-export function servedFor(urn: string): Served {
-  const type = typeIn(urn);
-  const name = kindOf(type);
-  const facts = classFacts(type);
-  if (!facts || !(name in providers))
+/**
+ * Returns the resource type of a class name, and which of its inputs are secret.
+ *
+ * @throws Error if this version of the plugin has no such type.
+ */
+export function resourceTypeFor(className: string): {
+  readonly type: ResourceType;
+  readonly secrets: Secrets;
+} {
+  const type = resourceTypes.get(kindOf(className));
+  const facts = classFacts((classes as Record<string, unknown>)[className]);
+  if (!type || !facts)
     throw new Error(
-      `${type} is no resource of this version of pacemaker: update the plugin`,
+      `${className} is no resource of this version of pacemaker: update the plugin`,
     );
-  return {
-    handlers: providers[name],
-    secrets: facts.secrets,
-    exclusive: (inputs) => facts.exclusive?.(inputs as never),
-  };
+  return { type, secrets: facts.secrets };
 }

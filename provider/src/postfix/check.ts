@@ -1,10 +1,10 @@
 /** Provides the shell script that validates a Postfix configuration on a node. */
 import { runPython } from "../common/python";
-import { shipped } from "../common/nodeScripts";
+import { readNodeScript } from "../common/nodeScripts";
 
 /**
  * Returns the script that checks a configuration with Postfix's own tools. The script's arguments are the configuration
  * directory and the names of the declared parameters.
  */
-export const checkScript = (): string =>
-  `run_python() { ${runPython} "$@"; }\n${shipped(__dirname, "check.sh")}`;
+export const postfixCheckScript = (): string =>
+  `run_python() { ${runPython} "$@"; }\n${readNodeScript(__dirname, "check.sh")}`;

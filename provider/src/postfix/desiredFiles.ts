@@ -1,13 +1,13 @@
 /** Computes the files that a node must have, from the declared Postfix configuration and the node's current files. */
 import { PacemakerError } from "../common/errors";
-import type { SeenFiles, WantedFile } from "../model/files";
-import { ineffectiveNames, type Effective } from "./effective";
-import { editMain, mainValues } from "./mainCf";
-import { editMaster } from "./masterCf";
-import { builtEndings, typesIn } from "./maps";
-import { normalizeMap } from "./mapText";
-import { tableUses } from "./tableUses";
-import { wantedTable } from "./desiredTable";
+import type { ObservedFiles, DesiredFile } from "../model/files";
+import { findIneffectiveParameters, type EffectiveSettings } from "./effective";
+import { editMainCf, parseMainCf } from "./mainCf";
+import { editMasterCf } from "./masterCf";
+import { builtTableExtensions, findTableTypes } from "./maps";
+import { normalizeMapText } from "./mapText";
+import { findTableUses } from "./tableUses";
+import { planTable } from "./desiredTable";
 
 /**
  * The declared value of a main.cf parameter. A list is joined with ", ", null selects Postfix's default, and `perNode`
@@ -37,7 +37,7 @@ export interface DeclaredPostfix {
   readonly master: Readonly<Record<string, string | null>>;
   readonly maps: Readonly<Record<string, MapInput>>;
   readonly tls?: { readonly key: string; readonly cert: string };
-  readonly files: Readonly<Record<string, Omit<WantedFile, "path">>>;
+  readonly files: Readonly<Record<string, Omit<DesiredFile, "path">>>;
 }
 
 /** The facts about a node that its Postfix configuration depends on. */
@@ -50,13 +50,13 @@ export interface PostfixNode {
   /** The output lines of `compareTablesCommand`: the built tables that no longer match their source. */
   readonly altered: readonly string[];
   /** The files as they are on the node now, by path. */
-  readonly seen: SeenFiles;
+  readonly seen: ObservedFiles;
   /** The settings that postconf reports for the node's current files. */
-  readonly effective?: Effective | undefined;
+  readonly effective?: EffectiveSettings | undefined;
 }
 
 /** Returns the paths of main.cf, master.cf and the TLS key and certificate in a configuration directory. */
-export function ownFiles(folder: string) {
+export function postfixFilePaths(folder: string) {
   return {
     main: `${folder}/main.cf`,
     master: `${folder}/master.cf`,
@@ -66,26 +66,26 @@ export function ownFiles(folder: string) {
 }
 
 /** Returns the absolute path of a declared map or file. A relative name is resolved in the configuration directory. */
-export function pathOf(folder: string, name: string): string {
+export function resolvePostfixPath(folder: string, name: string): string {
   return name.startsWith("/") ? name : `${folder}/${name}`;
 }
 
 /** Returns the paths of the source files of the declared maps. */
-export function mapsOf({ folder, maps }: DeclaredPostfix): string[] {
-  return Object.keys(maps).map((name) => pathOf(folder, name));
+export function mapSourcePaths({ folder, maps }: DeclaredPostfix): string[] {
+  return Object.keys(maps).map((name) => resolvePostfixPath(folder, name));
 }
 
 /** Returns every path that the configuration may write, including the built tables of all possible types. */
-export function pathsOf(declared: DeclaredPostfix): string[] {
-  const { main, master } = ownFiles(declared.folder);
-  const maps = mapsOf(declared);
+export function managedPostfixPaths(declared: DeclaredPostfix): string[] {
+  const { main, master } = postfixFilePaths(declared.folder);
+  const maps = mapSourcePaths(declared);
   return [
     ...[main, master],
     ...maps.flatMap((path) => [
       path,
-      ...builtEndings.map((extension) => path + extension),
+      ...builtTableExtensions.map((extension) => path + extension),
     ]),
-    ...plainFiles(declared).map(({ path }) => path),
+    ...declaredPostfixFiles(declared).map(({ path }) => path),
   ];
 }
 
@@ -93,14 +93,14 @@ export function pathsOf(declared: DeclaredPostfix): string[] {
  * Returns the declared maps, TLS files and other files, without the edits of main.cf and master.cf. Alias tables are
  * not final yet: `planPostfixFiles` adds their missing colons.
  */
-export function plainFiles(declared: DeclaredPostfix): WantedFile[] {
+export function declaredPostfixFiles(declared: DeclaredPostfix): DesiredFile[] {
   const { folder, tls, files, maps } = declared;
-  const { key, cert } = ownFiles(folder);
+  const { key, cert } = postfixFilePaths(folder);
   const rootOwnership = { owner: "root", group: "root" };
   return [
     ...Object.entries(maps).map(([name, { content, owner, group, mode }]) => ({
-      path: pathOf(folder, name),
-      content: normalizeMap(content),
+      path: resolvePostfixPath(folder, name),
+      content: normalizeMapText(content),
       owner,
       group,
       mode,
@@ -123,7 +123,7 @@ export function plainFiles(declared: DeclaredPostfix): WantedFile[] {
       : []),
     ...Object.entries(files).map(([name, file]) => ({
       ...file,
-      path: pathOf(folder, name),
+      path: resolvePostfixPath(folder, name),
     })),
   ];
 }
@@ -145,13 +145,13 @@ const withFinalNewline = (text: string): string => `${text.trimEnd()}\n`;
  *
  * @throws PacemakerError if Postfix is not installed on the node, or the configuration cannot work there.
  */
-export function wantedOn(
+export function planPostfixFiles(
   resource: string,
   declared: DeclaredPostfix,
   node: PostfixNode,
 ) {
   const { folder } = declared;
-  const { main: mainPath, master: masterPath } = ownFiles(folder);
+  const { main: mainPath, master: masterPath } = postfixFilePaths(folder);
   const main = node.seen[mainPath];
   const master = node.seen[masterPath];
   if (main?.text === undefined || master?.text === undefined)
@@ -160,25 +160,25 @@ export function wantedOn(
       `${resource}: there is no ${main?.text === undefined ? mainPath : masterPath} on ${node.name}. Install Postfix there. ` +
         `Nothing was changed.`,
     );
-  const values = mainOn(resource, declared, node.name);
+  const values = mainParametersForNode(resource, declared, node.name);
   for (const [name, value] of Object.entries(values))
-    for (const type of typesIn(value ?? ""))
+    for (const type of findTableTypes(value ?? ""))
       if (!node.types.includes(type) && isKnownTableType(type))
         throw new PacemakerError(
           "conflict",
           `${resource}: ${name} names a map of the type "${type}", and the Postfix of ${node.name} has only ` +
             `${node.types.join(", ")}. ${remedyForMissingType(type)} Nothing was changed.`,
         );
-  const ineffective = ineffectiveNames(node.effective, values);
-  const newMain = editMain(main.text, values, ineffective);
+  const ineffective = findIneffectiveParameters(node.effective, values);
+  const newMain = editMainCf(main.text, values, ineffective);
   const defaultType =
-    mainValues(newMain).get("default_database_type") ?? node.defaultType;
-  const declaredFiles = plainFiles(declared);
+    parseMainCf(newMain).get("default_database_type") ?? node.defaultType;
+  const declaredFiles = declaredPostfixFiles(declared);
   const editedFiles = [
     withExistingPermissions(mainPath, newMain, main),
     withExistingPermissions(
       masterPath,
-      editMaster(master.text, declared.master),
+      editMasterCf(master.text, declared.master),
       master,
     ),
   ];
@@ -194,17 +194,17 @@ export function wantedOn(
   const context = {
     ...{ resource, node, folder, defaultType },
     configuration: [mainPath, masterPath],
-    uses: tableUses(nextMain, nextMaster, defaults),
-    oldUses: tableUses(main.text, master.text, defaults),
+    uses: findTableUses(nextMain, nextMaster, defaults),
+    oldUses: findTableUses(main.text, master.text, defaults),
   };
   const maps = new Map(
     Object.entries(declared.maps).map(([name, map]) => [
-      pathOf(folder, name),
+      resolvePostfixPath(folder, name),
       map,
     ]),
   );
   const tables = declaredFiles.map((file) =>
-    wantedTable(context, file, maps.get(file.path)),
+    planTable(context, file, maps.get(file.path)),
   );
   for (const { file, build } of tables)
     if (build && isBuiltSniTable(newMain, file.path))
@@ -225,7 +225,7 @@ export function wantedOn(
  * -F", which copies the certificates into it, so it would be stale after the next renewal. See postconf(5).
  */
 function isBuiltSniTable(main: string, path: string): boolean {
-  const tables = mainValues(main).get("tls_server_sni_maps") ?? "";
+  const tables = parseMainCf(main).get("tls_server_sni_maps") ?? "";
   return tables
     .split(/[\s,]+/)
     .some(
@@ -258,7 +258,7 @@ function withExistingPermissions(
   path: string,
   content: string,
   existing: { owner?: string; group?: string; mode?: string },
-): WantedFile {
+): DesiredFile {
   const { owner = "root", group = "root", mode = "0644" } = existing;
   return { path, content, owner, group, mode };
 }
@@ -267,12 +267,12 @@ function withExistingPermissions(
  * Returns the main.cf parameters to set on a node, as strings, including those that `tls` implies. Null removes a
  * parameter.
  */
-export function mainOn(
+export function mainParametersForNode(
   resource: string,
   { folder, main, tls }: Pick<DeclaredPostfix, "folder" | "main" | "tls">,
   node: string,
 ): Record<string, string | null> {
-  const { key, cert } = ownFiles(folder);
+  const { key, cert } = postfixFilePaths(folder);
   const tlsParameters = tls
     ? {
         smtpd_tls_key_file: key,

@@ -1,9 +1,9 @@
 /** Decides how each declared lookup table is written, built and checked on a node. */
-import type { Build, FileCheck, WantedFile } from "../model/files";
+import type { FileBuild, FileCheck, DesiredFile } from "../model/files";
 import {
-  buildOf,
+  planTableBuild,
   isBuiltType,
-  lineCheck,
+  checkTextTableCommand,
   type TableNode,
   type TableTool,
 } from "./maps";
@@ -24,9 +24,9 @@ export interface TableContext {
   readonly oldUses: readonly TableUse[];
 }
 
-export interface WantedTable {
-  readonly file: WantedFile;
-  readonly build: Build | undefined;
+export interface TablePlan {
+  readonly file: DesiredFile;
+  readonly build: FileBuild | undefined;
   readonly checks: readonly FileCheck[];
 }
 
@@ -36,11 +36,11 @@ export interface WantedTable {
  * @param map The file's entry in `maps`. If undefined, the file is checked but not built.
  * @throws PacemakerError if the node's Postfix does not support the type of the map.
  */
-export function wantedTable(
+export function planTable(
   context: TableContext,
-  file: WantedFile,
+  file: DesiredFile,
   map: { readonly type?: string } | undefined,
-): WantedTable {
+): TablePlan {
   const { resource, node, folder, defaultType } = context;
   const uses = context.uses.filter(({ path }) => path === file.path);
   const type =
@@ -49,7 +49,7 @@ export function wantedTable(
   const build =
     type === undefined
       ? undefined
-      : buildOf(resource, file, type, node, folder, tool);
+      : planTableBuild(resource, file, type, node, folder, tool);
   const types = [type, ...uses.map((use) => use.type)];
   return {
     file:
@@ -75,7 +75,7 @@ function planTableCheck(
   type: string,
   path: string,
 ): FileCheck | undefined {
-  const argv = lineCheck(folder, type, path);
+  const argv = checkTextTableCommand(folder, type, path);
   const isInUse = oldUses.some((use) => use.path === path && use.type === type);
   return argv && { argv, paths: isInUse ? [path] : [path, ...configuration] };
 }
@@ -100,7 +100,7 @@ function needsBuild(uses: readonly TableUse[]): boolean {
  * and needs postmap if it has addresses as keys.
  */
 function chooseBuildTool(
-  { path, content }: WantedFile,
+  { path, content }: DesiredFile,
   uses: readonly TableUse[],
 ): TableTool {
   const isUsedBy = (name: string): boolean =>

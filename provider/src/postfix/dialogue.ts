@@ -1,10 +1,10 @@
 /** Describes the SMTP dialogue that verifies a mail service, and compares its result with the declared expectations. */
 import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
-import { shipped } from "../common/nodeScripts";
+import { readNodeScript } from "../common/nodeScripts";
 
 /** The behaviour that a mail service must show to an SMTP client. */
-export interface Expectations {
+export interface SmtpExpectations {
   readonly port: number;
   /** Text that the greeting must contain, such as the host name. */
   readonly banner?: string;
@@ -35,12 +35,12 @@ export interface Dialogue {
 }
 
 /** Whether the port uses implicit TLS, which begins with the first byte instead of after STARTTLS (RFC 8314). */
-export function isWrapped(port: number): boolean {
+export function usesImplicitTls(port: number): boolean {
   return port === 465;
 }
 
 /** Whether the expectations require the dialogue to use TLS. */
-export function wantsTls({ starttls, certificate }: Expectations): boolean {
+export function wantsTls({ starttls, certificate }: SmtpExpectations): boolean {
   return starttls === true || certificate !== undefined;
 }
 
@@ -48,15 +48,17 @@ export function wantsTls({ starttls, certificate }: Expectations): boolean {
  * Returns the server name to send in the TLS handshake (SNI), by which a service with several names selects its
  * certificate. Returns undefined for an IP address, which RFC 6066 does not allow as a server name.
  */
-export function nameToAsk({ certificate }: Expectations): string | undefined {
+export function tlsServerName({
+  certificate,
+}: SmtpExpectations): string | undefined {
   const name = certificate?.name ?? "";
   return name === "" || isIP(name) ? undefined : name;
 }
 
 /** Returns one sentence for each expectation that the dialogue does not meet. */
-export function judge(
+export function findDialogueProblems(
   dialogue: Dialogue,
-  expected: Expectations,
+  expected: SmtpExpectations,
   now: Date,
 ): string[] {
   const { greeting, ehlo, error } = dialogue;
@@ -68,7 +70,7 @@ export function judge(
     .slice(1)
     .map((line) => line.slice(4).split(/[ =]/)[0]!.toUpperCase());
   // A server no longer offers STARTTLS once TLS is active (RFC 3207), so count it as offered.
-  if (dialogue.isEncrypted && !isWrapped(expected.port))
+  if (dialogue.isEncrypted && !usesImplicitTls(expected.port))
     extensions.push("STARTTLS");
   const missing = (expected.ehlo ?? []).filter(
     (name) => !extensions.includes(name.toUpperCase()),
@@ -86,7 +88,7 @@ export function judge(
       : [`EHLO is refused: ${ehlo.join(" ") || error}`]),
     ...(isEhloAccepted && wantsTls(expected) && !dialogue.isEncrypted
       ? [
-          isWrapped(expected.port)
+          usesImplicitTls(expected.port)
             ? `no TLS: ${error}`
             : `no TLS by STARTTLS: ${error ?? "it is not offered"}`,
         ]
@@ -149,17 +151,18 @@ export const mostLines = 100;
  * has because pcs needs it. The script takes the result of `dialogueRequest` as its first argument and prints a
  * `Dialogue`.
  */
-export const pythonDialogue = (): string => shipped(__dirname, "dialogue.py");
+export const smtpDialogueScript = (): string =>
+  readNodeScript(__dirname, "dialogue.py");
 
 /** Returns the JSON argument that tells dialogue.py where to connect and whether to use TLS. */
 export function dialogueRequest(
   address: string,
-  expected: Expectations,
+  expected: SmtpExpectations,
 ): string {
   const { port } = expected;
   return JSON.stringify({
     ...{ address, port, answerSeconds, mostLines },
-    ...{ isWrapped: isWrapped(port), wantsTls: wantsTls(expected) },
-    name: nameToAsk(expected),
+    ...{ isWrapped: usesImplicitTls(port), wantsTls: wantsTls(expected) },
+    name: tlsServerName(expected),
   });
 }

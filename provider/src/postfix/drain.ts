@@ -1,11 +1,11 @@
 /** The shell scripts of a drain, which delivers the mail queue of a stopped Postfix, and the parser of their output. */
 import { quoteArgv } from "../ssh/quote";
 import {
-  instanceFunctions,
-  noNetworks,
-  servicesOf,
-  shortInstance,
-  usualInstance,
+  instanceShellFunctions,
+  emptyMynetworksOption,
+  postfixServiceNames,
+  shortInstanceName,
+  defaultPostfixInstance,
 } from "./instance";
 
 /** How long Postfix may take to finish its current deliveries after systemd stops the drain. */
@@ -15,7 +15,7 @@ const stopSeconds = 20;
  * Returns the name of the transient systemd unit that runs the drain. An operator can recognize the drain by this name.
  */
 export function drainUnit(instance: string): string {
-  return `pulumi-pacemaker-drain${instance === usualInstance ? "" : `-${shortInstance(instance)}`}`;
+  return `pulumi-pacemaker-drain${instance === defaultPostfixInstance ? "" : `-${shortInstanceName(instance)}`}`;
 }
 
 /** Returns the temporary Postfix configuration directory of the drain. */
@@ -24,7 +24,7 @@ const drainConfigFolder = (instance: string): string =>
 
 const prelude = `set -eu
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
-${instanceFunctions}
+${instanceShellFunctions}
 `;
 
 /**
@@ -61,11 +61,11 @@ rm -rf ${drainConfigFolder(instance)}
  *
  * @param seconds The time after which systemd stops the drain.
  */
-export function startDrain(instance: string, seconds: number): string {
+export function startDrainScript(instance: string, seconds: number): string {
   const unit = drainUnit(instance);
   const folder = drainConfigFolder(instance);
   // Skip oneshot wrappers, such as Debian 12's postfix.service: they count as active without running anything.
-  const collectConflictingUnits = `for one in ${servicesOf(instance).join(" ")}; do
+  const collectConflictingUnits = `for one in ${postfixServiceNames(instance).join(" ")}; do
   [ "$(systemctl show --property=LoadState --value $one)" = loaded ] || continue
   [ "$(systemctl show --property=Type --value $one)" = oneshot ] || rivals="$rivals $one"
 done`;
@@ -95,18 +95,18 @@ cp -p "$config/main.cf" ${folder}/main.cf
 # Mail that must be sent from that address stays queued. From another address it might be rejected permanently.
 postconf -c ${folder} -e master_service_disable=inet smtp_bind_address_enforce=yes lmtp_bind_address_enforce=yes
 # Give filters the real directory. sendmail refuses the temporary one, which the default main.cf does not list.
-postconf -c ${folder} -e "export_environment=$(postconf -c "$config" ${noNetworks} -h export_environment) MAIL_CONFIG=$config"
+postconf -c ${folder} -e "export_environment=$(postconf -c "$config" ${emptyMynetworksOption} -h export_environment) MAIL_CONFIG=$config"
 # Postfix before 3.7 lacks smtp_bind_address_enforce and sends from another address. soft_bounce keeps rejected mail.
 [ -n "$(postconf -d smtp_bind_address_enforce 2>/dev/null)" ] || postconf -c ${folder} -e soft_bounce=yes
 # If inet_interfaces has exactly one address of a family, Postfix sends from it. Keep that source address.
 four= six=
-for one in $(postconf -c "$config" ${noNetworks} -hx inet_interfaces 2>/dev/null | tr ',[]' '   '); do
+for one in $(postconf -c "$config" ${emptyMynetworksOption} -hx inet_interfaces 2>/dev/null | tr ',[]' '   '); do
   case "$one" in *:*) six="$six $one";; *[!0-9.]*) four="$four name" six="$six name";; *) four="$four $one";; esac
 done
 sendFrom() {
   case "$#:\${2-}" in
     2:name|2:127.*|2:::1) ;;
-    2:*) [ -n "$(postconf -c "$config" ${noNetworks} -h $1 2>/dev/null)" ] || postconf -c ${folder} -e "$1=$2";;
+    2:*) [ -n "$(postconf -c "$config" ${emptyMynetworksOption} -h $1 2>/dev/null)" ] || postconf -c ${folder} -e "$1=$2";;
   esac
 }
 sendFrom smtp_bind_address $four
@@ -134,7 +134,7 @@ echo started
  *
  * @param since The time from which the systemd journal is searched for bounces, in seconds since the epoch.
  */
-export function endDrain(instance: string, since: number): string {
+export function endDrainScript(instance: string, since: number): string {
   const unit = drainUnit(instance);
   return `${prelude}
 systemctl is-active --quiet ${unit}.service || echo ended
@@ -147,7 +147,7 @@ echo end
 }
 
 /** The parsed output of the script that starts or ends a drain. */
-export interface DrainText {
+export interface DrainOutput {
   /** The queue ids of the messages in the queue. */
   readonly ids: ReadonlySet<string>;
   /** The queue ids of the messages that bounced or expired. */
@@ -156,7 +156,7 @@ export interface DrainText {
   readonly words: ReadonlySet<string>;
 }
 
-export function parseDrain(text: string): DrainText {
+export function parseDrainOutput(text: string): DrainOutput {
   const lines = text.split("\n").map((line) => line.split(" "));
   const idsWithPrefix = (prefix: string): Set<string> =>
     new Set(
@@ -179,7 +179,10 @@ export interface DrainCount {
 }
 
 /** Counts the delivered, bounced and remaining messages by comparing the queue before and after a drain. */
-export function countDrained(before: DrainText, after: DrainText): DrainCount {
+export function countDrained(
+  before: DrainOutput,
+  after: DrainOutput,
+): DrainCount {
   const removedIds = [...before.ids].filter((id) => !after.ids.has(id));
   const bounced = removedIds.filter((id) => after.bounced.has(id)).length;
   return {

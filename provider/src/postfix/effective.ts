@@ -3,14 +3,18 @@
  */
 import { PacemakerError } from "../common/errors";
 import {
-  hotParameters,
-  notHotError,
-  parseParameters,
-  whyNotHot,
+  hotStandbyParameters,
+  hotStandbyError,
+  parsePostconfOutput,
+  findHotStandbyProblems,
   type PostfixSettings,
 } from "./hotStandby";
-import { noNetworks } from "./instance";
-import { differingNames, mainValues, type MainChanges } from "./mainCf";
+import { emptyMynetworksOption } from "./instance";
+import {
+  findDifferingParameters,
+  parseMainCf,
+  type MainChanges,
+} from "./mainCf";
 import { expansionArguments } from "./references";
 
 /** The exit code and the output (`words`) of a command on a node. */
@@ -19,7 +23,7 @@ interface CommandOutput {
   readonly words: string;
 }
 
-export interface Effective extends PostfixSettings {
+export interface EffectiveSettings extends PostfixSettings {
   /** The parameters that main.cf sets explicitly, with their references not expanded. */
   readonly set: ReadonlyMap<string, string>;
 }
@@ -35,18 +39,18 @@ const heading = "effective configuration";
  */
 const script = `folder=$1
 ask() { /usr/sbin/postconf -c "$folder" "$@" 2>/dev/null; }
-one=$(ask ${noNetworks} -n) && other=$(ask -oinet_interfaces=loopback-only -n) &&
-  parameters=$(ask ${noNetworks} -x ${hotParameters.join(" ")}) && services=$(ask ${noNetworks} -M -x) || exit
+one=$(ask ${emptyMynetworksOption} -n) && other=$(ask -oinet_interfaces=loopback-only -n) &&
+  parameters=$(ask ${emptyMynetworksOption} -x ${hotStandbyParameters.join(" ")}) && services=$(ask ${emptyMynetworksOption} -M -x) || exit
 printf '%s\\n' '${heading}' --
 printf '%s\\n' "$one" | grep -av '^mynetworks ='
 printf '%s\\n' "$other" | grep -av '^inet_interfaces ='
 printf '%s\\n' -- "$parameters" -- "$services" --
 printf '%s\\n' "$services" | while read -r name _; do
-  case $name in *\\$*) printf '%s %s\\n' "$name" "$(ask ${noNetworks} ${expansionArguments('"$name"').join(" ")})";; esac
+  case $name in *\\$*) printf '%s %s\\n' "$name" "$(ask ${emptyMynetworksOption} ${expansionArguments('"$name"').join(" ")})";; esac
 done`;
 
 /** Returns the command that prints the effective settings of a configuration directory for `parseEffectiveSettings`. */
-export function askEffective(folder: string): string[] {
+export function effectiveSettingsCommand(folder: string): string[] {
   return ["/bin/sh", "-c", script, "the settings of Postfix", folder];
 }
 
@@ -54,9 +58,9 @@ export function askEffective(folder: string): string[] {
  * Finds and parses the output of `effectiveSettingsCommand` among the outputs of a node's commands. Returns undefined
  * if postconf could not read the configuration.
  */
-export function effectiveIn(
+export function parseEffectiveSettings(
   outputs: readonly CommandOutput[],
-): Effective | undefined {
+): EffectiveSettings | undefined {
   const output = outputs.find(
     ({ code, words }) => code === 0 && words.startsWith(`${heading}\n`),
   );
@@ -65,8 +69,8 @@ export function effectiveIn(
     output.words.split(/(?<=\n)--\n/);
   const linesOf = (text: string): string[] => text.split("\n").filter(Boolean);
   return {
-    set: mainValues(set),
-    parameters: parseParameters(parameters),
+    set: parseMainCf(set),
+    parameters: parsePostconfOutput(parameters),
     services: linesOf(services),
     expandedNames: new Map(
       linesOf(names).map((line) => {
@@ -78,18 +82,18 @@ export function effectiveIn(
 }
 
 /** Returns the declared parameters that do not have their declared values according to postconf. */
-export function ineffectiveNames(
-  effective: Effective | undefined,
+export function findIneffectiveParameters(
+  effective: EffectiveSettings | undefined,
   declared: MainChanges,
 ): string[] {
   // `postconf -c` always lists config_directory, so its presence is no difference when it is declared as null.
-  return (effective ? differingNames(effective.set, declared) : []).filter(
-    (name) => name !== "config_directory" || declared[name] !== null,
-  );
+  return (
+    effective ? findDifferingParameters(effective.set, declared) : []
+  ).filter((name) => name !== "config_directory" || declared[name] !== null);
 }
 
 /** The requirements that a node's new configuration must meet. */
-export interface Requirements {
+export interface EffectiveRequirements {
   readonly resource: string;
   readonly node: string;
   readonly main: MainChanges;
@@ -104,22 +108,24 @@ export interface Requirements {
  * @throws PacemakerError (conflict) if a declared parameter would not take effect, or Postfix could not run in hot
  *   standby.
  */
-export function checkEffective(
-  { resource, node, main, hotAddresses }: Requirements,
-  effective: Effective | undefined,
+export function assertEffectiveSettings(
+  { resource, node, main, hotAddresses }: EffectiveRequirements,
+  effective: EffectiveSettings | undefined,
 ): void {
   // If postconf cannot read the configuration, check.sh has already refused it.
   if (!effective) return;
-  const names = ineffectiveNames(effective, main);
+  const names = findIneffectiveParameters(effective, main);
   if (names.length > 0)
     throw new PacemakerError(
       "conflict",
       `${resource}: ${names.join(", ")} would not be in effect as declared on ${node}, according to "postconf -n". Postfix sets ` +
         `some parameters itself, such as process_name: remove these from main. Nothing was changed.`,
     );
-  const reasons = hotAddresses.flatMap((ip) => whyNotHot(effective, ip));
+  const reasons = hotAddresses.flatMap((ip) =>
+    findHotStandbyProblems(effective, ip),
+  );
   if (reasons.length > 0)
-    throw notHotError(
+    throw hotStandbyError(
       resource,
       new Map(reasons.map((reason) => [reason, [node]])),
     );

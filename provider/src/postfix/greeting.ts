@@ -3,9 +3,9 @@
  * node.
  */
 import { pythonCommand } from "../common/python";
-import { shipped } from "../common/nodeScripts";
+import { readNodeScript } from "../common/nodeScripts";
 import { answerSeconds } from "./dialogue";
-import { findFolder, servicesOf } from "./instance";
+import { findConfigFolderCommand, postfixServiceNames } from "./instance";
 
 export interface GreetingRequest {
   readonly address: string;
@@ -41,7 +41,7 @@ export type Greeting =
 const acceptSeconds = 5;
 
 /** The timeout of the whole greeting command. */
-export const greetingSeconds = acceptSeconds + answerSeconds + 10;
+export const greetingTimeoutSeconds = acceptSeconds + answerSeconds + 10;
 
 /** Returns the command that runs the greeting test on a node and prints a `Greeting` as JSON. */
 export function greetingCommand({ instance, ...request }: GreetingRequest): {
@@ -50,13 +50,13 @@ export function greetingCommand({ instance, ...request }: GreetingRequest): {
 } {
   const requestJson = JSON.stringify({
     ...request,
-    findFolder: findFolder(instance),
-    units: servicesOf(instance),
+    findFolder: findConfigFolderCommand(instance),
+    units: postfixServiceNames(instance),
     acceptSeconds,
     greetSeconds: answerSeconds,
   });
   return {
     argv: pythonCommand("-", requestJson),
-    stdin: shipped(__dirname, "greeting.py"),
+    stdin: readNodeScript(__dirname, "greeting.py"),
   };
 }

@@ -2,7 +2,7 @@
 import { isIP, isIPv6 } from "node:net";
 import { PacemakerError } from "../common/errors";
 import { sameAddress } from "../model/network";
-import { joinFields, overridesOf } from "./masterCf";
+import { joinServiceFields, parseServiceOverrides } from "./masterCf";
 import { expandReferences } from "./references";
 
 /**
@@ -10,7 +10,10 @@ import { expandReferences } from "./references";
  * retries Postfix on that node a minute later. Without them, Pacemaker would restart Postfix in place while the address
  * waits.
  */
-export const hotMeta = { "migration-threshold": 1, "failure-timeout": "60s" };
+export const hotStandbyMeta = {
+  "migration-threshold": 1,
+  "failure-timeout": "60s",
+};
 
 /** The settings of a node's Postfix, as `postconf -x NAME...` and `postconf -M -x` report them. */
 export interface PostfixSettings {
@@ -33,7 +36,7 @@ const sourceParameters = [
 ] as const;
 
 /** The parameters that decide whether Postfix can run in hot standby. */
-export const hotParameters = [
+export const hotStandbyParameters = [
   "inet_interfaces",
   "inet_protocols",
   ...sourceParameters,
@@ -47,11 +50,11 @@ export const greetingParameters = [
 ] as const;
 
 /** Returns the banner: the text of the SMTP greeting after the reply code. */
-export const greetingOf = ({ parameters }: PostfixSettings): string =>
+export const smtpBannerOf = ({ parameters }: PostfixSettings): string =>
   parameters.get("smtpd_banner") ?? "";
 
 /** Parses the output of `postconf`, which has one `name = value` line for each parameter. */
-export function parseParameters(text: string): Map<string, string> {
+export function parsePostconfOutput(text: string): Map<string, string> {
   return new Map(
     text.split("\n").flatMap((line) => {
       const [, name, value] = /^(\w+) =(.*)$/.exec(line) ?? [];
@@ -64,7 +67,7 @@ export function parseParameters(text: string): Map<string, string> {
  * Returns the reasons why Postfix cannot run on a node that does not hold the address `ip`, or would not answer once
  * the address moves to that node. Each reason is a sentence that includes the fix. See postconf(5) and master(5).
  */
-export function whyNotHot(
+export function findHotStandbyProblems(
   { parameters, services, expandedNames }: PostfixSettings,
   ip: string,
 ): string[] {
@@ -112,7 +115,7 @@ function findServiceProblems(
     return [
       `${subject} has a parameter in its name, with which Postfix does not start: leave the parameter out there`,
     ];
-  const overrides = overridesOf(line);
+  const overrides = parseServiceOverrides(line);
   const namesAddress = (parameter: string): boolean =>
     splitList(overrides.get(parameter) ?? "").some((entry) =>
       matchesAddress(entry, ip),
@@ -133,7 +136,7 @@ function findServiceProblems(
 }
 
 /** Returns the error that refuses hot standby, with one line for each reason and the nodes that it applies to. */
-export function notHotError(
+export function hotStandbyError(
   resource: string,
   nodesByReason: ReadonlyMap<string, readonly string[]>,
 ): PacemakerError {
@@ -152,7 +155,7 @@ export function notHotError(
  * Returns the reasons why Postfix would not listen at `ip`, even if its node holds that address when Postfix starts.
  * Each reason is a sentence that includes the fix.
  */
-export function whyNotListening(
+export function findListeningProblems(
   { parameters, services }: PostfixSettings,
   ip: string,
 ): string[] {
@@ -185,7 +188,7 @@ export function whyNotListening(
  * Returns the settings that bind Postfix to `ip`. With any of them, Postfix does not start on a node without that
  * address.
  */
-export function boundTo(
+export function findSettingsBoundTo(
   { parameters, services }: PostfixSettings,
   ip: string,
 ): string[] {
@@ -208,7 +211,7 @@ export function boundTo(
  * Returns the IP addresses in a value of inet_interfaces. Host names are skipped, because only the node can resolve
  * them.
  */
-export const addressesIn = (interfaces: string): string[] =>
+export const parseInterfaceAddresses = (interfaces: string): string[] =>
   splitList(interfaces)
     .map((entry) => entry.replace(/^\[(.*)\]$/, "$1"))
     .filter((entry) => isIP(entry) !== 0);
@@ -218,7 +221,7 @@ export const addressesIn = (interfaces: string): string[] =>
  * running Postfix reads main.cf, and exits if the node lacks an address named there. So neither the files nor the
  * address can change first.
  */
-export const inSteps =
+export const addressChangeAdvice =
   `Change it in three steps, each by a "pulumi up" of its own: have Postfix name no address (inet_interfaces = all), change the ` +
   `address, then name the new one. Nothing was changed.`;
 
@@ -234,7 +237,7 @@ const formatProtocolProblem = (
  *
  * @param main The declared parameters. Each is a value, null for Postfix's default, or `{ perNode: { NODE: value } }`.
  */
-export function whyDeclaredNotHot(
+export function findDeclaredHotStandbyProblems(
   main: Readonly<Record<string, unknown>>,
   master: Readonly<Record<string, string | null>>,
   ip: string,
@@ -243,7 +246,10 @@ export function whyDeclaredNotHot(
     Object.values(main).flatMap((value) => Object.keys(perNodeOf(value) ?? {})),
   );
   const reasons = (nodes.size > 0 ? [...nodes] : [""]).flatMap((node) =>
-    whyNotHot(declaredSettings(declaredValues(main, node), master), ip),
+    findHotStandbyProblems(
+      declaredSettings(declaredValues(main, node), master),
+      ip,
+    ),
   );
   return [...new Set(reasons)];
 }
@@ -281,7 +287,7 @@ function declaredSettings(
   values: ReadonlyMap<string, string>,
   master: Readonly<Record<string, string | null>>,
 ): PostfixSettings {
-  const parameters = hotParameters.flatMap((name) => {
+  const parameters = hotStandbyParameters.flatMap((name) => {
     const value = expandReferences(`$${name}`, values);
     return value === undefined ? [] : [[name, value] as const];
   });
@@ -293,7 +299,7 @@ function declaredSettings(
     const expanded = expandReferences(name, values);
     if (expanded === undefined) return [];
     expandedNames.set(name, expanded);
-    const overrides = overridesOf(joinFields(fields));
+    const overrides = parseServiceOverrides(joinServiceFields(fields));
     const valuesWithOverrides = new Map([...values, ...overrides]);
     const options = [...overrides].map(
       ([parameter, value]) =>

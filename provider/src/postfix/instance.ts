@@ -3,20 +3,20 @@
  */
 
 /** Debian's name for the default instance, whose configuration is in /etc/postfix. */
-export const usualInstance = "-";
+export const defaultPostfixInstance = "-";
 
 /**
  * Returns the Postfix instance that a systemd unit starts, as the unit name spells it, or undefined if it is not a
  * Postfix unit.
  */
-export function instanceOf(unit: string): string | undefined {
+export function postfixInstanceOfUnit(unit: string): string | undefined {
   const [match, instance] =
     /^postfix(?:@([A-Za-z0-9_.-]+?))?(?:\.service)?$/.exec(unit) ?? [];
-  return match === undefined ? undefined : (instance ?? usualInstance);
+  return match === undefined ? undefined : (instance ?? defaultPostfixInstance);
 }
 
 /** Whether the string is a valid name for a Postfix instance. */
-export function isInstance(name: string): boolean {
+export function isValidInstanceName(name: string): boolean {
   return /^[A-Za-z0-9_.-]+$/.test(name);
 }
 
@@ -24,17 +24,17 @@ export function isInstance(name: string): boolean {
  * Returns an instance's configuration directory by Debian's convention, which postmulti also follows. For example, both
  * `postfix@mx` (Debian 13) and `postfix@postfix-mx` (Debian 12) use /etc/postfix-mx.
  */
-export function folderOf(instance: string): string {
-  return instance === usualInstance
+export function postfixConfigFolder(instance: string): string {
+  return instance === defaultPostfixInstance
     ? "/etc/postfix"
-    : `/etc/postfix-${shortInstance(instance)}`;
+    : `/etc/postfix-${shortInstanceName(instance)}`;
 }
 
 /**
  * Removes the prefix "postfix-" from an instance name. postmulti requires the prefix, but Debian 13 omits it in unit
  * names.
  */
-export const shortInstance = (instance: string): string =>
+export const shortInstanceName = (instance: string): string =>
   instance.replace(/^postfix-(?=.)/, "");
 
 /**
@@ -42,28 +42,28 @@ export const shortInstance = (instance: string): string =>
  * instance.
  */
 export function instanceOption(instance: string): string {
-  return instance === usualInstance ? "" : ` --instance ${instance}`;
+  return instance === defaultPostfixInstance ? "" : ` --instance ${instance}`;
 }
 
 /**
  * Formats a Postfix command for an operator to type. Adds `-c FOLDER` unless the instance is the default one, as in
  * "postqueue -c /etc/postfix-mx -f".
  */
-export function byHand(
+export function formatPostfixCommand(
   instance: string,
   folder: string,
   command: string,
 ): string {
-  if (instance === usualInstance) return command;
+  if (instance === defaultPostfixInstance) return command;
   const [program, ...args] = command.split(" ");
   return [program, "-c", folder, ...args].join(" ");
 }
 
 /** Returns all names that the instance's systemd service may have. Only some of them exist on a given node. */
-export function servicesOf(instance: string): string[] {
-  if (instance === usualInstance)
+export function postfixServiceNames(instance: string): string[] {
+  if (instance === defaultPostfixInstance)
     return ["postfix@-.service", "postfix.service"];
-  const short = shortInstance(instance);
+  const short = shortInstanceName(instance);
   return [...new Set([instance, short, `postfix-${short}`])].map(
     (name) => `postfix@${name}.service`,
   );
@@ -74,7 +74,7 @@ export function servicesOf(instance: string): string[] {
  * postconf computes it first, and fails if inet_interfaces names an address that is currently on another node. `-d`,
  * `-m` and `-e` neither need nor accept the option.
  */
-export const noNetworks = "-omynetworks=";
+export const emptyMynetworksOption = "-omynetworks=";
 
 /**
  * Shell functions that locate an instance. They avoid postmulti(1), which fails if main.cf names an address that is
@@ -86,19 +86,19 @@ export const noNetworks = "-omynetworks=";
  * - `masterIn QUEUE` prints the pid of the master process that uses the queue. It verifies the process, because after a
  *   reboot a stale pid file may name another instance's master.
  */
-export const instanceFunctions = `configOf() {
-  if [ "$1" = - ]; then postconf ${noNetworks} -h config_directory; return; fi
+export const instanceShellFunctions = `configOf() {
+  if [ "$1" = - ]; then postconf ${emptyMynetworksOption} -h config_directory; return; fi
   folder=$(systemctl show --property=Environment --value "postfix@$1.service" 2>/dev/null | tr ' ' '\\n' | sed -n 's/^MAIL_CONFIG=//p')
   if [ -n "$folder" ] && [ -e "$folder/main.cf" ]; then echo "$folder"; return; fi
-  for folder in $(postconf ${noNetworks} -h multi_instance_directories | tr , ' '); do
-    for name in "$(postconf -c "$folder" ${noNetworks} -h multi_instance_name)" "\${folder##*/}"; do
+  for folder in $(postconf ${emptyMynetworksOption} -h multi_instance_directories | tr , ' '); do
+    for name in "$(postconf -c "$folder" ${emptyMynetworksOption} -h multi_instance_name)" "\${folder##*/}"; do
       case "$name" in "$1"|"postfix-$1") echo "$folder"; return;; esac
     done
   done
   echo "There is no instance $1 of Postfix here: \\"postmulti -l\\" lists those that there are." >&2
   return 1
 }
-queueOf() { postconf -c "$(configOf "$1")" ${noNetworks} -hx queue_directory; }
+queueOf() { postconf -c "$(configOf "$1")" ${emptyMynetworksOption} -hx queue_directory; }
 masterIn() {
   read -r pid 2>/dev/null <"$1/pid/master.pid" && grep -qx master "/proc/$pid/comm" 2>/dev/null &&
     [ "/proc/$pid/cwd" -ef "$1" ] && echo "$pid"
@@ -108,10 +108,10 @@ masterIn() {
  * Returns the command that prints the systemd service that an instance is running in. The command prints nothing if the
  * instance is stopped, or was started by hand or by an OCF resource agent.
  */
-export function findService(instance: string): string[] {
+export function findPostfixServiceCommand(instance: string): string[] {
   const script = `exec 2>/dev/null
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
-${instanceFunctions}
+${instanceShellFunctions}
 master=$(masterIn "$(queueOf "$1")") || exit 0
 sed -n 's|.*/\\(postfix\\(@[^/]*\\)*\\.service\\)$|\\1|p' "/proc/$master/cgroup" | head -n 1`;
   return ["/bin/sh", "-c", script, "the service of Postfix", instance];
@@ -122,20 +122,23 @@ sed -n 's|.*/\\(postfix\\(@[^/]*\\)*\\.service\\)$|\\1|p' "/proc/$master/cgroup"
  * service is restarted: on Debian 12 it stays active until the last child of the old master exits, so a start would do
  * nothing.
  */
-export function startAgain(instance: string, service: string): string[] {
+export function ensurePostfixRunningCommand(
+  instance: string,
+  service: string,
+): string[] {
   const script = `/usr/sbin/postfix -c "$1" status >/dev/null 2>&1 && exit
 systemctl reset-failed "$2" 2>/dev/null
 if systemctl is-active --quiet "$2"; then systemctl restart "$2"; else systemctl start "$2"; fi`;
   return [
     ...["/bin/sh", "-c", script, "the start of Postfix"],
-    ...[folderOf(instance), service],
+    ...[postfixConfigFolder(instance), service],
   ];
 }
 
 /** Returns the command that prints an instance's configuration directory. */
-export function findFolder(instance: string): string[] {
+export function findConfigFolderCommand(instance: string): string[] {
   const script = `export PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
-${instanceFunctions}
+${instanceShellFunctions}
 configOf "$1"`;
   return ["/bin/sh", "-c", script, "the folder of Postfix", instance];
 }

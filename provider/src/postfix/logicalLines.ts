@@ -25,7 +25,7 @@ export function logicalLines(text: string): LogicalLine[] {
   let last: { text: string; words: string } | undefined;
   let pendingComments = "";
   for (const line of text.split(/(?<=\n)/)) {
-    const words = plain(line);
+    const words = collapseWhiteSpace(line);
     const isComment = words === "" || words.startsWith("#");
     if (!isComment && line.search(whiteSpace) !== 0) {
       if (pendingComments !== "")
@@ -51,16 +51,16 @@ export function logicalLines(text: string): LogicalLine[] {
  * Removes a leading byte order mark if a comment or white space follows it, because Postfix cannot read such a file at
  * all. A byte order mark before a name is kept: removing it would activate a setting that the program did not declare.
  */
-export function withoutFatalMark(text: string): string {
+export function stripFatalByteOrderMark(text: string): string {
   return text.replace(/^\uFEFF(?=[#\s]|$)/, "");
 }
 
 /** Adds a final line break to non-empty text that lacks one, so that more lines can be appended. */
-export function ended(text: string): string {
+export function ensureFinalNewline(text: string): string {
   return text === "" || text.endsWith("\n") ? text : `${text}\n`;
 }
 
 /** Trims the text and replaces each run of white space with one space, as Postfix does. */
-export function plain(text: string): string {
+export function collapseWhiteSpace(text: string): string {
   return text.split(whiteSpace).filter(Boolean).join(" ");
 }

@@ -1,11 +1,16 @@
 /** Parses and edits Postfix's main.cf. */
-import { ended, logicalLines, plain, withoutFatalMark } from "./logicalLines";
+import {
+  ensureFinalNewline,
+  logicalLines,
+  collapseWhiteSpace,
+  stripFatalByteOrderMark,
+} from "./logicalLines";
 
 /**
  * The parameters whose changes take effect only after a stop and a start, according to postconf(5) of Postfix 3.7 and
  * 3.10.
  */
-export const boundAtStart = ["inet_interfaces", "inet_protocols"];
+export const restartRequiredParameters = ["inet_interfaces", "inet_protocols"];
 
 /** Changes to main.cf, keyed by parameter name. Null removes the parameter, so that Postfix's default applies. */
 export type MainChanges = Readonly<Record<string, string | null>>;
@@ -17,13 +22,15 @@ interface Setting {
 
 function parseSetting(words: string): Setting | undefined {
   const [, name, value] = /^([^ =]+) ?=(.*)$/s.exec(words) ?? [];
-  return name === undefined ? undefined : { name, value: plain(value ?? "") };
+  return name === undefined
+    ? undefined
+    : { name, value: collapseWhiteSpace(value ?? "") };
 }
 
 /**
  * Parses a main.cf into its values by name. If a parameter is set twice, the last value wins, as postconf(5) specifies.
  */
-export function mainValues(text: string): ReadonlyMap<string, string> {
+export function parseMainCf(text: string): ReadonlyMap<string, string> {
   return new Map(
     logicalLines(text).flatMap(({ words }) => {
       const setting = parseSetting(words);
@@ -33,12 +40,13 @@ export function mainValues(text: string): ReadonlyMap<string, string> {
 }
 
 /** Returns the names of the parameters in `changes` whose current values differ from the declared ones. */
-export function differingNames(
+export function findDifferingParameters(
   values: ReadonlyMap<string, string>,
   changes: MainChanges,
 ): string[] {
   return Object.entries(changes).flatMap(([name, value]) =>
-    values.get(name) === (value === null ? undefined : plain(value))
+    values.get(name) ===
+    (value === null ? undefined : collapseWhiteSpace(value))
       ? []
       : [name],
   );
@@ -51,14 +59,14 @@ export function differingNames(
  * @param ineffective The parameters that postconf reports with other values than declared. They are rewritten even if
  *   the text looks correct.
  */
-export function editMain(
+export function editMainCf(
   original: string,
   changes: MainChanges,
   ineffective: readonly string[] = [],
 ): string {
   if (Object.keys(changes).length === 0) return original;
-  const text = withoutFatalMark(original);
-  const differing = differingNames(mainValues(text), changes);
+  const text = stripFatalByteOrderMark(original);
+  const differing = findDifferingParameters(parseMainCf(text), changes);
   const changed = new Set([...differing, ...ineffective]);
   if (changed.size === 0) return text;
   const unwritten = new Map(
@@ -67,8 +75,12 @@ export function editMain(
   const reversedLines: string[] = [];
   // Iterate backwards, because the last definition of a parameter wins. That one is rewritten and earlier ones are
   // dropped.
-  for (const { text: line, words } of logicalLines(ended(text)).reverse()) {
-    const name = parseSetting(plain(line.replace(/^\uFEFF/, "")))?.name;
+  for (const { text: line, words } of logicalLines(
+    ensureFinalNewline(text),
+  ).reverse()) {
+    const name = parseSetting(
+      collapseWhiteSpace(line.replace(/^\uFEFF/, "")),
+    )?.name;
     if (name === undefined || !changed.has(name)) {
       reversedLines.push(line);
       continue;

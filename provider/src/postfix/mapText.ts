@@ -19,7 +19,7 @@ function commonPrefix(a: string, b: string): string {
  * removes byte order marks, which Postfix would read as part of the key. These can start any line if the text was
  * joined from several files.
  */
-export function normalizeMap(content: string): string {
+export function normalizeMapText(content: string): string {
   const lines = content
     .split("\n")
     .map((line) => line.replace(/^([ \t]*)\uFEFF+/, "$1"));

@@ -1,8 +1,8 @@
 /** The types of Postfix lookup tables (maps), and the commands that build, check and compare tables on a node. */
 import { PacemakerError } from "../common/errors";
-import type { Build, WantedFile } from "../model/files";
+import type { FileBuild, DesiredFile } from "../model/files";
 import { runPython } from "../common/python";
-import { shipped } from "../common/nodeScripts";
+import { readNodeScript } from "../common/nodeScripts";
 
 /**
  * The table types that postmap builds, each with the extension of the built file. See postmap(1) and DATABASE_README.
@@ -31,7 +31,7 @@ export interface TableNode {
 
 /** Returns the command that runs tables.py on a node. Error messages refer to the command by `label`. */
 function tablesCommand(label: string, ...args: readonly string[]): string[] {
-  const script = shipped(__dirname, "tables.py");
+  const script = readNodeScript(__dirname, "tables.py");
   return ["/bin/sh", "-c", `exec ${runPython} -c "$@"`, label, script, ...args];
 }
 
@@ -39,7 +39,10 @@ function tablesCommand(label: string, ...args: readonly string[]): string[] {
  * Returns the command that compares built tables with their sources. It prints "TOOL TYPE:PATH" for each table whose
  * entries differ from those that TOOL builds from the source.
  */
-export function comparison(folder: string, paths: readonly string[]): string[] {
+export function compareTablesCommand(
+  folder: string,
+  paths: readonly string[],
+): string[] {
   return paths.length === 0
     ? ["true"]
     : tablesCommand("the comparison of tables", "compare", folder, ...paths);
@@ -48,7 +51,7 @@ export function comparison(folder: string, paths: readonly string[]): string[] {
 /**
  * Returns the command that fails if a text table has an invalid line, or undefined if `type` is not a text table type.
  */
-export function lineCheck(
+export function checkTextTableCommand(
   folder: string,
   type: string,
   path: string,
@@ -63,7 +66,9 @@ export const isBuiltType = (type: string | undefined): boolean =>
   type !== undefined && Object.hasOwn(extensionByType, type);
 
 /** The file extensions that a built table can have. */
-export const builtEndings = [...new Set(Object.values(extensionByType))];
+export const builtTableExtensions = [
+  ...new Set(Object.values(extensionByType)),
+];
 
 /**
  * Returns the step that builds a lookup table from its source file, or undefined if Postfix reads the type as text.
@@ -71,14 +76,14 @@ export const builtEndings = [...new Set(Object.values(extensionByType))];
  * @param folder The Postfix configuration directory.
  * @throws PacemakerError (conflict) if the node's Postfix does not support the type.
  */
-export function buildOf(
+export function planTableBuild(
   resource: string,
-  file: WantedFile,
+  file: DesiredFile,
   type: string,
   node: TableNode,
   folder: string,
   tool: TableTool = "postmap",
-): Build | undefined {
+): FileBuild | undefined {
   if (!node.types.includes(type))
     throw new PacemakerError(
       "conflict",
@@ -104,7 +109,7 @@ export function buildOf(
 }
 
 /** Returns the table types that a main.cf value names, such as "lmdb" in "lmdb:/etc/postfix/transport". */
-export function typesIn(value: string): string[] {
+export function findTableTypes(value: string): string[] {
   return [...value.matchAll(/(?:^|[\s,:{])([a-z][a-z0-9]*):(?=[/$])/g)].map(
     ([, type]) => type!,
   );

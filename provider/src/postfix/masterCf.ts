@@ -1,5 +1,9 @@
 /** Parses and edits Postfix's master.cf. */
-import { ended, logicalLines, withoutFatalMark } from "./logicalLines";
+import {
+  ensureFinalNewline,
+  logicalLines,
+  stripFatalByteOrderMark,
+} from "./logicalLines";
 
 /**
  * Changes to master.cf, keyed by "service/type". A value holds the remaining fields of master(5); null removes the
@@ -22,7 +26,7 @@ function serviceFields(words: string): string {
  * Joins the declared fields of a service into one line and drops comment lines. No line break remains that could start
  * another service.
  */
-export function joinFields(fields: string): string {
+export function joinServiceFields(fields: string): string {
   return fields
     .split("\n")
     .filter((line) => !line.trimStart().startsWith("#"))
@@ -32,7 +36,9 @@ export function joinFields(fields: string): string {
 }
 
 /** Returns the parameters that a service overrides with `-o name=value` or `-o { name = value }`. */
-export function overridesOf(line: string): ReadonlyMap<string, string> {
+export function parseServiceOverrides(
+  line: string,
+): ReadonlyMap<string, string> {
   const options = line.matchAll(
     /\s-o\s*(?:\{\s*([^\s=]+)\s*=\s*(.*?)\s*\}(?=\s+-|\s*$)|([^\s={]+)=(\S*))/g,
   );
@@ -45,7 +51,7 @@ export function overridesOf(line: string): ReadonlyMap<string, string> {
 }
 
 /** Parses a master.cf into the fields of each service, keyed by "service/type". */
-export function masterServices(text: string): ReadonlyMap<string, string> {
+export function parseMasterCf(text: string): ReadonlyMap<string, string> {
   return new Map(
     logicalLines(text).flatMap(({ words }) => {
       const key = words === "" ? undefined : serviceKey(words);
@@ -55,27 +61,29 @@ export function masterServices(text: string): ReadonlyMap<string, string> {
 }
 
 /** Sets and removes services in the text of a master.cf. All other text is preserved exactly. */
-export function editMaster(original: string, changes: MasterChanges): string {
+export function editMasterCf(original: string, changes: MasterChanges): string {
   if (Object.keys(changes).length === 0) return original;
-  const text = withoutFatalMark(original);
-  const services = masterServices(text);
+  const text = stripFatalByteOrderMark(original);
+  const services = parseMasterCf(text);
   const differing = new Map(
     Object.entries(changes).filter(([key, fields]) =>
       fields === null
         ? services.has(key)
-        : services.get(key) !== joinFields(fields),
+        : services.get(key) !== joinServiceFields(fields),
     ),
   );
   if (differing.size === 0) return text;
   const unwritten = new Map(differing);
-  const lines = logicalLines(ended(text)).map(({ text: line, words }) => {
-    const key = words === "" ? undefined : serviceKey(words);
-    if (key === undefined || !differing.has(key)) return line;
-    const fields = unwritten.get(key);
-    unwritten.delete(key);
-    // If a changed service is defined twice, only its first definition is rewritten and the others are dropped.
-    return typeof fields === "string" ? formatService(key, fields) : "";
-  });
+  const lines = logicalLines(ensureFinalNewline(text)).map(
+    ({ text: line, words }) => {
+      const key = words === "" ? undefined : serviceKey(words);
+      if (key === undefined || !differing.has(key)) return line;
+      const fields = unwritten.get(key);
+      unwritten.delete(key);
+      // If a changed service is defined twice, only its first definition is rewritten and the others are dropped.
+      return typeof fields === "string" ? formatService(key, fields) : "";
+    },
+  );
   const added = [...unwritten].flatMap(([key, fields]) =>
     fields === null ? [] : [formatService(key, fields)],
   );
@@ -85,6 +93,6 @@ export function editMaster(original: string, changes: MasterChanges): string {
 /** Formats a master.cf entry with each "-o" option on its own line, as in Debian's file. */
 function formatService(key: string, fields: string): string {
   const [name = "", type = ""] = key.split("/");
-  const text = joinFields(fields).replace(/ -o /g, "\n  -o ");
+  const text = joinServiceFields(fields).replace(/ -o /g, "\n  -o ");
   return `${name} ${type} ${text}\n`;
 }

@@ -3,7 +3,11 @@
  * formatting.
  */
 import { drainUnit } from "./drain";
-import { instanceFunctions, noNetworks, servicesOf } from "./instance";
+import {
+  instanceShellFunctions,
+  emptyMynetworksOption,
+  postfixServiceNames,
+} from "./instance";
 
 /** The message counts of one node's mail queue. `incoming` includes Postfix's maildrop queue. */
 export interface Queue {
@@ -23,7 +27,7 @@ export interface Queue {
 }
 
 /** The message counts of a queue, with the state of the Postfix instance that owns it. */
-export interface QueueLook extends Queue {
+export interface QueueStatus extends Queue {
   /** Whether the instance is running. A drain counts as running. */
   readonly runs: boolean;
   /** The instance's configuration directory. */
@@ -43,7 +47,7 @@ export interface QueueLook extends Queue {
  *
  * @param instance The instance name, as `postfixInstanceOfUnit` returns it.
  */
-export function queueCommand(instance: string, maySudo = true): string[] {
+export function countQueueCommand(instance: string, maySudo = true): string[] {
   const awkProgram = [
     `/Permission denied/ { print "denied " $0; next }`,
     // sudo may print a warning and still run the command. Its last message counts as a denial only if the command
@@ -56,10 +60,13 @@ export function queueCommand(instance: string, maySudo = true): string[] {
     `END { for (one in n) print one, n[one]; if (old) print "oldest", old; if (lost) print "births lost" }`,
   ].join("\n");
   // During a drain, Postfix runs in the drain's unit.
-  const services = [...servicesOf(instance), `${drainUnit(instance)}.service`];
+  const services = [
+    ...postfixServiceNames(instance),
+    `${drainUnit(instance)}.service`,
+  ];
   const script = `export PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
-${instanceFunctions}
-config=$(configOf ${instance}) && queue=$(postconf -c "$config" ${noNetworks} -hx queue_directory) && cd "$queue" || exit 3
+${instanceShellFunctions}
+config=$(configOf ${instance}) && queue=$(postconf -c "$config" ${emptyMynetworksOption} -hx queue_directory) && cd "$queue" || exit 3
 echo folder "$config"
 echo queue "$queue"
 echo now $(date +%s)
@@ -86,7 +93,7 @@ echo end
  * Extracts the configuration directory ("folder") or the queue directory ("queue") from the output of
  * `countQueueCommand`.
  */
-export function placeIn(
+export function parseQueueDirectory(
   text: string,
   which: "folder" | "queue",
 ): string | undefined {
@@ -94,7 +101,7 @@ export function placeIn(
 }
 
 /** Returns the node's error message if `countQueueCommand` was denied access to the queue, otherwise undefined. */
-export function deniedIn(text: string): string | undefined {
+export function parseQueueDenial(text: string): string | undefined {
   return /^denied (.*)$/m.exec(text)?.[1];
 }
 
@@ -103,9 +110,9 @@ export function deniedIn(text: string): string | undefined {
  *
  * @throws Error if the output is malformed or incomplete.
  */
-export function parseQueue(text: string): QueueLook {
+export function parseQueue(text: string): QueueStatus {
   const lines = text.trim().split("\n");
-  const folder = placeIn(text, "folder");
+  const folder = parseQueueDirectory(text, "folder");
   const values = new Map(
     lines.map((line): [string, number] => {
       const [name = "", value = ""] = line.split(" ");
@@ -134,19 +141,19 @@ export function parseQueue(text: string): QueueLook {
 }
 
 /** Returns the total number of messages in a queue. */
-export function sizeOf(queue: Queue): number {
+export function countQueuedMessages(queue: Queue): number {
   return queue.active + queue.deferred + queue.hold + queue.incoming;
 }
 
 /** Returns only the message counts and the age, as they appear in a stack's outputs. */
-export function withoutState(status: QueueLook): Queue {
+export function toQueueCounts(status: QueueStatus): Queue {
   const { active, deferred, hold, incoming, oldestSeconds } = status;
   return { active, deferred, hold, incoming, oldestSeconds };
 }
 
 /** Formats a queue, for example as "4 messages (3 deferred, 1 on hold), the oldest 2 h old". */
 export function describeQueue(queue: Queue): string {
-  const size = sizeOf(queue);
+  const size = countQueuedMessages(queue);
   const parts = [
     [queue.active, "active"],
     [queue.deferred, "deferred"],

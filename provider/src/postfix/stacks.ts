@@ -1,8 +1,8 @@
 /** Finds the Postfix services in a CIB that run together with a floating IP address. */
-import { heldAddress } from "../model/addresses";
+import { managedIpAddress } from "../model/addresses";
 import type { Cib, Primitive } from "../model/cib";
-import { standbyOf } from "../model/hotStandby";
-import { instanceOf, usualInstance } from "./instance";
+import { findHotStandby } from "../model/hotStandby";
+import { postfixInstanceOfUnit, defaultPostfixInstance } from "./instance";
 
 export interface PostfixStack {
   readonly service: Primitive;
@@ -12,17 +12,17 @@ export interface PostfixStack {
 }
 
 /** Returns each Postfix primitive that has at least one address resource, with its instance and its addresses. */
-export function postfixStacksIn(cib: Cib): PostfixStack[] {
+export function findPostfixStacks(cib: Cib): PostfixStack[] {
   return [...cib.primitives.values()].flatMap((service) => {
     const instance = instanceRunBy(service);
     if (instance === undefined) return [];
     const relatedIds = new Set([
       ...(cib.groups.get(service.group ?? "")?.members ?? []),
-      ...(standbyOf(cib, service.id)?.addresses ?? []),
+      ...(findHotStandby(cib, service.id)?.addresses ?? []),
     ]);
     const addresses = [...relatedIds]
       .flatMap((id) => cib.primitives.get(id) ?? [])
-      .filter((primitive) => heldAddress(primitive) !== undefined);
+      .filter((primitive) => managedIpAddress(primitive) !== undefined);
     return addresses.length > 0 ? [{ service, instance, addresses }] : [];
   });
 }
@@ -34,7 +34,9 @@ export function postfixStacksIn(cib: Cib): PostfixStack[] {
 function instanceRunBy({ agent, options }: Primitive): string | undefined {
   if (agent === "ocf:heartbeat:postfix")
     return (options.config_dir ?? "/etc/postfix") === "/etc/postfix"
-      ? usualInstance
+      ? defaultPostfixInstance
       : undefined;
-  return instanceOf(/^(?:systemd|service):(.+)$/.exec(agent)?.[1] ?? "");
+  return postfixInstanceOfUnit(
+    /^(?:systemd|service):(.+)$/.exec(agent)?.[1] ?? "",
+  );
 }

@@ -1,11 +1,11 @@
 /** Compares the Postfix configurations of the nodes and describes their differences. */
 import { X509Certificate } from "node:crypto";
-import { shipped } from "../common/nodeScripts";
-import { findFolder } from "./instance";
-import { differingNames, type MainChanges } from "./mainCf";
+import { readNodeScript } from "../common/nodeScripts";
+import { findConfigFolderCommand } from "./instance";
+import { findDifferingParameters, type MainChanges } from "./mainCf";
 
 /** The Postfix version, settings and referenced files of one node, as setup.py prints them. */
-export interface Setup {
+export interface PostfixSetup {
   readonly version: string;
   /** The node's own host names. Values that differ between nodes only in these names count as equal. */
   readonly names: readonly string[];
@@ -29,20 +29,23 @@ export interface SetupFile {
  * Returns the source of the Python script that prints a node's `PostfixSetup` as JSON. The script reads only what the
  * login user may read. Of each file it prints only the hash and any certificates, which are public.
  */
-export const pythonSetup = (instance: string): string =>
-  `find = ${JSON.stringify(findFolder(instance))}\n${shipped(__dirname, "setup.py")}`;
+export const postfixSetupScript = (instance: string): string =>
+  `find = ${JSON.stringify(findConfigFolderCommand(instance))}\n${readNodeScript(__dirname, "setup.py")}`;
 
 /** The values of the parameters that the program declares with `perNode`, keyed by node name. */
 export type PerNodeValues = ReadonlyMap<string, MainChanges>;
 
 /** Returns the `perNode` parameters that are declared for every node and have their declared value on every node. */
 function findIntendedDifferences(
-  setups: ReadonlyMap<string, Setup>,
+  setups: ReadonlyMap<string, PostfixSetup>,
   perNode: PerNodeValues,
 ): string[] {
   const [first, ...others] = [...setups].map(([node, { main }]) => {
     const declared = perNode.get(node) ?? {};
-    const differing = differingNames(new Map(Object.entries(main)), declared);
+    const differing = findDifferingParameters(
+      new Map(Object.entries(main)),
+      declared,
+    );
     return Object.keys(declared).filter((name) => !differing.includes(name));
   });
   return (first ?? []).filter((name) =>
@@ -57,15 +60,15 @@ function findIntendedDifferences(
  * @param setups The setup of each node, keyed by node name.
  * @param perNode The declared per-node values. Differences that match them are intended, and are not reported.
  */
-export function differences(
-  setups: ReadonlyMap<string, Setup>,
+export function describeSetupDifferences(
+  setups: ReadonlyMap<string, PostfixSetup>,
   perNode: PerNodeValues = new Map(),
 ): string[] {
   const allNodes = [...setups.keys()].sort();
   const intended = findIntendedDifferences(setups, perNode);
   const compare = (
     formatKey: (key: string) => string,
-    valuesOf: (setup: Setup) => Readonly<Record<string, string>>,
+    valuesOf: (setup: PostfixSetup) => Readonly<Record<string, string>>,
     formatValue: (key: string, value: string) => string,
     nodesFor: (key: string) => string[] = () => allNodes,
   ): string[] => {

@@ -1,7 +1,7 @@
 /** Finds the lookup tables and other files that main.cf and master.cf refer to. */
 import { posix } from "node:path";
-import { mainValues } from "./mainCf";
-import { masterServices } from "./masterCf";
+import { parseMainCf } from "./mainCf";
+import { parseMasterCf } from "./masterCf";
 
 /** A reference to a file in main.cf or master.cf. */
 export interface TableUse {
@@ -16,13 +16,13 @@ export interface TableUse {
  *
  * @param defaults The values of variables that main.cf need not set, such as `config_directory`.
  */
-export function tableUses(
+export function findTableUses(
   main: string,
   master: string,
   defaults: Readonly<Record<string, string>>,
 ): TableUse[] {
-  const values = new Map([...Object.entries(defaults), ...mainValues(main)]);
-  const options = [...masterServices(master).values()].flatMap(parseOptions);
+  const values = new Map([...Object.entries(defaults), ...parseMainCf(main)]);
+  const options = [...parseMasterCf(master).values()].flatMap(parseOptions);
   return [...values, ...options].flatMap(([parameter, value]) =>
     [
       ...expandVariables(value, values, [parameter]).matchAll(

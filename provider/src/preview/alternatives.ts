@@ -2,18 +2,21 @@
  * Where else something may go. Among nodes that suit a resource equally, Pacemaker takes the one to which it has given the fewest others so
  * far. When several changes reach it at about the same time, that depends on which of them is first.
  */
-import { halves, memories } from "../model/resourceHistory";
 import {
-  chainOf,
+  splitStatusSection,
+  resourceHistoryPattern,
+} from "../model/resourceHistory";
+import {
+  resourceAndAncestors,
   parsePlacement,
   primitivesIn,
   type Placement,
 } from "../model/placement";
-import { infinity, parseScore } from "../model/score";
+import { infinityScore, parseScore } from "../model/score";
 import {
-  parseSimulated,
-  withoutInstance,
-  type Simulated,
+  parseSimulatedStatus,
+  withoutInstanceNumber,
+  type SimulatedStatus,
 } from "../model/simulatedStatus";
 import { onMember, parse } from "../cluster/nodes/nodeSet";
 import { simulateScores } from "../diagnosis/inspectCluster";
@@ -34,7 +37,7 @@ export async function withChoices(
 
 /** The same effects, each with the nodes to which the resource may go instead. */
 async function withEqualNodes(
-  { cluster, first, now, turns }: Paper,
+  { session, first, now, turns }: Paper,
   effects: readonly Effect[],
 ): Promise<readonly Effect[]> {
   const coming = effects.filter(isPlaced).map(({ resource }) => resource);
@@ -57,12 +60,12 @@ async function withEqualNodes(
   );
   // Of one that goes alone, nothing else decides where.
   if (leaders.size < 2) return effects;
-  const simulated = await onMember(cluster, async (member) =>
+  const simulated = await onMember(session, async (member) =>
     parse(
       member,
       "crm_simulate",
       await simulateScores(member, text),
-      parseSimulated,
+      parseSimulatedStatus,
     ),
   );
   return effects.map((effect) => {
@@ -85,11 +88,11 @@ const isPlaced = ({ what, to }: Effect): boolean =>
 
 /** As if the cluster had never run these: nothing holds them where they are. */
 function withoutMemoriesOf(text: string, ids: readonly string[]): string {
-  const [configuration, status] = halves(text);
+  const [configuration, status] = splitStatusSection(text);
   return (
     configuration +
-    status.replace(memories, (memory, name: string) =>
-      ids.includes(withoutInstance(name)) ? "" : memory,
+    status.replace(resourceHistoryPattern, (memory, name: string) =>
+      ids.includes(withoutInstanceNumber(name)) ? "" : memory,
     )
   );
 }
@@ -100,12 +103,12 @@ export function leaderOf(
   id: string,
   followed: readonly string[] = [],
 ): string {
-  const outermost = chainOf(placement, id).at(-1)?.id ?? id;
+  const outermost = resourceAndAncestors(placement, id).at(-1)?.id ?? id;
   const inside = [outermost, ...primitivesIn(placement, outermost)];
   const beside = placement.constraints.find(
     ({ name, attributes }) =>
       name === "rsc_colocation" &&
-      parseScore(attributes.score) === infinity &&
+      parseScore(attributes.score) === infinityScore &&
       inside.includes(attributes.rsc ?? "") &&
       !inside.includes(attributes["with-rsc"] ?? ""),
   )?.attributes["with-rsc"];
@@ -117,7 +120,7 @@ export function leaderOf(
 /** The nodes with the highest score for it, or for what it follows. */
 export function equalNodes(
   placement: Placement,
-  { nodes, scores }: Simulated,
+  { nodes, scores }: SimulatedStatus,
   id: string,
 ): string[] {
   const able = nodes.filter(
@@ -125,9 +128,9 @@ export function equalNodes(
       online && !standby && !standbyOnFail && !maintenance,
   );
   const mine = scores.get(leaderOf(placement, id));
-  const scoreOf = (node: string) => mine?.get(node) ?? -infinity;
+  const scoreOf = (node: string) => mine?.get(node) ?? -infinityScore;
   const best = Math.max(...able.map(({ name }) => scoreOf(name)));
-  return best <= -infinity
+  return best <= -infinityScore
     ? []
     : able.map(({ name }) => name).filter((name) => scoreOf(name) === best);
 }

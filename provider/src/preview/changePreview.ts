@@ -1,13 +1,11 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { forgetFailures, type PcsCommand } from "../pcs/commands";
-import { heldByOperator } from "../diagnosis/explain";
+import { clearFailureRecords, type PcsCommand } from "../pcs/commands";
+import { findOperatorHold } from "../diagnosis/explain";
 import { tellOfMoves } from "../postfix/remote/moveWarnings";
 import { describeChange, ownOf, type Foresight } from "./transitionDiff";
 import { failedOf, leftAloneOf } from "../operations/member";
 import { foresee, observeShared, type Observation } from "../cluster/cibReader";
-import type { Cluster } from "../cluster/nodes/nodeSet";
-import { tellForesight, warn } from "../common/reporter";
-import { hasBegun } from "../cluster/transaction/transact";
+import type { ClusterSession } from "../session/clusterSession";
 
 /** What a change amounts to, in one step. */
 export interface Step {
@@ -29,28 +27,8 @@ export interface Coming {
   readonly step: (observation: Observation) => Step | Promise<Step>;
 }
 
-const leftToWhole = new WeakSet<Cluster>();
-
-/** From now on no change is looked at by itself: Pulumi is going to ask about all of the program, and that is rehearsed once. */
-export function leaveToWholePlan(cluster: Cluster): void {
-  leftToWhole.add(cluster);
-}
-
-export const isLeftToWholePlan = (cluster: Cluster): boolean =>
-  leftToWhole.has(cluster);
-
 /** How long one run looks at what is coming, in milliseconds: Pulumi asks about one resource after the other. */
 const patience = 20_000;
-
-const spent = new WeakMap<Cluster, number>();
-
-/** The look under way, or the last one: there is one at a time. */
-const looking = new WeakMap<Cluster, Promise<void>>();
-
-const gathered = new WeakMap<
-  Cluster,
-  { readonly all: Coming[]; readonly told: Promise<void> }
->();
 
 /**
  * Tells the person what changes will make the cluster do, where nobody knows the whole program: with --target, without a preview, and in
@@ -59,81 +37,72 @@ const gathered = new WeakMap<
  * thrown: where it cannot be foreseen, that is told. Once this process has begun to change the cluster, and once looking has taken 20 s,
  * nothing more is looked at.
  */
-export function foretell(cluster: Cluster, coming: Coming): Promise<void> {
-  if (hasBegun(cluster) || leftToWhole.has(cluster)) return Promise.resolve();
-  const others = gathered.get(cluster);
+export function foretell(
+  session: ClusterSession,
+  coming: Coming,
+): Promise<void> {
+  const { preview } = session;
+  if (session.transactions.hasBegun || preview.coversWholeProgram)
+    return Promise.resolve();
+  const others = preview.nextBatch;
   if (others) {
-    others.all.push(coming);
-    return others.told;
+    others.changes.push(coming);
+    return others.done;
   }
   const all = [coming];
-  const last = looking.get(cluster);
+  const last = preview.lastSimulation;
   const told = nextTurn().then(async () => {
     await last;
-    gathered.delete(cluster);
+    delete preview.nextBatch;
     const from = Date.now();
-    const before = spent.get(cluster) ?? 0;
+    const before = preview.simulationMs;
     if (before > patience) return;
-    await tellAll(cluster, all);
+    await tellAll(session, all);
     const now = before + Date.now() - from;
-    spent.set(cluster, now);
+    preview.simulationMs = now;
     if (now > patience)
-      tellForesight(
+      session.reporter.preview(
         namesOf(all),
         `looking at single changes has taken ${Math.round(now / 1000)} s. ` +
           `"npx pulumi-pacemaker preview" tells what the others do.`,
       );
   });
-  gathered.set(cluster, { all, told });
-  looking.set(cluster, told);
+  preview.nextBatch = { changes: all, done: told };
+  preview.lastSimulation = told;
   return told;
 }
 
-const untold = new WeakSet<Cluster>();
-
-const foretold = new WeakMap<Cluster, Set<string>>();
-
-/** Pulumi asks about a resource again where it is replaced because of another one, and a program may declare more later: a person is told once. */
-export function tellOnce(cluster: Cluster, what: string, text: string): void {
-  const known = foretold.get(cluster) ?? new Set();
-  foretold.set(cluster, known);
-  const line = `${what}: ${text}`;
-  if (!known.has(line)) tellForesight(what, text);
-  known.add(line);
-}
-
 async function tellAll(
-  cluster: Cluster,
+  session: ClusterSession,
   all: readonly Coming[],
 ): Promise<void> {
   try {
-    const observation = await observeShared(cluster);
+    const observation = await observeShared(session);
     const planned = await Promise.all(
       all.map(async (coming) => {
         try {
           return [{ coming, step: await coming.step(observation) }];
         } catch (error) {
-          tellRefusal(cluster, coming, error);
+          tellRefusal(session, coming, error);
           return [];
         }
       }),
     );
     const found = planned.flat();
     await look(
-      cluster,
+      session,
       observation,
       found.filter(({ step }) => !step.afterStop),
     );
     for (const one of found)
-      if (one.step.afterStop) await look(cluster, observation, [one]);
+      if (one.step.afterStop) await look(session, observation, [one]);
   } catch (error) {
     // The same holds for all others, and they would say the same.
-    if (!untold.has(cluster))
-      warn(
+    if (session.reporter.isFirst("preview failed"))
+      session.reporter.warn(
         namesOf(all),
         `what the change will do to the cluster cannot be foreseen: ${wordsOf(error)}`,
       );
-    untold.add(cluster);
   }
 }
 
@@ -144,7 +113,7 @@ interface Planned {
 
 /** Looks at what comes of the changes together; where they are refused, of each alone. */
 async function look(
-  cluster: Cluster,
+  session: ClusterSession,
   observation: Observation,
   planned: readonly Planned[],
 ): Promise<void> {
@@ -153,24 +122,24 @@ async function look(
   const { status } = observation;
   const resources = planned.flatMap(({ coming }) => coming.resources);
   const commands = [
-    ...failedOf(status, resources).flatMap(forgetFailures),
+    ...failedOf(status, resources).flatMap(clearFailureRecords),
     ...planned.flatMap(({ step }) => step.commands),
-    ...leftAloneOf(status, resources).flatMap(forgetFailures),
+    ...leftAloneOf(status, resources).flatMap(clearFailureRecords),
   ];
   if (commands.length === 0)
-    return tell(cluster, observation, planned, nothing);
-  const staged = await foresee(observation, commands);
+    return tell(session, observation, planned, nothing);
+  const staged = await foresee(session, observation, commands);
   if (!("error" in staged))
-    return tell(cluster, observation, planned, staged.foresight ?? nothing);
+    return tell(session, observation, planned, staged.foresight ?? nothing);
   if (planned.length === 1)
-    return tellRefusal(cluster, first.coming, staged.error);
-  for (const one of planned) await look(cluster, observation, [one]);
+    return tellRefusal(session, first.coming, staged.error);
+  for (const one of planned) await look(session, observation, [one]);
 }
 
 const nothing: Foresight = { before: [], after: [] };
 
 async function tell(
-  cluster: Cluster,
+  session: ClusterSession,
   { status, cib, whole }: Observation,
   planned: readonly Planned[],
   { before, after }: Foresight,
@@ -182,7 +151,7 @@ async function tell(
       : one,
   );
   const all = planned.map(({ coming }) => coming);
-  const held = heldByOperator(
+  const held = findOperatorHold(
     status,
     cib,
     all.flatMap(({ resources }) => resources),
@@ -190,18 +159,20 @@ async function tell(
   const words = describeChange({ before, after: meant }, whole, held?.why);
   const goesOn =
     afterStop === "replacement" && ownOf({ before, after }).length > 0;
-  tellOnce(
-    cluster,
+  session.reporter.previewOnce(
     namesOf(all),
     `${all.length > 1 ? "these changes" : "this change"} ${words}` +
       `${goesOn ? "; the new one then starts in its place, and with it what had to stop" : ""}.`,
   );
-  await tellOfMoves(cluster, cib, { before, after });
+  await tellOfMoves(session, cib, { before, after });
 }
 
-function tellRefusal(cluster: Cluster, coming: Coming, error: unknown): void {
-  tellOnce(
-    cluster,
+function tellRefusal(
+  session: ClusterSession,
+  coming: Coming,
+  error: unknown,
+): void {
+  session.reporter.previewOnce(
     coming.what,
     `as things stand, this change will be refused: ${wordsOf(error)}`,
   );

@@ -1,11 +1,8 @@
 /** What a program's changes would do to a cluster: the handlers' own work on a copy of it, in the order in which Pulumi asks for it. */
-import { isDeepStrictEqual } from "node:util";
-import { noteProgram } from "../operations/handover";
-import { noteReturning } from "../operations/references";
-import { isBereft, noteWhole } from "../operations/restore";
-import { lookForCauses } from "../diagnosis/collectEvidence";
+import { isDirty, markClean } from "../operations/restore";
+import { collectEvidence } from "../diagnosis/collectEvidence";
 import { dampeningFor } from "../cluster/await/dampening";
-import { explainNotStarted } from "../diagnosis/explain";
+import { diagnoseNotStarted } from "../diagnosis/explain";
 import {
   durationsIn,
   effectsOf,
@@ -13,17 +10,14 @@ import {
   type Effect,
 } from "./effects";
 import { isUnanswered } from "../cluster/preflight/preflight";
-import { clusterOf } from "../cluster/nodes/nodeSet";
-import { noteIdle } from "../manifest/unchanged";
 import { lossesOn } from "./survival";
 import { paperOf, type Moment, type Paper } from "./shadow/cluster";
 import { withChoices } from "./alternatives";
 import { stoppedUnits } from "./shadow/systemd";
 import { lostFromSight } from "./unmanaged";
-import { shareNode, type Connection } from "../common/connection";
-import { noteUrn } from "../pulumi/engine";
+import { haveCommonHost, type Connection } from "../common/connection";
 import { parseCib, type Cib } from "../model/cib";
-import { halves } from "../model/resourceHistory";
+import { splitStatusSection } from "../model/resourceHistory";
 import {
   child,
   descendants,
@@ -31,9 +25,7 @@ import {
   renderXml,
   type XmlElement,
 } from "../model/xml";
-import { boundAtStart } from "../postfix/mainCf";
-import { withoutProvider, type Properties } from "../lifecycle/boundary";
-import { neededOf } from "../resources/files/providedFiles";
+import { withoutHiddenInputs } from "../lifecycle/boundary";
 import { hidden } from "./secrets";
 import { claim } from "../manifest/claims";
 import { holdDependentsOnReplace } from "../lifecycle/holdDependents";
@@ -43,24 +35,26 @@ import {
   touchesCluster,
 } from "../lifecycle/changedInputs";
 import { holdsUnknown, unknownValue } from "../lifecycle/schema";
-import { kindNamed, uniqueId } from "../lifecycle/registry";
-import type { CommonInputs } from "../lifecycle/handlers";
-import { wasMadeAhead } from "../resources/constraints/createdDuringDelete";
+import { describeResource, buildManifest } from "../manifest/manifest";
+import { recordReplacement } from "../lifecycle/replacements";
 import {
-  noteAwaited,
-  noteCopy,
-  noteDeclared,
-  noteInventory,
-} from "../manifest/manifest";
-import { noteReplaced } from "../lifecycle/replacements";
-import type { ProviderName } from "../sdk/providerText";
-import { standbyFound } from "../resources/group/hotStandby";
+  type Properties,
+  type ResourceType,
+  type Inputs,
+  objectKey,
+  referenceNames,
+} from "../lifecycle/resourceType";
+import type { ClusterSession } from "../session/clusterSession";
+import { asInputs } from "../lifecycle/context";
+import { formatDiagnostic } from "../diagnosis/diagnostic";
+import { neededFile } from "../lifecycle/providedFiles";
+import { warnOfUnlistedMembers } from "../lifecycle/validate";
 
 /** What Pulumi is going to do with one resource. */
 export interface Operation {
   readonly urn: string;
   readonly name: string;
-  readonly kind: ProviderName;
+  readonly type: ResourceType;
   /** "same": it is asked about, and nothing is done where nobody waits for it. */
   readonly verb: "create" | "update" | "delete" | "same";
   /** What is declared. Of a deletion, what was. */
@@ -101,43 +95,35 @@ export interface Rehearsal {
   readonly stopped: ReadonlyMap<string, readonly string[]>;
 }
 
-/** Kinds whose work is on files: the cluster is not asked to do anything by it, as far as it can be simulated. */
-export const ofFiles: readonly string[] = [
-  "synchronizedFiles",
-  "postfixConfiguration",
-];
-
 /**
  * Does on a copy of the cluster what Pulumi is going to do.
  *
- * @param isNew whether Pulumi has not looked yet whether the cluster forbids what is declared
+ * @param options `runsPreflight` is for resources that Pulumi has not checked. `isMuted` discards the handlers' warnings.
  * @throws PacemakerError where the cluster cannot be copied.
  */
 export async function rehearseProgram(
-  connection: Connection,
+  session: ClusterSession,
   operations: readonly Operation[],
-  isNew = false,
+  { runsPreflight = false, isMuted = false } = {},
 ): Promise<Rehearsal> {
-  const paper = await paperOf(connection);
-  noteCopy(paper.cluster, clusterOf(connection));
+  const { connection } = session;
+  const paper = await paperOf(session, isMuted);
   const cib = parseCib(paper.first.text);
-  const onPaper = (properties: Properties, urn: string): Properties => {
-    const own = withoutProvider(revealed(cib, properties));
-    const inputs = { ...own, connection: paper.connection };
-    noteUrn(inputs, urn);
-    return inputs;
-  };
+  const onPaper = (properties: Properties): Inputs =>
+    asInputs({ ...withoutHiddenInputs(revealed(cib, properties)), connection });
   const work = operations.map((operation) => ({
     operation,
-    inputs: onPaper(operation.inputs, operation.urn),
-    previous: operation.previous && onPaper(operation.previous, operation.urn),
+    inputs: onPaper(operation.inputs),
+    previous: operation.previous && onPaper(operation.previous),
   }));
-  noteAll(paper, work);
+  declareProgram(paper, work);
   const idle = operations
-    .filter((one) => !hasWork(one) && !kindNamed(one.kind)?.isOutside)
+    .filter((one) => !hasWork(one) && one.type.hasCibId !== false)
     .filter(({ inputs }) => !isElsewhere(connection, inputs))
     .map(({ inputs }) => String(inputs.resourceId));
-  noteIdle(paper.cluster, new Map(idle.map((id) => [id, cib.ids.has(id)])));
+  paper.session.program.unchanged = new Map(
+    idle.map((id) => [id, cib.ids.has(id)]),
+  );
   const done = new Map<Operation, Promise<Rehearsed>>();
   const mayComeBefore = namedBy(operations);
   const rehearse = (index: number): Promise<Rehearsed> => {
@@ -163,11 +149,11 @@ export async function rehearseProgram(
       const unseen = others.find(
         (other) =>
           other.outcome === "not looked at" &&
-          !isElsewhere(paper.connection, other.operation.inputs) &&
+          !isElsewhere(connection, other.operation.inputs) &&
           makesWhatIsNamed(other.operation, operation) &&
           // A resource that the cluster already has is taken over, which does not wait for its files.
           !(
-            other.operation.kind === "synchronizedFiles" &&
+            other.operation.type.providedFiles &&
             cib.primitives.has(String(inputs.resourceId))
           ),
       );
@@ -181,10 +167,12 @@ export async function rehearseProgram(
       if (operation.verb === "delete" && goesOn(paper, operation, operations))
         return { operation, outcome: "unchanged" };
       try {
-        if (isNew)
-          await kindNamed(operation.kind)?.examine(
-            inputs as unknown as CommonInputs,
-          );
+        if (runsPreflight)
+          await operation.type.preflight({
+            session: paper.session,
+            inputs,
+            previous: undefined,
+          });
         return {
           operation,
           ...(await rehearseOne(paper, cib, operation, inputs, previous)),
@@ -193,7 +181,8 @@ export async function rehearseProgram(
         return {
           operation,
           // A node that does not answer refuses nothing.
-          outcome: isNew && isUnanswered(error) ? "not looked at" : "refused",
+          outcome:
+            runsPreflight && isUnanswered(error) ? "not looked at" : "refused",
           why: error instanceof Error ? error.message : String(error),
         };
       }
@@ -235,10 +224,12 @@ export async function effectsToTell(paper: Paper): Promise<Effect[]> {
 
 /** The same of a program that is rehearsed for that alone. */
 export async function effectsOfProgram(
-  connection: Connection,
+  session: ClusterSession,
   operations: readonly Operation[],
 ): Promise<Effect[]> {
-  return effectsIn((await rehearseProgram(connection, operations)).paper);
+  return effectsIn(
+    (await rehearseProgram(session, operations, { isMuted: true })).paper,
+  );
 }
 
 /** What the loss of some nodes would stop. */
@@ -293,7 +284,7 @@ export async function survivalOf(
  * @param lost nodes of which nobody knows what they do: what is active there alone counts as stopped
  */
 async function whyStopped(
-  { cluster, connection, now }: Paper,
+  { session, now }: Paper,
   results: readonly Rehearsed[],
   lost: readonly string[] = [],
 ): Promise<Map<string, readonly string[]>> {
@@ -304,7 +295,7 @@ async function whyStopped(
         verb !== "delete" &&
         outcome !== "refused" &&
         outcome !== "not reached" &&
-        !isElsewhere(connection, inputs),
+        !isElsewhere(session.connection, inputs),
     )
     .map(({ operation }) => String(operation.inputs.resourceId))
     .filter((id) => {
@@ -315,16 +306,16 @@ async function whyStopped(
       return found !== undefined && !runs;
     });
   if (ids.length === 0) return new Map();
-  const evidence = await lookForCauses(cluster);
+  const evidence = await collectEvidence(session);
   const cib = parseCib(text);
   const isTold = (id: string): boolean => !waitsForPing(cib, text, id);
   return new Map(
-    ids.filter(isTold).map((id) => [
-      id,
-      explainNotStarted(status, cib, [id], evidence)
-        .split("\n")
-        .map((line) => line.replace(/^- /, "")),
-    ]),
+    ids
+      .filter(isTold)
+      .map((id) => [
+        id,
+        diagnoseNotStarted(status, cib, [id], evidence).map(formatDiagnostic),
+      ]),
   );
 }
 
@@ -335,7 +326,9 @@ function waitsForPing(cib: Cib, text: string, id: string): boolean {
     [...cib.primitives.values()].some(
       ({ agent, options }) =>
         agent === "ocf:pacemaker:ping" &&
-        !halves(text)[1].includes(` name="${options.name ?? "pingd"}"`),
+        !splitStatusSection(text)[1].includes(
+          ` name="${options.name ?? "pingd"}"`,
+        ),
     )
   );
 }
@@ -372,106 +365,77 @@ function comesBefore(one: Operation, other: Operation): boolean {
 
 /** Whether the one makes something without which the other cannot be. */
 function makesWhatIsNamed(one: Operation, other: Operation): boolean {
-  if (one.kind === "synchronizedFiles") {
-    const file = neededOf(one.inputs.files, other.kind, other.inputs);
-    const before = Object.keys((one.previous?.files ?? {}) as object);
+  if (one.type.providedFiles) {
+    const file = neededFile(one, other);
+    const before = one.type.providedFiles(one.previous ?? {});
     return (
       file !== undefined &&
       !before.includes(file) &&
       other.verb === "create" &&
-      // Pacemaker takes an alert without its program.
-      other.kind !== "alert"
+      !other.type.isPassive
     );
   }
   return (
     one.verb === "create" &&
     other.verb !== "delete" &&
-    namedIn(other.kind, other.inputs).includes(one.inputs.resourceId)
+    describeResource(other.type, other.inputs).references.includes(
+      String(one.inputs.resourceId),
+    )
   );
 }
 
-/** Whether another resource of the program is the same object from now on: see renamed.ts. */
+/** Whether another resource of the program is the same object from now on: see lifecycle/renames.ts. */
 function goesOn(
-  { connection }: Paper,
-  { urn, kind, inputs }: Operation,
+  { session: { connection } }: Paper,
+  { urn, type, inputs }: Operation,
   operations: readonly Operation[],
 ): boolean {
-  const objectIn = (one: Pick<Operation, "kind" | "inputs">) =>
-    uniqueId(kindNamed(one.kind) ?? { name: one.kind }, one.inputs.resourceId);
   return operations.some(
     (other) =>
       other.verb === "create" &&
       other.urn !== urn &&
-      objectIn(other) === objectIn({ kind, inputs }) &&
+      objectKey(other.type, other.inputs.resourceId) ===
+        objectKey(type, inputs.resourceId) &&
       isElsewhere(connection, other.inputs) === isElsewhere(connection, inputs),
   );
 }
 
 interface Work {
   readonly operation: Operation;
-  readonly inputs: Properties;
-  readonly previous: Properties | undefined;
+  readonly inputs: Inputs;
+  readonly previous: Inputs | undefined;
 }
 
 /** What the handlers learn of the program when Pulumi asks about each of its resources. */
-function noteAll({ cluster, connection }: Paper, work: readonly Work[]): void {
+function declareProgram({ session }: Paper, work: readonly Work[]): void {
+  const { connection, program } = session;
   const declared = work.filter(
     ({ operation: { verb, inputs } }) =>
       verb !== "delete" && !isElsewhere(connection, inputs),
   );
-  const byId = (
-    pairs: readonly (readonly [string, string])[],
-  ): Record<string, string[]> => {
-    const all: Record<string, string[]> = {};
-    for (const [id, value] of pairs) (all[id] ??= []).push(value);
-    return all;
-  };
-  noteProgram(
-    cluster,
-    byId(
-      declared.flatMap(({ inputs }) => {
-        const { resourceId, unit, ip } = inputs as Record<string, string>;
-        const value = unit ?? ip;
-        return resourceId === undefined || value === undefined
-          ? []
-          : [[resourceId, value] as const];
-      }),
+  const { exclusiveValues, constraints, inventory } = buildManifest(
+    declared.map(({ operation, inputs }) =>
+      describeResource(operation.type, inputs),
     ),
   );
-  const tagged = new Map(
-    declared.flatMap(({ operation, inputs: { resourceId, resources } }) =>
-      operation.kind === "tag" && Array.isArray(resources)
-        ? [[resourceId, resources as string[]] as const]
-        : [],
-    ),
-  );
-  noteAwaited(
-    cluster,
-    byId(
-      declared.flatMap(({ operation, inputs }) =>
-        putOn(operation.kind, inputs)
-          .flatMap((one) => [one, ...(tagged.get(one) ?? [])])
-          .map((resource) => [resource, String(inputs.resourceId)] as const),
-      ),
-    ),
-  );
-  for (const { operation, inputs: given } of declared) {
-    const inputs = given as unknown as CommonInputs;
-    noteDeclared(cluster, operation.kind, inputs);
-    const claims = holdsUnknown(given)
-      ? undefined
-      : kindNamed(operation.kind)?.claims?.(inputs);
-    // What moves from one resource to another stays.
-    if (claims)
-      claim(cluster, `${operation.kind} ${inputs.resourceId}`, claims);
-  }
   // Without the list of declared ids, a constraint that is updated could not tell that one of its resources is deleted.
   const deletes = work.some(
     ({ operation }) => operation.verb === "delete" && !operation.isReplacement,
   );
-  if (deletes) {
-    const all = declared.map(({ inputs }) => String(inputs.resourceId));
-    noteInventory(cluster, { all, protected: [], retained: [] });
+  program.merge({
+    exclusiveValues,
+    constraints,
+    ...(deletes && { inventory }),
+  });
+  for (const {
+    operation: { type },
+    inputs,
+  } of declared) {
+    program.add(type, inputs);
+    warnOfUnlistedMembers(session, inputs.resourceId);
+    // A setting that moves from one resource to another must stay in the CIB.
+    if (type.claims && !holdsUnknown(inputs))
+      claim(program, `${type.name} ${inputs.resourceId}`, type.claims(inputs));
   }
   for (const { operation, inputs } of declared) {
     if (!operation.isReplacement) continue;
@@ -480,77 +444,44 @@ function noteAll({ cluster, connection }: Paper, work: readonly Work[]): void {
         other.verb === "delete" && other.urn === operation.urn,
     );
     if (!gone) continue;
-    noteReplaced(gone.inputs, inputs);
+    recordReplacement(session, gone.inputs, inputs);
     if (gone.inputs.resourceId === inputs.resourceId)
-      noteReturning(cluster, String(inputs.resourceId));
-    holdDependentsOnReplace(cluster, gone.inputs, inputs);
+      session.journal.replacements.sameId.add(String(inputs.resourceId));
+    holdDependentsOnReplace(session, gone.inputs, inputs);
   }
-}
-
-/** Kinds that are put on other objects from outside. */
-const outside: readonly ProviderName[] = [
-  "clone",
-  "locationConstraint",
-  "colocationConstraint",
-  "orderConstraint",
-  "ticketConstraint",
-];
-
-/** The objects that wait for such a one: see `isOn` of its class. */
-export function putOn(kind: ProviderName, inputs: Properties): string[] {
-  if (!outside.includes(kind)) return [];
-  const { resource, withResource, first, then, sets } = inputs;
-  const inSets = Array.isArray(sets)
-    ? (sets as { resources?: unknown }[]).flatMap(({ resources }) => resources)
-    : [];
-  return [resource, withResource, first, then, ...inSets].filter(
-    (one): one is string => typeof one === "string",
-  );
-}
-
-/** The objects without which it cannot be: those, the members of a group, the devices of a level, the resources of a tag. */
-export function namedIn(kind: ProviderName, inputs: Properties): unknown[] {
-  const { members, devices, resources } = inputs;
-  return [
-    ...putOn(kind, inputs),
-    ...[members, devices, resources].filter(Array.isArray).flat(),
-  ];
 }
 
 /** Whether the cluster is to be something else by it: another connection, or another limit, is only stored. */
 export function hasWork({
-  kind: name,
+  type,
   verb,
   inputs,
   previous,
-}: Pick<Operation, "kind" | "verb" | "inputs"> & {
+}: Pick<Operation, "type" | "verb" | "inputs"> & {
   readonly previous?: Properties | undefined;
 }): boolean {
-  const kind = kindNamed(name);
-  if (verb !== "update" || !kind || !previous) return verb !== "same";
+  if (verb !== "update" || !previous) return verb !== "same";
   return (
-    isUnfinished(kind, previous) ||
-    touchesCluster(changedInputs(kind, previous, inputs))
+    isUnfinished(type, previous) ||
+    touchesCluster(changedInputs(type, previous, inputs))
   );
 }
 
 async function rehearseOne(
-  { now, connection, cluster }: Paper,
+  { now, session }: Paper,
   firstCib: Cib,
-  { kind: name, verb, urn, inputs: given }: Operation,
-  inputs: Properties,
-  previous: Properties | undefined,
+  { type, verb, urn, inputs: given }: Operation,
+  inputs: Inputs,
+  previous: Inputs | undefined,
 ): Promise<Omit<Rehearsed, "operation">> {
-  const kind = kindNamed(name);
-  if (!kind) throw new Error(`${urn}: there is no kind "${name}"`);
-  if (isElsewhere(connection, given))
+  if (isElsewhere(session.connection, given))
     return {
       outcome: "not looked at",
       why: `it is in another cluster (${hostsOf(given)?.join(", ")})`,
       ...(verb === "same" ? {} : { elsewhere: hostsOf(given) ?? [] }),
     };
-  const isQuiet = !hasWork({ kind: name, verb, inputs, previous });
-  if (ofFiles.includes(name))
+  const isQuiet = !hasWork({ type, verb, inputs, previous });
+  if (type.traits.managesFiles)
     return isQuiet
       ? { outcome: "unchanged" }
       : // They stay on the nodes.
@@ -559,18 +490,20 @@ async function rehearseOne(
         : {
             outcome: "not looked at",
             why: "it is about files on the nodes, and what it has the cluster do shows when it is done",
-            unseen: disruptionByFiles(now(), name, given, previous),
+            unseen:
+              type.estimateDisruption?.(now().status, given, previous) ??
+              "stop",
           };
   const unknown = Object.entries(inputs).find(([, value]) =>
     holdsUnknown(value),
   );
-  // A list with a secret is hidden as a whole. Whatever becomes of an alert, it disturbs nobody.
-  const isHiddenAlert =
-    name === "alert" &&
-    (unknown !== undefined ||
-      [inputs, previous].some((one) => one?.recipients === hidden));
-  if (isQuiet && (unknown || isHiddenAlert)) return { outcome: "unchanged" };
-  if (isHiddenAlert)
+  const hasHiddenList = [inputs, previous].some((values) =>
+    type.secretLists?.some((name) => values?.[name] === hidden),
+  );
+  const isHiddenPassive =
+    type.isPassive === true && (unknown !== undefined || hasHiddenList);
+  if (isQuiet && (unknown || isHiddenPassive)) return { outcome: "unchanged" };
+  if (isHiddenPassive)
     return {
       outcome: "not looked at",
       why: "it holds a secret, or what is not known before other resources are made",
@@ -582,34 +515,43 @@ async function rehearseOne(
       why: `its ${unknown[0]} is a secret, or not known before other resources are made`,
       unseen: "stop",
     };
-  const wanted = inputs as unknown as CommonInputs;
-  const state = previous as unknown as (CommonInputs & object) | undefined;
+
   if (verb === "delete") {
-    await kind.remove(wanted);
+    await type.delete({
+      session,
+      state: inputs,
+      urn,
+      isRollback: false,
+    });
     return { outcome: "deleted" };
   }
   // What named something that is made again names it anew.
-  const names = [wanted.resourceId, ...(kind.claims?.(wanted) ?? [])];
-  const isWhole = putOn(name, inputs).every((one) =>
-    elementsOf(now()).byId.has(one),
+  const names = referenceNames(type, inputs);
+  const isWhole = describeResource(type, inputs).constrains.every((one) =>
+    firstCib.memo(indexElements, now()).byId.has(one),
   );
   if (
     isQuiet &&
-    !(isWhole && isBereft(cluster, names)) &&
-    kind.isWaitedFor?.(wanted) !== true
+    !(isWhole && isDirty(session, names)) &&
+    type.blocksStart?.({ session, inputs }) !== true
   )
     return { outcome: "unchanged" };
-  // A group that stands by hot has no object of its own: it is a clone and constraints.
-  const isHot = verb === "create" && standsByHot(firstCib, inputs);
+  const isSpread =
+    verb === "create" && type.isSpreadOverCib?.(firstCib, inputs);
   const object = () =>
-    isHot
+    isSpread
       ? configurationOf(now(), firstCib)
-      : objectOf(now(), name, wanted.resourceId);
+      : objectOf(now(), firstCib, type, inputs.resourceId);
   const before = object();
-  await kind.apply(wanted, verb === "same" ? (state ?? wanted) : state);
-  noteWhole(cluster, names);
+  await type.apply({
+    session,
+    inputs,
+    previous: verb === "same" ? (previous ?? inputs) : previous,
+  });
+  markClean(session, names);
   const isNew =
-    before === undefined || wasMadeAhead(cluster, wanted.resourceId);
+    before === undefined ||
+    session.journal.replacements.createdDuringDelete.has(inputs.resourceId);
   if (isNew && verb === "create") return { outcome: "created" };
   const after = object();
   // Of what has no object of its own it does not show.
@@ -623,63 +565,22 @@ async function rehearseOne(
   };
 }
 
-/** What the new files may come to for the service that reads them. */
-function disruptionByFiles(
-  { status }: Moment,
-  name: ProviderName,
-  { main, activate, service }: Properties,
-  previous: Properties | undefined,
-): Disruption {
-  const runs = status.resources.get(String(service))?.active === true;
-  if (service !== undefined && !runs) return "none";
-  if (name === "synchronizedFiles")
-    return activate === undefined ? "none" : "reload";
-  if (main === unknownValue) return "restart";
-  const bound = (given: unknown) =>
-    boundAtStart.map((one) => (given as Properties | undefined)?.[one]);
-  // What somebody has changed on a node, or has not got there, may be one of these.
-  const isLeft = [previous?.drift, previous?.pendingNodes].some(
-    (one) => Object.keys(one ?? {}).length > 0,
-  );
-  const declares = bound(main).some((one) => one !== undefined);
-  return isDeepStrictEqual(bound(main), bound(previous?.main)) &&
-    !(isLeft && declares)
-    ? "reload"
-    : "restart";
-}
-
-/** Kinds that are no object of the configuration, but something among others' in a part of it. */
-const parts: Partial<Record<ProviderName, string>> = {
-  clusterProperties: "crm_config",
-  nodeAttributes: "nodes",
-  stonithLevel: "fencing-topology",
-};
-
 /** What a resource is in the configuration, as text. */
 function objectOf(
   moment: Moment,
-  kind: ProviderName,
+  { memo }: Cib,
+  { cibSection }: ResourceType,
   id: string,
 ): string | undefined {
-  const { configuration, byId } = elementsOf(moment);
-  const part = parts[kind];
-  const found = part === undefined ? byId.get(id) : child(configuration, part);
+  const { configuration, byId } = memo(indexElements, moment);
+  const found =
+    cibSection === undefined ? byId.get(id) : child(configuration, cibSection);
   return found && renderXml(found);
 }
 
 function configurationOf(moment: Moment, { memo }: Cib): string | undefined {
-  const { configuration } = elementsOf(moment);
+  const { configuration } = memo(indexElements, moment);
   return configuration && memo(renderXml, configuration);
-}
-
-/** Whether these inputs declare a group that stands by hot, and the cluster has it so. */
-function standsByHot(
-  cib: Cib,
-  { standby, resourceId, members }: Properties,
-): boolean {
-  if (standby !== "hot" || !Array.isArray(members)) return false;
-  const ids = members.map(String);
-  return standbyFound(cib, String(resourceId), ids) === "hot";
 }
 
 interface Elements {
@@ -687,21 +588,14 @@ interface Elements {
   readonly byId: ReadonlyMap<string, XmlElement>;
 }
 
-/** Many resources are looked for at each. */
-const read = new WeakMap<Moment, Elements>();
-
-function elementsOf(moment: Moment): Elements {
-  const known = read.get(moment);
-  if (known) return known;
+function indexElements(moment: Moment): Elements {
   const configuration = child(parseXml(moment.text), "configuration");
   const byId = new Map<string, XmlElement>();
   for (const one of configuration ? descendants(configuration) : []) {
     const { id } = one.attributes;
     if (id !== undefined && !byId.has(id)) byId.set(id, one);
   }
-  const elements = { configuration, byId };
-  read.set(moment, elements);
-  return elements;
+  return { configuration, byId };
 }
 
 function hostsOf({ connection }: Properties): string[] | undefined {
@@ -718,7 +612,10 @@ export function isElsewhere(
   if (hosts === undefined || hosts.some(holdsUnknown)) return false;
   const { proxy } = inputs.connection as Partial<Connection>;
   const isProxyKnown = Array.isArray(proxy?.hosts) && !holdsUnknown(proxy);
-  return !shareNode({ hosts, ...(isProxyKnown ? { proxy } : {}) }, connection);
+  return !haveCommonHost(
+    { hosts, ...(isProxyKnown ? { proxy } : {}) },
+    connection,
+  );
 }
 
 /** Options that are said by other inputs than `options`. */

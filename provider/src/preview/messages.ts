@@ -1,28 +1,24 @@
 /** What preview says of a program that was rehearsed as a whole. */
-import type { Cluster } from "../cluster/nodes/nodeSet";
-import { heldByOperator } from "../diagnosis/explain";
+import { findOperatorHold } from "../diagnosis/explain";
 import { tellOfMoves } from "../postfix/remote/moveWarnings";
 import { describeChange, foresightOf, listed } from "./transitionDiff";
-import { isLeftToWholePlan, tellOnce } from "./changePreview";
 import { counted, wordsOf, type Effect } from "./effects";
 import type { Paper } from "./shadow/cluster";
 import { asidesInWords } from "./shadow/systemd";
-import { warn, warnOnce, withoutWords } from "../common/reporter";
 import { parseCib, type Cib } from "../model/cib";
-import { kindNamed } from "../lifecycle/registry";
 import {
   hasWork,
-  ofFiles,
-  putOn,
   survivalOf,
   type Operation,
   type Rehearsal,
   type Rehearsed,
 } from "./dryRun";
+import type { ClusterSession } from "../session/clusterSession";
+import { describeResource } from "../manifest/manifest";
 
 /** Whether the cluster's configuration is to be another one by it. What files come to is told with them. */
 export function changesCluster(operation: Operation): boolean {
-  return hasWork(operation) && !ofFiles.includes(operation.kind);
+  return hasWork(operation) && !operation.type.traits.managesFiles;
 }
 
 /** Whether the state knows nothing of it yet, nor of something that it takes the place of. */
@@ -31,25 +27,15 @@ export function isNew({ verb, isReplacement }: Operation): boolean {
 }
 
 /**
- * What is taken for granted of something new: Pacemaker's first probe finds what runs already, and takes it over, or stops it where it is
- * more than one. A SystemdResource asks the nodes before.
- */
-export function proviso({ kind, inputs }: Operation): string | undefined {
-  return kind === "primitive" && String(inputs.agent).startsWith("systemd:")
-    ? "if systemd runs it on no node yet"
-    : undefined;
-}
-
-/**
  * Says once what becomes of each resource, under that resource, and then what becomes of all. Where one alone is changed, all that
  * happens is its doing, and is said in one sentence.
  *
- * @param cluster the one that Pulumi has asked about
+ * @param session the one that Pulumi has asked about
  * @param effects what the rehearsal makes the cluster do
  * @param where which cluster it is, where the program has several: " in the cluster of ..."
  */
 export async function tellPlan(
-  cluster: Cluster,
+  session: ClusterSession,
   rehearsal: Rehearsal,
   effects: readonly Effect[],
   where: string,
@@ -81,19 +67,22 @@ export async function tellPlan(
       : describeKnown(fate, paper, isWhole);
   };
   // What a person has chosen of the program may be all that it has here: then each change has been told by itself.
-  const isUntold = isLeftToWholePlan(cluster);
+  const isUntold = session.preview.coversWholeProgram;
   for (const fate of fates) {
     if (!isUntold && !isNew(fate.operation)) continue;
     const words = wordsFor(fate);
-    if (words !== undefined) tellOnce(cluster, fate.id, words);
+    if (words !== undefined) session.reporter.previewOnce(fate.id, words);
   }
-  warnOfStopped(cluster, fates, stopped);
+  warnOfStopped(session, fates, stopped);
   if (commands.length > 0)
-    tellOnce(cluster, `on the nodes${where}`, `${commands.join("; ")}.`);
-  if (!only) tellSummary(cluster, fates, inCluster, commands.length > 0, where);
+    session.reporter.previewOnce(
+      `on the nodes${where}`,
+      `${commands.join("; ")}.`,
+    );
+  if (!only) tellSummary(session, fates, inCluster, commands.length > 0, where);
   if (isUntold && inCluster.some(({ what }) => what === "moves"))
     await tellOfMoves(
-      cluster,
+      session,
       parseCib(paper.now().text),
       foresightOf(inCluster),
     );
@@ -111,7 +100,7 @@ interface Fate extends Rehearsed {
 function fatesIn({ results }: Rehearsal, effects: readonly Effect[]): Fate[] {
   const fates = new Map<string, Fate>();
   for (const result of results) {
-    const { urn, kind, inputs } = result.operation;
+    const { urn, type, inputs } = result.operation;
     const id = String(inputs.resourceId);
     const old = fates.get(urn);
     if (old && !isDone(old)) continue;
@@ -119,9 +108,10 @@ function fatesIn({ results }: Rehearsal, effects: readonly Effect[]): Fate[] {
       ...result,
       id,
       // Its id may be that of something else in the cluster.
-      effects: kindNamed(kind)?.isOutside
-        ? []
-        : effects.filter(({ resource }) => resource === id),
+      effects:
+        type.hasCibId === false
+          ? []
+          : effects.filter(({ resource }) => resource === id),
       ...(old && old.id !== id ? { replaced: old } : {}),
     });
   }
@@ -148,12 +138,16 @@ function onlyCause(
 function describeAll(
   { first }: Paper,
   cib: Cib,
-  { kind, inputs }: Operation,
+  { type, inputs }: Operation,
   effects: readonly Effect[],
 ): string {
-  const named = [inputs.resourceId, inputs.members, putOn(kind, inputs)];
+  const named = [
+    inputs.resourceId,
+    inputs.members,
+    describeResource(type, inputs).constrains,
+  ];
   const ids = named.flat().filter((one) => typeof one === "string");
-  const held = heldByOperator(first.status, cib, ids);
+  const held = findOperatorHold(first.status, cib, ids);
   return describeChange(foresightOf(effects), first.text, held?.why);
 }
 
@@ -180,7 +174,7 @@ function describeKnown(
   if (done !== "") return `${change}, and ${done}.`;
   const runs =
     isWhole &&
-    !kindNamed(operation.kind)?.isOutside &&
+    operation.type.hasCibId !== false &&
     first.status.resources.get(id)?.active === true;
   return runs ? `${change}, and does not stop, restart or move.` : undefined;
 }
@@ -193,15 +187,15 @@ function describeUndone({ outcome, why }: Fate): string {
 
 /** Warns of what the program makes, changes or stops, and that would not run then. */
 function warnOfStopped(
-  cluster: Cluster,
+  session: ClusterSession,
   fates: readonly Fate[],
   stopped: Rehearsal["stopped"],
 ): void {
-  const warn = warnOnce(cluster);
+  const warn = session.reporter.warnOnce;
   const made = new Set<unknown>(fates.filter(isDone).map(({ id }) => id));
   for (const { id, operation, outcome, effects } of fates) {
     const why = stopped.get(id);
-    if (why === undefined || kindNamed(operation.kind)?.isOutside) continue;
+    if (why === undefined || operation.type.hasCibId === false) continue;
     if (isNew(operation)) {
       // What is taken over as it is was stopped before; and of a member without its group, that is said of the group.
       const { group } = operation.inputs;
@@ -221,7 +215,7 @@ function warnOfStopped(
 const mostNamed = 10;
 
 function tellSummary(
-  cluster: Cluster,
+  session: ClusterSession,
   fates: readonly Fate[],
   effects: readonly Effect[],
   hasCommands: boolean,
@@ -250,8 +244,7 @@ function tellSummary(
     "deletions",
     ...(unseen.length > mostNamed ? [`${unseen.length} changes`] : unseen),
   ]);
-  tellOnce(
-    cluster,
+  session.reporter.previewOnce(
     `altogether${where}, ${left} left out`,
     `${parts.join("; ") || `nothing ${hasCommands ? "else " : ""}starts, stops or moves`}.`,
   );
@@ -268,7 +261,7 @@ function describeNew(
 ): string | undefined {
   const { outcome, operation } = fate;
   const done = happening(fate);
-  const granted = proviso(operation);
+  const granted = operation.type.previewProviso?.(operation.inputs);
   switch (outcome) {
     case "taken over":
       return (
@@ -279,7 +272,7 @@ function describeNew(
       );
     case "changed":
       // Of what is no object of the configuration itself, such as properties, the others beside it may be meant.
-      if (kindNamed(operation.kind)?.isOutside) return undefined;
+      if (operation.type.hasCibId === false) return undefined;
       return `is there, and is changed to what is declared${done === "" ? "" : `; it ${done}`}.`;
     default:
       return done === "" || whyStopped !== undefined
@@ -290,13 +283,14 @@ function describeNew(
 
 /** Warns of each loss that a group is to survive, and would not. */
 export async function tellLosses(
+  session: ClusterSession,
   rehearsal: Rehearsal,
   surviving: readonly Operation[],
 ): Promise<void> {
   const most = Math.max(
     ...surviving.map(({ inputs }) => Number(inputs.survives)),
   );
-  const losses = await withoutWords(() => survivalOf(rehearsal, most));
+  const losses = await survivalOf(rehearsal, most);
   for (const { inputs } of surviving) {
     const { resourceId, members, survives } = inputs;
     for (const { lost, noQuorum, stopped } of losses) {
@@ -307,7 +301,7 @@ export async function tellLosses(
       });
       if (mine.length === 0) continue;
       const reasons = [...new Set(mine.flatMap(([, why]) => why))];
-      warn(
+      session.reporter.warn(
         String(resourceId),
         `would not survive the loss of ${lost.join(" and ")}, though survives is ${String(survives)}: ` +
           `${mine.map(([id]) => id).join(", ")} would run nowhere${noQuorum === undefined ? "" : ` (no quorum: ${noQuorum})`}:\n` +

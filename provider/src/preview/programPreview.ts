@@ -3,47 +3,36 @@
  * is found by one rehearsal: what becomes of each is told, and what disturbs more than a resource lets it is refused.
  */
 import { isDeepStrictEqual } from "node:util";
-import { clusterOf } from "../cluster/nodes/nodeSet";
 import { whyForbidden, type Bound } from "../cluster/preflight/preflight";
-import { expectQuestions, expectRehearsal } from "./warmUp";
-import { warn, withoutWords } from "../common/reporter";
+import { expectRehearsal } from "./warmUp";
 import { observeShared } from "../cluster/cibReader";
 import type { Connection } from "../common/connection";
-import {
-  isAskedToReplace,
-  isForCommand,
-  isPreviewAlone,
-} from "../pulumi/engine";
 import { PacemakerError } from "../common/errors";
-import {
-  declaredUrn,
-  messageOf,
-  quiet,
-  withoutProvider,
-  type Handlers,
-  type Properties,
-} from "../lifecycle/boundary";
-import { neededOf } from "../resources/files/providedFiles";
+import { withoutHiddenInputs } from "../lifecycle/boundary";
 import { beyondGate, type Excess } from "./disruption/error";
 import { holdsUnknown } from "../lifecycle/schema";
-import { kindNamed } from "../lifecycle/registry";
 import { excessesOf } from "./disruption/violations";
 import { tellTaken } from "./lintFindings";
 import {
   effectsIn,
   effectsOfProgram,
   effectsToTell,
-  namedIn,
   rehearseProgram,
   type Operation,
 } from "./dryRun";
 import { changesCluster, isNew, tellLosses, tellPlan } from "./messages";
-import type { ProviderName } from "../sdk/providerText";
+import type { Properties, ResourceType } from "../lifecycle/resourceType";
+import { type HandlerContext, sessionIfKnown } from "../lifecycle/context";
+import { resourceInfoOf } from "../manifest/codec";
+import type { Deployment } from "../session/deployment";
+import type { ClusterSession } from "../session/clusterSession";
+import { describeResource } from "../manifest/manifest";
+import { neededFile } from "../lifecycle/providedFiles";
 
 /** A resource that Pulumi has asked about. */
-interface Asked {
+export interface CheckedResource {
   readonly name: string;
-  readonly kind: ProviderName;
+  readonly type: ResourceType;
   readonly urn: string;
   readonly inputs: Properties;
   /** Undefined until Pulumi has compared it with what is in the state. */
@@ -63,83 +52,50 @@ const bound: Bound = {
     ),
 };
 
-/** By what the program calls them. */
-const all = new Map<string, Asked>();
-
-/** How many resources the program has declared, as far as it has said. */
-let declared = 0;
-
-/** The same handlers, which in preview look at the whole program when they are asked about its last resource. */
-export function askedAboutAll(
-  kind: ProviderName,
-  handlers: Handlers,
-): Handlers {
-  return {
-    ...handlers,
-    async check(olds, given) {
-      // The number is told in preview alone.
-      if (given.__count !== undefined) expectQuestions();
-      const answer = await handlers.check(olds, given);
-      if (answer.failures.length > 0) return answer;
-      const refused = await noteChecked(kind, olds, given, answer.inputs);
-      return refused
-        ? {
-            ...answer,
-            failures: [{ property: "", reason: messageOf(refused) }],
-          }
-        : answer;
-    },
-    async diff(id, olds, news) {
-      const answer = await handlers.diff(id, olds, news);
-      const refused = await noteCompared(kind, olds, news, answer);
-      if (refused) throw quiet(messageOf(refused));
-      return answer;
-    },
-  };
-}
-
 /**
  * Notes what the program declares, as Pulumi asks about it.
  *
  * @returns why the whole of the program is refused, where this was the last one and it is.
  */
-async function noteChecked(
-  kind: ProviderName,
-  olds: Properties | undefined,
+export async function recordCheck(
+  { deployment, type, urn }: HandlerContext,
+  olds: Properties,
   given: Properties,
   inputs: Properties,
 ): Promise<PacemakerError | undefined> {
-  const { __count: count, __called: called } = given;
-  const urn = declaredUrn(given);
-  // What ignores all changes keeps what its state has, and that has neither.
-  const name = `${kind} ${String(called ?? urn ?? inputs.resourceId)}`;
-  const before = all.get(name);
+  const { resourceCount = 0, displayName } = resourceInfoOf(given);
+  // With `ignoreChanges: ["*"]`, Pulumi sends the stored inputs, which have no name. Fall back to the URN, then to the id.
+  const name = `${type.name} ${String(displayName ?? urn ?? inputs.resourceId)}`;
+  const before = deployment.checkedResources.get(name);
   // What is replaced is asked about twice.
   if (before?.outcome) return undefined;
-  declared = Math.max(declared, Number(count ?? 0));
-  const isNew = Object.keys(withoutProvider(olds ?? {})).length === 0;
-  const asked: Asked = { name, kind, urn: urn ?? name, inputs };
+  deployment.expectedResourceCount = Math.max(
+    deployment.expectedResourceCount,
+    resourceCount,
+  );
+  const isNew = Object.keys(withoutHiddenInputs(olds)).length === 0;
+  const asked: CheckedResource = { name, type, urn: urn ?? name, inputs };
   if (isNew)
     asked.outcome =
-      before || isAskedToReplace(kind, urn)
+      before || deployment.pulumi.replaces(type.name, urn)
         ? { verb: "replace", previous: before?.inputs ?? inputs }
         : { verb: "create" };
-  all.set(name, asked);
-  if (isNew) expectWork(asked);
-  return isNew ? lookAtWhole() : undefined;
+  deployment.checkedResources.set(name, asked);
+  if (isNew) expectWork(deployment, asked);
+  return isNew ? lookAtWhole(deployment) : undefined;
 }
 
-/** Notes what becomes of a resource that is in the state; see `noteChecked`. */
-async function noteCompared(
-  kind: ProviderName,
+/** Notes what becomes of a resource that is in the state; see `recordCheck`. */
+export async function recordDiff(
+  { deployment, type }: HandlerContext,
   previous: Properties,
   inputs: Properties,
   { changes, replaces }: { changes: boolean; replaces: readonly string[] },
 ): Promise<PacemakerError | undefined> {
-  const alike = [...all.values()].filter(
+  const alike = [...deployment.checkedResources.values()].filter(
     (one) =>
       !one.outcome &&
-      one.kind === kind &&
+      one.type === type &&
       one.inputs.resourceId === inputs.resourceId,
   );
   // Another cluster may have the same id.
@@ -150,49 +106,54 @@ async function noteCompared(
   if (!asked) return undefined;
   asked.outcome = {
     verb: replaces.length > 0 ? "replace" : changes ? "update" : "same",
-    previous: withoutProvider(previous),
+    previous: withoutHiddenInputs(previous),
   };
-  expectWork(asked);
-  return lookAtWhole();
+  expectWork(deployment, asked);
+  return lookAtWhole(deployment);
 }
 
-function expectWork(asked: Asked): void {
+function expectWork(deployment: Deployment, asked: CheckedResource): void {
   const { connection } = asked.inputs;
   const isWork = operationsOf([asked]).some(changesCluster);
-  if (declared > 0 && isWork && !holdsUnknown(connection) && !isForCommand())
-    expectRehearsal(clusterOf(connection as Connection));
+  if (
+    deployment.expectedResourceCount > 0 &&
+    isWork &&
+    !holdsUnknown(connection) &&
+    !deployment.pulumi.isForCliPreview()
+  )
+    expectRehearsal(deployment.session(connection as Connection));
 }
 
-async function lookAtWhole(): Promise<PacemakerError | undefined> {
-  const asked = [...all.values()];
+async function lookAtWhole(
+  deployment: Deployment,
+): Promise<PacemakerError | undefined> {
+  const asked = [...deployment.checkedResources.values()];
   // The number is told in preview alone.
   if (
-    declared === 0 ||
-    isForCommand() ||
-    asked.length < declared ||
+    deployment.expectedResourceCount === 0 ||
+    deployment.pulumi.isForCliPreview() ||
+    asked.length < deployment.expectedResourceCount ||
     asked.some(({ outcome }) => !outcome)
   )
     return undefined;
-  const clusters = new Map<string, Connection>();
-  for (const { inputs } of asked) {
-    const { connection } = inputs;
-    if (!holdsUnknown(connection))
-      clusters.set(
-        clusterOf(connection as Connection).key,
-        connection as Connection,
-      );
+  // Resources with different credentials for the same nodes are simulated together, through the session of the last one.
+  const clusters = new Map<
+    string,
+    { session: ClusterSession; here: CheckedResource[] }
+  >();
+  for (const resource of asked) {
+    const session = sessionIfKnown(deployment, resource.inputs);
+    if (!session) continue;
+    const here = clusters.get(session.nodes.key)?.here ?? [];
+    here.push(resource);
+    clusters.set(session.nodes.key, { session, here });
   }
-  for (const [key, connection] of clusters) {
-    const here = asked.filter(
-      ({ inputs }) =>
-        !holdsUnknown(inputs.connection) &&
-        clusterOf(inputs.connection as Connection).key === key,
-    );
+  for (const { session, here } of clusters.values()) {
     const refused = await lookAtCluster(
-      connection,
+      session,
       operationsOf(here),
       clusters.size > 1
-        ? ` in the cluster of ${connection.hosts.join(", ")}`
+        ? ` in the cluster of ${session.connection.hosts.join(", ")}`
         : "",
     ).catch((error: unknown) => {
       if (error instanceof PacemakerError) return error;
@@ -204,22 +165,23 @@ async function lookAtWhole(): Promise<PacemakerError | undefined> {
 }
 
 /** What Pulumi is going to do, in an order that it may take. */
-function operationsOf(asked: readonly Asked[]): Operation[] {
+function operationsOf(asked: readonly CheckedResource[]): Operation[] {
   const urns = new Map(
     asked
       // Others may have the same id.
-      .filter(({ kind }) => !kindNamed(kind)?.isOutside)
+      .filter(({ type }) => type.hasCibId !== false)
       .map(({ inputs, urn }) => [inputs.resourceId, urn]),
   );
-  const bringing = asked.filter(({ kind }) => kind === "synchronizedFiles");
-  return asked.flatMap(({ name, kind, urn, inputs, outcome }): Operation[] => {
+  const bringing = asked.filter(({ type }) => type.providedFiles);
+  return asked.flatMap(({ name, type, urn, inputs, outcome }): Operation[] => {
     const { verb, previous } = outcome!;
-    const after = namedIn(kind, inputs).flatMap((id) => urns.get(id) ?? []);
+    const after = describeResource(type, inputs).references.flatMap(
+      (id) => urns.get(id) ?? [],
+    );
     // Pulumi does not tell what a resource depends on.
     for (const one of bringing)
-      if (neededOf(one.inputs.files, kind, inputs) !== undefined)
-        after.push(one.urn);
-    const common = { urn, name, kind, inputs, after };
+      if (neededFile(one, { type, inputs }) !== undefined) after.push(one.urn);
+    const common = { urn, name, type, inputs, after };
     if (verb !== "replace")
       return [
         {
@@ -247,7 +209,7 @@ function operationsOf(asked: readonly Asked[]): Operation[] {
  * in other ones, and does not declare the group any more, that is what it does.
  */
 async function dissolvedBy(
-  connection: Connection,
+  session: ClusterSession,
   operations: readonly Operation[],
 ): Promise<Operation[]> {
   const left = new Set(
@@ -258,9 +220,11 @@ async function dissolvedBy(
     ),
   );
   if (left.size === 0) return [];
-  const seen = await observeShared(clusterOf(connection)).catch(
-    () => undefined,
-  );
+  const { connection, deployment } = session;
+  const type = [...deployment.resourceTypes.values()].find(
+    ({ traits }) => traits.container === "group",
+  )!;
+  const seen = await observeShared(session).catch(() => undefined);
   return [...left].flatMap((id): Operation[] => {
     const members = seen?.cib.groups.get(String(id))?.members ?? [];
     const named = [id, ...members].map((one) =>
@@ -272,7 +236,7 @@ async function dissolvedBy(
     return [
       {
         ...{ urn: `group ${String(id)}`, name: String(id) },
-        ...{ kind: "resourceGroup", verb: "delete", isReplacement: false },
+        ...{ type, verb: "delete", isReplacement: false },
         ...{ inputs: { connection, resourceId: id, members }, after: [] },
       },
     ];
@@ -285,13 +249,13 @@ async function dissolvedBy(
  * @param where which cluster it is, where the program has several
  */
 async function lookAtCluster(
-  connection: Connection,
+  session: ClusterSession,
   asked: readonly Operation[],
   where: string,
 ): Promise<PacemakerError | undefined> {
-  const operations = [...asked, ...(await dissolvedBy(connection, asked))];
+  const operations = [...asked, ...(await dissolvedBy(session, asked))];
   const changes = operations.filter(({ verb }) => verb !== "same");
-  const isAsked = changes.length > 0 || isPreviewAlone();
+  const isAsked = changes.length > 0 || session.pulumi.isPreviewCommand();
   const surviving = isAsked
     ? operations.filter(
         ({ verb, inputs: { survives, members } }) =>
@@ -302,12 +266,12 @@ async function lookAtCluster(
     : [];
   if (!changes.some(changesCluster) && surviving.length === 0) return undefined;
   return whyForbidden(
-    clusterOf(connection),
+    session,
     async () => {
       // Who does not answer is waited for: meanwhile, the program is tried.
-      const telling = tellTaken(clusterOf(connection), newAddresses(changes));
+      const telling = tellTaken(session, newAddresses(changes));
       const excesses = await lookAtAll(
-        connection,
+        session,
         operations,
         surviving,
         where,
@@ -315,7 +279,7 @@ async function lookAtCluster(
         // A tool that fails on a copy of the cluster forbids nothing; why no node answers is said once, by who asked.
         if (!(error instanceof PacemakerError) || error.kind !== "cluster")
           throw error;
-        warn(
+        session.reporter.warn(
           "preview",
           `what comes of the whole program cannot be foreseen: ${error.message}`,
         );
@@ -328,43 +292,40 @@ async function lookAtCluster(
   );
 }
 
-/** By address: the new resource that is to hold it. Behind a balancer, which has the address as well, it is on the loopback. */
+/** By address: the new resource that is to hold it.  */
 function newAddresses(changes: readonly Operation[]): Map<string, string> {
   return new Map(
-    changes
-      .filter((one) => one.kind === "floatingIp" && isNew(one))
-      .map(({ inputs }) => inputs as Record<string, string>)
-      .filter(
-        ({ ip, nic = "" }) => !holdsUnknown(ip) && !/^(lo|dummy)/.test(nic),
-      )
-      .map(({ ip, resourceId }) => [ip!, resourceId!]),
+    changes.filter(isNew).flatMap(({ type, inputs }) => {
+      const address = type.networkAddress?.(inputs);
+      return address === undefined
+        ? []
+        : [[address, String(inputs.resourceId)]];
+    }),
   );
 }
 
 async function lookAtAll(
-  connection: Connection,
+  session: ClusterSession,
   operations: readonly Operation[],
   surviving: readonly Operation[],
   where: string,
 ): Promise<readonly Excess[]> {
-  const rehearsal = await withoutWords(() =>
-    rehearseProgram(connection, operations),
-  );
+  const rehearsal = await rehearseProgram(session, operations, {
+    isMuted: true,
+  });
   const effects = effectsIn(rehearsal.paper);
   if (operations.some(changesCluster))
     await tellPlan(
-      clusterOf(connection),
+      session,
       rehearsal,
       await effectsToTell(rehearsal.paper),
       where,
     );
-  const excesses = await withoutWords(() =>
-    excessesOf(operations, effects, (some) =>
-      effectsOfProgram(connection, some),
-    ),
+  const excesses = await excessesOf(operations, effects, (some) =>
+    effectsOfProgram(session, some),
   );
   // What is refused need not survive anything.
   if (excesses.length === 0 && surviving.length > 0)
-    await tellLosses(rehearsal, surviving);
+    await tellLosses(session, rehearsal, surviving);
   return excesses;
 }

@@ -1,16 +1,20 @@
 import { foretell, type Coming, type Step } from "./changePreview";
-import type { Cluster } from "../cluster/nodes/nodeSet";
 import type { Cib } from "../model/cib";
 import {
-  createStandIn,
+  createPlaceholderPrimitive,
   removeFromGroup,
   type PcsCommand,
 } from "../pcs/commands";
-import { stopCommand } from "../model/staging";
-import { takeOut } from "../model/removal";
-import { departures, type DeclaredGroup } from "../plan/group";
-import { partsOf, planMembers, type PreviousGroup } from "../plan/hotStandby";
-import { isOwnOn } from "../manifest/manifest";
+import { holdStoppedCommands } from "../model/staging";
+import { removeMembersCommands } from "../model/removal";
+import { departingMembers, type DeclaredGroup } from "../plan/group";
+import {
+  hotStandbyParts,
+  planGroupOrHotStandby,
+  type PreviousGroup,
+} from "../plan/hotStandby";
+import type { ClusterSession } from "../session/clusterSession";
+import { isOwnOn } from "../manifest/queries";
 
 /**
  * Tells what a change of a primitive will make the cluster do.
@@ -19,12 +23,12 @@ import { isOwnOn } from "../manifest/manifest";
  * @param step what the change amounts to where it is not replaced
  */
 export function foretellPrimitive(
-  cluster: Cluster,
+  session: ClusterSession,
   id: string,
   isReplacement: boolean,
   step: Coming["step"],
 ): Promise<void> {
-  return foretell(cluster, {
+  return foretell(session, {
     what: id,
     resources: [id],
     step: isReplacement ? ({ cib }) => replacing(cib, [id]) : step,
@@ -33,20 +37,20 @@ export function foretellPrimitive(
 
 /** Tells what a change of a group will make the cluster do. */
 export function foretellGroup(
-  cluster: Cluster,
+  session: ClusterSession,
   members: readonly string[],
   declaredIn: (cib: Cib) => DeclaredGroup,
   previous: DeclaredGroup,
   isReplacement: boolean,
 ): Promise<void> {
-  return foretell(cluster, {
+  return foretell(session, {
     what: previous.id,
     resources: members,
     step: ({ cib }) => {
       if (isReplacement) return replacing(cib, previous.members);
       const declared = declaredIn(cib);
       const hot = declared.standby === "hot" ? declared : previous;
-      const isOwn = isOwnOn(cluster, partsOf(hot, cib).service);
+      const isOwn = isOwnOn(session.program, hotStandbyParts(hot, cib).service);
       return { commands: foreseeGroup(cib, declared, previous, isOwn) };
     },
   });
@@ -54,7 +58,7 @@ export function foretellGroup(
 
 function replacing(cib: Cib, ids: readonly string[]): Step {
   return {
-    commands: ids.flatMap((id) => stopCommand(cib, id)),
+    commands: ids.flatMap((id) => holdStoppedCommands(cib, id)),
     afterStop: "replacement",
   };
 }
@@ -77,7 +81,7 @@ export function foreseeGroup(
     const found = cib.primitives.get(member);
     if (!found) {
       primitives.set(member, standIn(member));
-      return [createStandIn(member)];
+      return [createPlaceholderPrimitive(member)];
     }
     const { group, ...alone } = found;
     if (group === undefined || group === id) return [];
@@ -85,16 +89,18 @@ export function foreseeGroup(
     const from = cib.groups.get(group);
     // Of a group that is replaced itself, the configuration that is looked at knows nothing any more.
     return from
-      ? takeOut(cib, from, [member])
+      ? removeMembersCommands(cib, from, [member])
       : [removeFromGroup(group, [member])];
   });
   const holder = cib.groups.get(id);
-  const leaving = departures(cib, declared, previous?.members ?? []);
+  const leaving = departingMembers(cib, declared, previous?.members ?? []);
   return [
     ...arrival,
-    ...planMembers({ ...cib, primitives }, declared, previous, isOwn),
-    ...(holder && leaving.length > 0 ? takeOut(cib, holder, leaving) : []),
-    ...leaving.flatMap((member) => stopCommand(cib, member)),
+    ...planGroupOrHotStandby({ ...cib, primitives }, declared, previous, isOwn),
+    ...(holder && leaving.length > 0
+      ? removeMembersCommands(cib, holder, leaving)
+      : []),
+    ...leaving.flatMap((member) => holdStoppedCommands(cib, member)),
   ];
 }
 

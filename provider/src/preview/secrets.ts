@@ -4,11 +4,10 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
-import { send } from "../common/reporter";
-import { urnOf } from "../pulumi/engine";
-import type { Properties } from "../lifecycle/boundary";
+import type { MessageLog } from "../common/reporter";
 import { touchesCluster } from "../lifecycle/changedInputs";
 import { unknownValue } from "../lifecycle/schema";
+import type { Properties } from "../lifecycle/resourceType";
 
 /** What stands in Pulumi's previews where a secret is. */
 export const hidden = "[secret]";
@@ -29,7 +28,9 @@ const partsOf = (value: unknown): Properties =>
     : {};
 
 /** Says under the resource which of its inputs differ. */
-export function tellChanged(
+export function reportChangedInputs(
+  log: MessageLog,
+  urn: string | undefined,
   names: readonly string[],
   olds: Properties,
   news: Properties,
@@ -45,7 +46,7 @@ export function tellChanged(
   const text = Buffer.from(JSON.stringify(Object.fromEntries(found))).toString(
     "base64",
   );
-  send({ isWarning: false, text: `${label}${text}`, urn: urnOf(news) });
+  log.send({ isWarning: false, text: `${label}${text}`, urn });
 }
 
 /** Reads that; undefined of any other message. */

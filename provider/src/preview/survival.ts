@@ -1,6 +1,6 @@
 /** What the loss of nodes would come to, from how things stand on a cluster on paper. */
 import { PacemakerError } from "../common/errors";
-import { noQuorumWithout } from "../model/votes";
+import { explainQuorumLoss } from "../model/votes";
 import { onMember } from "../cluster/nodes/nodeSet";
 import { votesOf } from "../cluster/nodes/votes";
 import type { Paper } from "./shadow/cluster";
@@ -28,7 +28,7 @@ export async function* lossesOn(
     // A remote node has no vote, and Pacemaker knows by its connection alone whether it is there.
     .filter(({ online, isRemote }) => online && !isRemote)
     .map(({ name }) => name);
-  const votes = await onMember(paper.cluster, async (member) => {
+  const votes = await onMember(paper.session, async (member) => {
     const found = await votesOf(member);
     if (found) return found;
     throw new PacemakerError(
@@ -39,7 +39,7 @@ export async function* lossesOn(
     );
   });
   for (const nodes of combinations(there, most)) {
-    const noQuorum = noQuorumWithout(votes, nodes);
+    const noQuorum = explainQuorumLoss(votes, nodes);
     yield {
       nodes,
       ...(noQuorum === undefined ? {} : { noQuorum }),

@@ -1,6 +1,6 @@
 import { parseCib } from "../model/cib";
 import { changesAddress } from "../operations/heldAddress";
-import { inMaintenance } from "../diagnosis/explain";
+import { findMaintenanceHold } from "../diagnosis/explain";
 import type { Effect } from "./effects";
 import type { Paper } from "./shadow/cluster";
 
@@ -12,7 +12,7 @@ export function lostFromSight({ first, now }: Paper): Effect[] {
   const { status, text } = now();
   const monitored = [...status.resources.values()].filter(
     ({ id, managed, active }) =>
-      !managed && active && !inMaintenance(status, [id]),
+      !managed && active && !findMaintenanceHold(status, [id]),
   );
   if (monitored.length === 0) return [];
   const [before, after] = [parseCib(first.text), parseCib(text)];

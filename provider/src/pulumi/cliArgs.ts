@@ -42,7 +42,7 @@ function containsCommand(
  * @param type the last part of the resource's type token, in any letter case
  * @param urn the resource's URN. If it is undefined, any wildcard and any URN of the same type counts as a match.
  */
-export function namesReplacement(
+export function requestsReplacement(
   argv: readonly string[],
   type: string,
   urn: string | undefined,
@@ -67,7 +67,7 @@ const excludeOptions = ["--exclude", "-x"];
  * @returns undefined if the command line is inconclusive: the group may have another Pulumi name, or may be included or
  *   excluded as a dependent.
  */
-export function includesGroup(
+export function targetsIncludeGroup(
   argv: readonly string[],
   groupId: string,
   memberUrn: string | undefined,
@@ -101,7 +101,7 @@ export function includesGroup(
 /**
  * Whether the command line limits the run to some of the resources, with `--target`, `--exclude` or a related option.
  */
-export function namesPart(argv: readonly string[]): boolean {
+export function hasTargetingOptions(argv: readonly string[]): boolean {
   return (
     optionValues(argv, [...targetOptions, ...excludeOptions]).length > 0 ||
     hasFlag(argv, "--exclude-protected")
@@ -111,7 +111,10 @@ export function namesPart(argv: readonly string[]): boolean {
 /**
  * Whether the command line may leave the resource with this id out of the run. Its Pulumi name is assumed to be its id.
  */
-export function namesOthers(argv: readonly string[], id: string): boolean {
+export function mayExcludeResource(
+  argv: readonly string[],
+  id: string,
+): boolean {
   const matchesResource = (pattern: string): boolean =>
     urnPatternToRegExp(pattern.split("::").at(-1)!).test(id) ||
     urnPatternToRegExp(pattern).test(`urn:pulumi:stack::project::type::${id}`);
@@ -195,7 +198,7 @@ export const mayBePreview = (argv: readonly string[]): boolean =>
  * Appends the targeting options that are set through `PULUMI_OPTION_*` environment variables to a command line. A list
  * option, such as `--target`, is appended only if the command line does not already have it.
  */
-export function withOptionsOf(
+export function withEnvironmentOptions(
   env: NodeJS.ProcessEnv,
   argv: readonly string[],
 ): readonly string[] {
@@ -221,9 +224,10 @@ export function withOptionsOf(
       "--target-dependents",
       "--exclude-dependents",
       "--exclude-protected",
-    ].filter((option) => isYes(readOptionVariable(option))),
+    ].filter((option) => isPulumiEnvTrue(readOptionVariable(option))),
   ];
 }
 
 /** Whether Pulumi treats the value of an environment variable as true. */
-export const isYes = (value = ""): boolean => /^(1|true)$/i.test(value);
+export const isPulumiEnvTrue = (value = ""): boolean =>
+  /^(1|true)$/i.test(value);

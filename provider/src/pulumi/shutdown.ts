@@ -6,6 +6,7 @@ import { fstatSync } from "node:fs";
 import { connect } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { engineAddress } from "./engine";
+import type { PulumiHost } from "./host";
 
 /** How long a change of the cluster may go on without its engine, in milliseconds. */
 const longest = 60_000;
@@ -16,35 +17,22 @@ const closing = 3000;
 /** Where the engine answers whose pipe has closed, it is asked again after so long, in milliseconds. */
 const pause = 5000;
 
-let changes = 0;
-let onIdle: (() => void) | undefined;
-
-/** Lets a change of the cluster come to its end, also where the engine has gone meanwhile. */
-export async function toItsEnd<Result>(
-  change: () => Promise<Result>,
-): Promise<Result> {
-  changes += 1;
-  try {
-    return await change();
-  } finally {
-    changes -= 1;
-    if (changes === 0) onIdle?.();
-  }
-}
-
 /**
  * Ends this process once its engine has gone, if it is one that the engine has started: changes under way come to their
  * ends first, as far as a minute serves; waits and proofs are given up, since nobody is left to be told.
  *
  * @param close closes the connections
  */
-export function endWithEngine(close: () => Promise<void>): void {
+export function endWithEngine(
+  pulumi: PulumiHost,
+  close: () => Promise<void>,
+): void {
   // The engine holds the other end of the standard input, and nothing ever comes of it.
   const engine = engineAddress();
   if (engine === undefined || !isPipe(0)) return;
   const { stdin } = process;
   stdin.on("error", () => undefined);
-  stdin.once("close", () => void leave(engine, close));
+  stdin.once("close", () => void leave(pulumi, engine, close));
   stdin.resume();
   (stdin as { unref?: () => void }).unref?.();
 }
@@ -58,16 +46,16 @@ function isPipe(descriptor: number): boolean {
   }
 }
 
-async function leave(engine: string, close: () => Promise<void>) {
+async function leave(
+  pulumi: PulumiHost,
+  engine: string,
+  close: () => Promise<void>,
+) {
   while (await answers(engine)) await sleep(pause, undefined, { ref: false });
   // Nobody reads what is said from now on.
   for (const stream of [process.stdout, process.stderr])
     stream.on("error", () => undefined);
-  if (changes > 0)
-    await Promise.race([
-      new Promise<void>((resolve) => (onIdle = resolve)),
-      sleep(longest),
-    ]);
+  await Promise.race([pulumi.waitForChanges(), sleep(longest)]);
   await Promise.race([close().catch(() => undefined), sleep(closing)]);
   process.exit(0);
 }

@@ -6,15 +6,12 @@ import {
   freeLeftAlone,
 } from "../operations/member";
 import { abandon, reclaim } from "../operations/abandonedGroup";
-import { warn } from "../common/reporter";
 import { leaveDisabled } from "../operations/leaveGroup";
-import { keepRole, noteBereft, noteDisabled } from "../operations/restore";
+import { keepRole, markDependentsDirty } from "../operations/restore";
 import { holdDependents } from "../operations/holdDependents";
 import { warnOfReferences } from "../operations/references";
 import { sayingWhatStays, stopResources } from "../operations/stop";
 import { untilItsTurn } from "../operations/deleteOrder";
-import { clusterOf, type Cluster } from "../cluster/nodes/nodeSet";
-import type { ClusterStatus } from "../model/status";
 import { cloneSettles, instancesOf } from "../cluster/await/clone";
 import { startedOn } from "../cluster/await/start";
 import { foretell } from "../preview/changePreview";
@@ -25,21 +22,20 @@ import {
 } from "../cluster/cibReader";
 import type { Plan } from "../cluster/transaction/changes";
 import { transact } from "../cluster/transaction/transact";
-import {
-  isPartOnly,
-  leavesCloneContentOut,
-  previewWasSeen,
-} from "../pulumi/engine";
 import { PacemakerError } from "../common/errors";
-import { contentOf, type Cib } from "../model/cib";
-import { isDisabled, isStaged, unstage } from "../model/staging";
-import { waitingOn } from "../model/waitingMark";
+import { clonedPrimitives, type Cib } from "../model/cib";
+import {
+  isDisabled,
+  hasStagedMark,
+  releaseHeldStoppedCommands,
+} from "../model/staging";
+import { idsWaitingFor } from "../model/waitingMark";
 import { setAttributes } from "../model/cibEdits";
 import type { PcsCommand } from "../pcs/commands";
 import {
   planClone,
-  planNoClone,
-  refuseClone,
+  planCloneDeletion,
+  assertNoCloneConflict,
   type DeclaredClone,
 } from "../plan/clone";
 import { readAttributes } from "../plan/primitive";
@@ -47,14 +43,6 @@ import type { CloneArgs, CloneOutputs } from "../sdk/clone";
 import { gateSchema, objectSchema } from "../lifecycle/commonSchema";
 import { define, inputsOf } from "../lifecycle/define";
 import { asStrings, attributes, flag, id } from "../lifecycle/schema";
-import { keptOf } from "../lifecycle/ignoredInputs";
-import {
-  awaits,
-  isAwaited,
-  isDeclared,
-  isOwnOn,
-  noteArrived,
-} from "../manifest/manifest";
 import {
   isMadeAnew,
   replacedId,
@@ -62,6 +50,11 @@ import {
   withoutReplaced,
 } from "../lifecycle/replacements";
 import { thereSeconds, untilThere } from "../operations/dependencies";
+import type { ClusterSession } from "../session/clusterSession";
+import { keptOf } from "../lifecycle/keptResources";
+import { awaits } from "../operations/startBlockers";
+import { isDeclared, isOwnOn } from "../manifest/queries";
+import { cloneTraits } from "../manifest/traits";
 
 const schema = inputsOf<CloneArgs<pulumi.Input<string>>>()({
   ...objectSchema,
@@ -84,19 +77,16 @@ interface Known extends CloneOutputs {
   contentIsDeclared?: boolean;
 }
 
-/** How things stood before one was made or changed. */
-const seen = new WeakMap<object, ClusterStatus>();
-
 export const clone = define<Known>()({
   name: "clone",
   schema,
+  traits: cloneTraits,
 
-  async examine(inputs, previous) {
-    const cluster = clusterOf(inputs.connection);
-    const { cib: seen } = await observeShared(cluster);
+  async preflight({ session, inputs, previous }) {
+    const { cib: seen } = await observeShared(session);
     const known = sameObject(inputs, previous);
     const cib = withoutReplaced(seen, inputs, previous);
-    refuseClone(
+    assertNoCloneConflict(
       cib,
       declared(inputs),
       last(inputs, known) !== undefined,
@@ -106,79 +96,85 @@ export const clone = define<Known>()({
     // Of a new one, Pulumi asks nothing else in preview.
     if (
       isNew &&
-      contentOf(cib, inputs.resource).length > 0 &&
-      !previewWasSeen()
+      clonedPrimitives(cib, inputs.resource).length > 0 &&
+      !session.pulumi.previewWasShown()
     )
-      await foretellChange(cluster, inputs, last(inputs, undefined));
+      await foretellChange(session, inputs, last(inputs, undefined));
   },
 
-  async apply(inputs, previous) {
+  async apply({ session, inputs, previous }) {
     const { resourceId, resource } = inputs;
-    const cluster = clusterOf(inputs.connection);
-    const { status } = await contentExists(cluster, inputs);
-    seen.set(inputs, status);
+    const { status } = await contentExists(session, inputs);
+
     const plan: Plan = ({ cib }, coming) => [
       ...planClone(
         cib,
         declared(inputs),
         last(inputs, previous),
-        awaits(cluster, cib, [resourceId, resource], coming),
-        isOwnOn(cluster, resource),
+        awaits(session, cib, [resourceId, resource], coming),
+        isOwnOn(session.program, resource),
       ),
-      ...keepRole(cluster, cib, resourceId, replacedId(inputs), coming),
+      ...keepRole(
+        session,
+        cib,
+        resourceId,
+        replacedId(session, inputs),
+        coming,
+      ),
     ];
-    const { cib: before } = await transact(cluster, resourceId, plan, {
+    const { cib: before } = await transact(session, resourceId, plan, {
       makes: resourceId,
     });
     // Of what another process makes at the same moment, such as a constraint on it, neither has seen the other.
-    await transact(cluster, `start what waits for ${resourceId}`, plan);
-    noteArrived(cluster, resourceId);
-    const { cib } = await observeRecent(cluster);
-    await reclaim(cluster, cib.clones.get(resourceId));
-    const content = contentOf(cib, resource);
-    await cleanUpFailures(cluster, status, content);
+    await transact(session, `start what waits for ${resourceId}`, plan);
+    session.journal.reconcile.startBlockers.delete(resourceId);
+    const { cib } = await observeRecent(session);
+    await reclaim(session, cib.clones.get(resourceId));
+    const content = clonedPrimitives(cib, resource);
+    await cleanUpFailures(session, status, content);
     // What is only taken over stays as it is.
-    if (previous) await tryEverywhere(cluster, status, content);
-    await freeLeftAlone(cluster, status, content);
-    const waits = content.some((one) => isStaged(cib.primitives.get(one)!));
+    if (previous) await tryEverywhere(session, status, content);
+    await freeLeftAlone(session, status, content);
+    const waits = content.some((one) =>
+      hasStagedMark(cib.primitives.get(one)!),
+    );
     return {
       existed: before.clones.has(resourceId),
       isStaged: waits,
+      statusBefore: status,
       outputs: {
         // A run with targets may not have asked about it.
         contentIsDeclared:
-          isDeclared(cluster, resource) ||
-          (isPartOnly() && previous?.contentIsDeclared === true),
+          isDeclared(session.program, resource) ||
+          (session.pulumi.isTargeted() && previous?.contentIsDeclared === true),
         ...(waits ? { nodes: [], promotedNodes: [] } : {}),
       },
     };
   },
 
-  async foretell(inputs, previous, isReplacement) {
-    const cluster = clusterOf(inputs.connection);
+  async previewChange({ session, inputs, previous, isReplacement }) {
     if (!isReplacement)
-      return foretellChange(cluster, inputs, declared(previous));
+      return foretellChange(session, inputs, declared(previous));
     // Pacemaker would see no difference between the two, but one goes before the other comes.
-    warn(
+    session.reporter.warn(
       inputs.resourceId,
       `takes the place of the clone ${previous.resourceId}: ${previous.resource} stops on every node, and starts again in the ` +
         `new one.`,
     );
   },
 
-  isWaitedFor: ({ connection, resourceId }) =>
-    isAwaited(clusterOf(connection), resourceId),
+  blocksStart: ({ session, inputs: { resourceId } }) =>
+    session.journal.reconcile.startBlockers.has(resourceId),
 
-  async settle(inputs) {
-    const { connection, resourceId } = inputs;
-    return cloneSettles(clusterOf(connection), resourceId, seen.get(inputs));
+  async awaitReady({ session, inputs, applied }) {
+    const { resourceId } = inputs;
+    return cloneSettles(session, resourceId, applied.statusBefore);
   },
 
-  placed: () => [],
+  placedResources: () => [],
 
-  async read(state) {
-    const cluster = clusterOf(state.connection);
-    const { cib, status } = await observeShared(cluster);
+  async read({ session, state }) {
+    const { cib, status } = await observeShared(session);
     const found = cib.clones.get(state.resourceId);
     if (!found) return undefined;
     const wanted = asMeta(state);
@@ -197,56 +193,55 @@ export const clone = define<Known>()({
       promotable: flagOf(state.promotable, "promotable"),
       unique: flagOf(state.unique, "globally-unique"),
       meta: readAttributes(found.meta, state.meta),
-      ...instancesOf(status, contentOf(cib, found.content)),
+      ...instancesOf(status, clonedPrimitives(cib, found.content)),
       // A run that was to take it away may have ended in between.
-      ...(waitingOn(cib, state.resourceId).length > 0
+      ...(idsWaitingFor(cib, state.resourceId).length > 0
         ? { incomplete: true }
         : {}),
     };
   },
 
-  async remove(state, undoes) {
-    const cluster = clusterOf(state.connection);
+  async delete({ session, state, isRollback: undoes }) {
     const { resourceId } = state;
-    await untilItsTurn(cluster, resourceId);
-    const { cib: seen } = await observeRecent(cluster);
+    await untilItsTurn(session, resourceId);
+    const { cib: seen } = await observeRecent(session);
     const found = seen.clones.get(resourceId);
     if (!found) return;
-    const fate = contentFate(cluster, state);
+    const fate = contentFate(session, state);
     if (fate === "may stay" && !undoes && !isDisabled(found))
-      return abandon(cluster, resourceId, resourceId, {
+      return abandon(session, resourceId, resourceId, {
         staying: [found.content],
         uncertain: [],
       });
-    const isOwn = isOwnOn(cluster, state.resource);
+    const isOwn = isOwnOn(session.program, state.resource);
     const references = seen.references.filter(({ id }) => !isOwn(id));
-    warnOfReferences(cluster, { ...seen, references }, resourceId);
+    warnOfReferences(session, { ...seen, references }, resourceId);
     // Then what it was of stays stopped: the operator has not enabled that.
     const wasDisabled = isDisabled(found);
-    if (wasDisabled) noteDisabled(cluster, resourceId);
+    if (wasDisabled) session.journal.removed.disabled.add(resourceId);
     const content = (cib: Cib) =>
-      contentOf(cib, cib.clones.get(resourceId)?.content ?? "");
+      clonedPrimitives(cib, cib.clones.get(resourceId)?.content ?? "");
     // What is one resource on many nodes must not become one of them by chance.
-    await sayingWhatStays(cluster, content(seen), async () => {
-      await stopResources(cluster, resourceId, content, resourceId);
+    await sayingWhatStays(session, content(seen), async () => {
+      await stopResources(session, resourceId, content, resourceId);
       // What goes too stays stopped until then, and what is not the program's is left as pcs would leave it.
       const staying = (cib: Cib) => (fate === "waits" ? [] : content(cib));
       const { cib } = await transact(
-        cluster,
+        session,
         `delete ${resourceId}`,
         (observation, coming) => {
           const { cib: now } = observation;
-          noteBereft(cluster, now, resourceId);
+          markDependentsDirty(session, now, resourceId);
           return [
-            ...holdDependents(cluster, observation, resourceId, coming),
-            ...planNoClone(now, resourceId, isOwn),
+            ...holdDependents(session, observation, resourceId, coming),
+            ...planCloneDeletion(now, resourceId, isOwn),
             // In this transaction already: a run that ends here leaves nobody who would start it.
             ...planStaying(now, state.resource, staying(now), wasDisabled),
           ];
         },
       );
       const stays = staying(cib);
-      if (stays.length > 0) await startedOn(cluster, state.resource, stays);
+      if (stays.length > 0) await startedOn(session, state.resource, stays);
     });
   },
 });
@@ -256,18 +251,18 @@ export const clone = define<Known>()({
  * if it is known to stay without the clone; and it "may stay" if Pulumi retains it or may leave it out of this run.
  */
 function contentFate(
-  cluster: Cluster,
+  session: ClusterSession,
   state: Inputs & Partial<Known>,
 ): "waits" | "runs alone" | "may stay" {
-  if (isMadeAnew(state)) return "waits";
-  if (isDeclared(cluster, state.resource)) return "runs alone";
+  if (isMadeAnew(session, state)) return "waits";
+  if (isDeclared(session.program, state.resource)) return "runs alone";
   if (keptOf(state).retained.length > 0) return "may stay";
   if (
     state.contentIsDeclared !== true ||
-    leavesCloneContentOut(state.resourceId)
+    session.pulumi.excludesCloneContent(state.resourceId)
   )
     return "runs alone";
-  return isPartOnly() ? "may stay" : "waits";
+  return session.pulumi.isTargeted() ? "may stay" : "waits";
 }
 
 /** Starts what was stopped for its clone to go, unless an operator had disabled that. */
@@ -277,25 +272,25 @@ function planStaying(
   stays: readonly string[],
   wasDisabled: boolean,
 ): PcsCommand[] {
-  const staged = stays.filter((one) => isStaged(cib.primitives.get(one)!));
-  if (!wasDisabled) return unstage(staged);
+  const staged = stays.filter((one) => hasStagedMark(cib.primitives.get(one)!));
+  if (!wasDisabled) return releaseHeldStoppedCommands(staged);
   const group = cib.groups.get(content);
   return group && staged.length > 0
     ? [
         ...setAttributes(cib, group, "meta_attributes", {
           "target-role": "Stopped",
         }),
-        ...unstage(staged),
+        ...releaseHeldStoppedCommands(staged),
       ]
     : leaveDisabled(cib, staged);
 }
 
 function foretellChange(
-  cluster: Cluster,
+  session: ClusterSession,
   inputs: Inputs,
   before: Pick<DeclaredClone, "meta"> | undefined,
 ): Promise<void> {
-  return foretell(cluster, {
+  return foretell(session, {
     what: inputs.resourceId,
     resources: [inputs.resource],
     step: ({ cib }) => ({ commands: planClone(cib, declared(inputs), before) }),
@@ -330,12 +325,12 @@ function last(
 }
 
 function contentExists(
-  cluster: Cluster,
+  session: ClusterSession,
   { resource, resourceId }: Inputs,
 ): Promise<Observation> {
   return untilThere(
-    cluster,
-    (cib) => (contentOf(cib, resource).length > 0 ? [] : [resource]),
+    session,
+    (cib) => (clonedPrimitives(cib, resource).length > 0 ? [] : [resource]),
     (missing) =>
       new PacemakerError(
         "conflict",

@@ -1,6 +1,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { SettingsArgs } from "./clusterProperties";
 import { resourceClass, type CommonOutputs } from "./resource";
+import { settingsTraits } from "../manifest/traits";
 
 /** What a role permits or denies. */
 export interface AclPermissionArgs {
@@ -49,5 +50,6 @@ export interface AclRoleArgs extends Omit<
  */
 export class AclRole extends resourceClass<AclRoleArgs, CommonOutputs>({
   type: "AclRole",
+  traits: settingsTraits,
   outputs: {},
 }) {}

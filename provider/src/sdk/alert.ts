@@ -2,6 +2,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { AttributeValue } from "./args";
 import type { SettingsArgs } from "./clusterProperties";
 import { resourceClass, type CommonOutputs } from "./resource";
+import { settingsTraits } from "../manifest/traits";
 
 type Attributes = Record<string, pulumi.Input<AttributeValue>>;
 
@@ -54,5 +55,6 @@ export interface AlertArgs extends Omit<SettingsArgs, "resourceId" | "adopt"> {
  */
 export class Alert extends resourceClass<AlertArgs, CommonOutputs>({
   type: "Alert",
+  traits: settingsTraits,
   outputs: {},
 }) {}

@@ -10,6 +10,7 @@ import {
 } from "./placement";
 import { idOf, type ResourceReference } from "./reference";
 import { resourceClass, type CommonOutputs } from "./resource";
+import { cloneTraits } from "../manifest/traits";
 
 export interface CloneArgs<Reference = ResourceReference>
   extends ConstraintArgs, GateArgs, PlacementArgs {
@@ -58,8 +59,8 @@ export class Clone extends resourceClass<
   CommonOutputs & CloneOutputs
 >({
   type: "Clone",
+  traits: cloneTraits,
   outputs: { nodes: null, promotedNodes: null },
-  isOn: ({ resource }) => [resource],
   prepare: ({ resource, ...args }) => ({
     ...withoutPlacement(args),
     resource: idOf(resource),

@@ -2,6 +2,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { AttributeValue } from "./args";
 import type { ConnectionArgs } from "./connection";
 import { resourceClass, type CommonOutputs } from "./resource";
+import { settingsTraits } from "../manifest/traits";
 
 /** What all take that are settings of the cluster, and no resources of it. */
 export interface SettingsArgs {
@@ -52,5 +53,6 @@ export class ClusterProperties extends resourceClass<
   CommonOutputs & SettingsOutputs
 >({
   type: "ClusterProperties",
+  traits: settingsTraits,
   outputs: { before: null },
 }) {}

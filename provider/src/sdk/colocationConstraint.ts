@@ -1,6 +1,5 @@
 import type * as pulumi from "@pulumi/pulumi";
 import {
-  membersOf,
   setsInput,
   type ConstraintArgs,
   type ResourceRole,
@@ -8,6 +7,7 @@ import {
 } from "./constraint";
 import { idOf, type ResourceReference } from "./reference";
 import { resourceClass, type CommonOutputs } from "./resource";
+import { constraintTraits } from "../manifest/traits";
 
 export interface ColocationSetArgs<
   Reference = ResourceReference,
@@ -59,12 +59,8 @@ export class ColocationConstraint extends resourceClass<
   CommonOutputs & ColocationConstraintOutputs
 >({
   type: "ColocationConstraint",
+  traits: constraintTraits,
   outputs: {},
-  isOn: ({ resource, withResource, sets }) => [
-    resource,
-    withResource,
-    ...membersOf(sets),
-  ],
   prepare: (args) => ({
     ...args,
     resource: args.resource && idOf(args.resource),

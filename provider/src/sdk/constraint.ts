@@ -46,15 +46,6 @@ export function setsInput<Set extends ResourceSetArgs>(
   return isPlain(sets) ? sets?.map(one) : sets;
 }
 
-/** What the sets name, as far as they can be looked at now. */
-export function membersOf(
-  sets: pulumi.Input<pulumi.Input<ResourceSetArgs>[] | undefined>,
-): ResourceReference[] {
-  return (isPlain(sets) ? (sets ?? []) : []).flatMap((set) =>
-    isPlain(set) && isPlain(set.resources) ? set.resources : [],
-  );
-}
-
 /** Whether it can be looked at now. Inside of what comes later, resources stand by their ids alone. */
 function isPlain<Value>(
   value: pulumi.Input<Value>,

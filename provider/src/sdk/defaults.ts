@@ -2,6 +2,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { AttributeValue } from "./args";
 import type { SettingsArgs, SettingsOutputs } from "./clusterProperties";
 import { resourceClass, type CommonOutputs } from "./resource";
+import { settingsTraits } from "../manifest/traits";
 
 export interface DefaultsArgs extends Omit<
   SettingsArgs,
@@ -52,6 +53,7 @@ export class ResourceDefaults extends resourceClass<
   CommonOutputs & DefaultsOutputs
 >({
   type: "ResourceDefaults",
+  traits: settingsTraits,
   outputs: { spelledRule: null, before: null },
 }) {}
 
@@ -67,5 +69,6 @@ export class OperationDefaults extends resourceClass<
   CommonOutputs & DefaultsOutputs
 >({
   type: "OperationDefaults",
+  traits: settingsTraits,
   outputs: { spelledRule: null, before: null },
 }) {}

@@ -8,6 +8,7 @@ import {
 } from "./placement";
 import { resourceClass, type MemberOutputs } from "./resource";
 import type { AttributeValue, MemberArgs } from "./args";
+import { addressTraits } from "../manifest/traits";
 
 export interface FloatingIpArgs extends MemberArgs, GateArgs, PlacementArgs {
   /** The address, IPv4 or IPv6, without a prefix. A change restarts the address and every later member of its group. */
@@ -39,10 +40,9 @@ export class FloatingIp extends resourceClass<
   MemberOutputs & FloatingIpOutputs
 >({
   type: "FloatingIp",
-  waits: true,
+  traits: addressTraits,
   prepare: withoutPlacement,
   refuse: refuseMisplaced,
   beside: place,
   outputs: { activeNode: null },
-  exclusive: ({ ip }) => ip,
 }) {}

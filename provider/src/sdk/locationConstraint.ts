@@ -2,6 +2,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { ConstraintArgs, ResourceRole } from "./constraint";
 import { idOf, type ResourceReference } from "./reference";
 import { resourceClass, type CommonOutputs } from "./resource";
+import { constraintTraits } from "../manifest/traits";
 
 export interface LocationConstraintArgs<
   Reference = ResourceReference,
@@ -56,7 +57,7 @@ export class LocationConstraint extends resourceClass<
   CommonOutputs & LocationConstraintOutputs
 >({
   type: "LocationConstraint",
+  traits: constraintTraits,
   outputs: {},
-  isOn: ({ resource }) => [resource],
   prepare: (args) => ({ ...args, resource: idOf(args.resource) }),
 }) {}

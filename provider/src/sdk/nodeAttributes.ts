@@ -3,6 +3,7 @@ import type { AttributeValue } from "./args";
 import type { SettingsArgs } from "./clusterProperties";
 import { resourceClass, type CommonOutputs } from "./resource";
 import { isSecretName } from "../common/secretNames";
+import { settingsTraits } from "../manifest/traits";
 
 export interface NodeAttributesArgs extends SettingsArgs {
   /** The name of the node in the cluster. A change restores the old node's values and sets those of the new one. */
@@ -52,6 +53,7 @@ export class NodeAttributes extends resourceClass<
   CommonOutputs & NodeAttributesOutputs
 >({
   type: "NodeAttributes",
+  traits: settingsTraits,
   outputs: { before: null },
   // It may hold an older value of a secret.
   secretOutputs: ({ attributes = {} }) =>

@@ -1,6 +1,5 @@
 import type * as pulumi from "@pulumi/pulumi";
 import {
-  membersOf,
   setsInput,
   type ConstraintArgs,
   type ResourceAction,
@@ -8,6 +7,7 @@ import {
 } from "./constraint";
 import { idOf, type ResourceReference } from "./reference";
 import { resourceClass, type CommonOutputs } from "./resource";
+import { constraintTraits } from "../manifest/traits";
 
 export interface OrderSetArgs<
   Reference = ResourceReference,
@@ -70,8 +70,8 @@ export class OrderConstraint extends resourceClass<
   CommonOutputs & OrderConstraintOutputs
 >({
   type: "OrderConstraint",
+  traits: constraintTraits,
   outputs: {},
-  isOn: ({ first, then, sets }) => [first, then, ...membersOf(sets)],
   prepare: (args) => ({
     ...args,
     first: args.first && idOf(args.first),

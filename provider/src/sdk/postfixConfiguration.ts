@@ -3,6 +3,7 @@ import { resourceClass, type CommonOutputs } from "./resource";
 import type { ConnectionArgs } from "./connection";
 import type { GateArgs } from "./disruption";
 import { secretContents, type SynchronizedFileArgs } from "./secretFiles";
+import { filesTraits } from "../manifest/traits";
 
 /**
  * A value of main.cf. The items of a list are joined by ", ". With null, the parameter is removed and Postfix's own
@@ -125,6 +126,7 @@ export class PostfixConfiguration extends resourceClass<
   CommonOutputs & PostfixConfigurationOutputs
 >({
   type: "PostfixConfiguration",
+  traits: filesTraits,
   outputs: { pendingNodes: null, drift: null },
   secrets: (name) =>
     name === "maps" || name === "files"

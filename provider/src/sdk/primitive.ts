@@ -9,6 +9,7 @@ import {
   type PlacementArgs,
 } from "./placement";
 import { resourceClass, type CommonOutputs } from "./resource";
+import { primitiveTraits } from "../manifest/traits";
 
 /** Names and values. */
 type Attributes = Record<string, pulumi.Input<AttributeValue>>;
@@ -111,7 +112,7 @@ export class Primitive<
   CommonOutputs & OperationsOutputs & PrimitiveOutputs
 >({
   type: "Primitive",
-  waits: true,
+  traits: primitiveTraits,
   prepare: withoutPlacement,
   refuse: refuseMisplaced,
   beside: place,

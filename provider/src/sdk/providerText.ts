@@ -1,32 +1,10 @@
-/** The names in `pulumi-pacemaker/provider`: permanent, since states hold them. */
-export type ProviderName =
-  | "floatingIp"
-  | "primitive"
-  | "systemdResource"
-  | "resourceGroup"
-  | "synchronizedFiles"
-  | "postfixConfiguration"
-  | "clusterProperties"
-  | "resourceDefaults"
-  | "operationDefaults"
-  | "nodeAttributes"
-  | "clone"
-  | "locationConstraint"
-  | "colocationConstraint"
-  | "orderConstraint"
-  | "ticketConstraint"
-  | "stonithDevice"
-  | "stonithLevel"
-  | "tag"
-  | "aclRole"
-  | "alert";
-
 /**
- * What a state holds of a resource's provider: the way to the real one, and nothing else. Whatever stood here by value
- * would be part of every state for ever, and run from there on destroy. Pulumi's own `dynamic.Resource` would write a
- * text of the same effect by serializing functions; this one is the same whatever compiles the package.
- * The text is a permanent contract: tests compare it letter by letter.
+ * Returns the `__provider` input: code that only loads the real handlers. Anything else in it would stay in every state,
+ * and would run from there on destroy. Pulumi's `dynamic.Resource` serializes functions to get such a text, which depends
+ * on the compiler; this one does not. The text is permanent, and a test compares it exactly.
+ *
+ * @param name an export of `pulumi-pacemaker/provider`
  */
-export function providerText(resource: ProviderName): string {
-  return `exports.handler = () => require("pulumi-pacemaker/provider").${resource};`;
+export function providerText(name: string): string {
+  return `exports.handler = () => require("pulumi-pacemaker/provider").${name};`;
 }

@@ -1,5 +1,5 @@
 import type { Alias } from "@pulumi/pulumi";
-import { providerText, type ProviderName } from "./providerText";
+import { providerText } from "./providerText";
 
 let byPlugin = false;
 
@@ -23,7 +23,7 @@ interface Registration {
  * @param told what the dynamic provider is told of the program
  */
 export function registrationOf(
-  type: Capitalize<ProviderName>,
+  type: string,
   told: (token: string) => object,
 ): Registration {
   const dynamic = `pulumi-nodejs:dynamic/pacemaker:${type}`;
@@ -34,8 +34,7 @@ export function registrationOf(
       // What a TypeScript program has made, a program in another language takes over.
       aliases: [{ type: dynamic }],
     };
-  const provider = (type.charAt(0).toLowerCase() +
-    type.slice(1)) as ProviderName;
+  const provider = type.charAt(0).toLowerCase() + type.slice(1);
   return {
     token: dynamic,
     told: { ...told(dynamic), __provider: providerText(provider) },

@@ -1,39 +1,18 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { Connection } from "../common/connection";
-import type { ProviderName } from "./providerText";
 import {
   connectionInput,
   connectionSecrets,
   type ConnectionArgs,
 } from "./connection";
 import { replacedInOrder } from "./options";
-import {
-  awaitedInput,
-  countInput,
-  groupsInput,
-  ignoredInput,
-  inventoryInput,
-  isOfFiles,
-  keptInput,
-  noteLifetime,
-  promiseInput,
-  noteAwaited,
-  limitsInput,
-  memberOrderInput,
-  noteDeclared,
-  noteLimit,
-  noteGroup,
-  noteTagged,
-  ownInput,
-  ownName,
-  ownOfType,
-  programInput,
-  whereaboutsOf,
-} from "./collectManifest";
+import { declareResource } from "./collectManifest";
 import type { PlacementName } from "./placement";
 import { knownId, noteId, type ResourceReference } from "./reference";
 import { registrationOf } from "./registration";
 import { markSecrets, type Secrets } from "./secrets";
+import type { Traits } from "../manifest/traits";
+import { describeResource } from "../manifest/manifest";
 
 /** What every resource takes to be reached. */
 interface CommonArgs {
@@ -74,21 +53,12 @@ export interface ResourceClass<Args, Own> extends Pick<
 /** What a class says of itself. */
 interface ResourceKind<Args, Own> {
   /** The end of its type token. Its handlers have the same name, with a small letter. */
-  readonly type: Capitalize<ProviderName>;
+  readonly type: string;
+  /** How its resources relate to others. Its resource type in resources/ has the same traits. */
+  readonly traits: Traits;
   /** Its outputs that are no inputs: Pulumi fills those alone that are named. */
   readonly outputs: { readonly [Name in Exclude<keyof Own, keyof Args>]: null };
-  /** The input that no two resources of a program may share: the provider is told all of them. */
-  readonly exclusive?: (args: Args) => pulumi.Input<string>;
-  /** What it is put on from outside: that waits for it, where the program makes both. */
-  readonly isOn?: (args: Args) => readonly (ResourceReference | undefined)[];
-  /** What it is a name for: what is put on it is put on these. */
-  readonly standsFor?: (args: Args) => readonly ResourceReference[];
-  /** Whether it may wait for what is put on it. */
-  readonly waits?: boolean;
-  /** Whether resources may be its members. */
-  readonly isGroup?: boolean;
-  /** Whether one of them may take in the cluster what another one of the program gives up. */
-  readonly trades?: boolean;
+
   /** What is secret in its inputs, beside what is in every connection. */
   readonly secrets?: Secrets;
   /** The outputs that are secret as a whole. */
@@ -110,66 +80,38 @@ interface ResourceKind<Args, Own> {
   ) => void;
 }
 
-/** What a class says of itself that others than the class have to know. */
+/** What the plugin and the schema generator need to know about a class. */
 interface ClassFacts {
-  /** What is secret in its inputs. */
-  readonly secrets: Secrets;
-  /** The input that no two resources of a program may share. */
-  readonly exclusive: ((inputs: never) => unknown) | undefined;
+  readonly traits: Traits;
+  /** Which of its inputs are secret. */ readonly secrets: Secrets;
 }
 
-/** The ids of a group's members, as far as they are known at once. */
-function membersIn(args: object): (string | undefined)[] {
-  const { members } = args as { members?: unknown };
-  return Array.isArray(members)
-    ? (members as ResourceReference[]).map(knownId)
-    : [];
-}
+const factsKey = Symbol("class facts");
 
-/**
- * The resource's URN, for `check`: Pulumi does not pass it to a dynamic provider. It is not stored, because an alias or `pulumi
- * state rename` would make it stale. It is a promise, because an Output would make the resource depend on its parent.
- */
-function urnInput(
-  token: string,
-  name: string,
-  parent: pulumi.Resource | undefined,
-): Promise<string> {
-  return new Promise((resolve) =>
-    pulumi.createUrn(name, token, parent).apply(resolve),
-  );
-}
-
-/** By the end of the type token. */
-const classes = new Map<string, ClassFacts>();
-
-/** What the class of a kind of resource says, where it is loaded. */
-export function classFacts(type: string): ClassFacts | undefined {
-  return classes.get(type);
+/** Returns the facts of a class that `resourceClass` has made, and undefined for any other value. */
+export function classFacts(value: unknown): ClassFacts | undefined {
+  return (value as { [factsKey]?: ClassFacts } | undefined)?.[factsKey];
 }
 
 /** What the class of a kind is derived from. */
 export function resourceClass<Args extends CommonArgs, Own>({
   type,
   outputs,
-  exclusive,
-  isOn,
-  standsFor,
-  waits,
-  isGroup,
-  trades,
+  traits,
   secrets = () => undefined,
   secretOutputs = () => [],
   prepare = (args) => args,
   refuse,
   beside,
 }: ResourceKind<Args, Own>): ResourceClass<Args, Own> {
-  classes.set(type, {
-    exclusive,
+  const facts: ClassFacts = {
+    traits,
     secrets: (name) =>
       name === "connection" ? connectionSecrets : secrets(name),
-  });
+  };
   class Declared extends pulumi.CustomResource {
+    static readonly [factsKey] = facts;
+
     constructor(
       name: string,
       args: Args,
@@ -178,48 +120,27 @@ export function resourceClass<Args extends CommonArgs, Own>({
       refuse?.(name, args);
       const resourceId = args.resourceId ?? name;
       const connection = connectionInput(args.connection, name);
-      const where = whereaboutsOf(connection);
-      const named = isOn?.(args).map(knownId);
-      const members = isGroup ? membersIn(args) : [];
-      noteDeclared(resourceId, type);
-      const contents = type === "Clone" ? (named ?? []) : members;
-      if (!isOfFiles(type)) noteLifetime(resourceId, contents, options);
-      if ("maxDisruption" in args && !isOfFiles(type))
-        noteLimit(resourceId, args.maxDisruption, where);
-      const { token, told, aliases } = registrationOf(type, (token) => ({
-        ...(exclusive
-          ? { __program: programInput(resourceId, exclusive(args), where) }
-          : {}),
-        ...(waits ? { __awaited: awaitedInput(where) } : {}),
-        ...(named || isGroup
-          ? { __own: ownInput([...(named ?? []), ...members]) }
-          : {}),
-        ...(named
-          ? {
-              __inventory: inventoryInput(
-                !pulumi.CustomResource.isInstance(options?.parent),
-              ),
-            }
-          : {}),
-        ...(trades ? { __own: ownOfType(type) } : {}),
-        ...("group" in args && args.group !== undefined
-          ? { __groups: groupsInput(), __order: memberOrderInput(args.group) }
-          : {}),
-        __limits: limitsInput(where),
-        __called: ownName(type, name),
-        // Pulumi gives the option to who tells it which inputs have changed, and dynamic providers cannot.
-        ...(options?.replaceOnChanges?.length
-          ? { __replaceOn: JSON.stringify(options.replaceOnChanges) }
-          : {}),
-        ...ignoredInput(),
-        ...promiseInput(),
-        __urn: urnInput(token, name, options?.parent),
-        ...(isGroup || type === "Clone"
-          ? { __kept: keptInput(contents, options) }
-          : {}),
-        // What is only looked up is not asked about.
-        ...((options?.id ?? options?.urn) ? {} : { __count: countInput() }),
-      }));
+      const declaration = {
+        ...describeResource(
+          { name: type, traits },
+          { ...(args as object), resourceId },
+          (reference) => knownId(reference as ResourceReference | undefined),
+        ),
+        isProtected: options?.protect === true,
+        isRetained: Boolean(
+          options?.retainOnDelete || options?.id || options?.urn,
+        ),
+      };
+      const isMember = "group" in args && args.group !== undefined;
+      const { token, told, aliases } = registrationOf(type, (token) =>
+        declareResource(declaration, {
+          name,
+          token,
+          connection,
+          isMember,
+          options,
+        }),
+      );
       super(
         token,
         name,
@@ -234,13 +155,10 @@ export function resourceClass<Args extends CommonArgs, Own>({
         },
         replacedInOrder(options, aliases, secretOutputs(args)),
       );
-      if (isGroup) noteGroup(resourceId);
+
       const made = this as unknown as { resourceId: object };
       noteId(this, made.resourceId, resourceId);
       beside?.(this as never, name, args, options?.retainOnDelete);
-      if (named) noteAwaited(resourceId, named, where);
-      if (standsFor)
-        noteTagged(resourceId, standsFor(args).map(knownId), where);
     }
   }
   return Declared as unknown as ResourceClass<Args, Own>;

@@ -8,6 +8,7 @@ import {
 } from "./placement";
 import { resourceClass, type CommonOutputs } from "./resource";
 import type { ResourceArgs, StandbyKind } from "./args";
+import { groupTraits } from "../manifest/traits";
 
 export interface ResourceGroupArgs
   extends ResourceArgs, GateArgs, SurvivalArgs, PlacementArgs {
@@ -56,8 +57,7 @@ export class ResourceGroup extends resourceClass<
   CommonOutputs & ResourceGroupOutputs
 >({
   type: "ResourceGroup",
-  waits: true,
-  isGroup: true,
+  traits: groupTraits,
   prepare: withoutPlacement,
   refuse: refuseMisplaced,
   beside: place,

@@ -3,6 +3,7 @@ import type { AttributeValue, ResourceArgs } from "./args";
 import type { OperationsOutputs } from "./primitive";
 import { resourceClass, type CommonOutputs } from "./resource";
 import { isSecretName } from "../common/secretNames";
+import { primitiveTraits } from "../manifest/traits";
 
 type Attributes = Record<string, pulumi.Input<AttributeValue>>;
 
@@ -61,8 +62,8 @@ export class StonithDevice extends resourceClass<
   CommonOutputs & OperationsOutputs & StonithDeviceOutputs
 >({
   type: "StonithDevice",
+  traits: primitiveTraits,
   outputs: { activeNode: null },
-  waits: true,
   secrets: (name) =>
     name === "options"
       ? (option) => isSecretName(option) || undefined

@@ -1,6 +1,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { SettingsArgs } from "./clusterProperties";
 import { resourceClass, type CommonOutputs } from "./resource";
+import { fencingLevelTraits } from "../manifest/traits";
 
 export interface StonithLevelArgs extends Omit<
   SettingsArgs,
@@ -40,6 +41,6 @@ export class StonithLevel extends resourceClass<
   CommonOutputs
 >({
   type: "StonithLevel",
+  traits: fencingLevelTraits,
   outputs: {},
-  trades: true,
 }) {}

@@ -3,6 +3,7 @@ import { resourceClass, type CommonOutputs } from "./resource";
 import { secretContents, type SynchronizedFileArgs } from "./secretFiles";
 import type { ConnectionArgs } from "./connection";
 import type { GateArgs } from "./disruption";
+import { filesTraits } from "../manifest/traits";
 
 /** The same as an output. */
 export interface SynchronizedFile {
@@ -85,6 +86,7 @@ export class SynchronizedFiles extends resourceClass<
   CommonOutputs & SynchronizedFilesOutputs
 >({
   type: "SynchronizedFiles",
+  traits: filesTraits,
   outputs: { pendingNodes: null, drift: null },
   secrets: (name) => (name === "files" ? secretContents : undefined),
 }) {}

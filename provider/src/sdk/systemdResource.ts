@@ -8,6 +8,7 @@ import {
 } from "./placement";
 import { resourceClass, type MemberOutputs } from "./resource";
 import type { MemberArgs, Queue, StandbyKind } from "./args";
+import { systemdUnitTraits } from "../manifest/traits";
 
 export interface SystemdResourceArgs
   extends MemberArgs, GateArgs, PlacementArgs {
@@ -88,7 +89,7 @@ export class SystemdResource extends resourceClass<
   MemberOutputs & SystemdResourceOutputs
 >({
   type: "SystemdResource",
-  waits: true,
+  traits: systemdUnitTraits,
   prepare: withoutPlacement,
   refuse: refuseMisplaced,
   beside: place,
@@ -98,5 +99,4 @@ export class SystemdResource extends resourceClass<
     queues: null,
     activeNode: null,
   },
-  exclusive: ({ unit }) => unit,
 }) {}

@@ -2,6 +2,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { SettingsArgs } from "./clusterProperties";
 import { idOf, type ResourceReference } from "./reference";
 import { resourceClass, type CommonOutputs } from "./resource";
+import { tagTraits } from "../manifest/traits";
 
 export interface TagArgs<Reference = ResourceReference> extends Omit<
   SettingsArgs,
@@ -35,8 +36,8 @@ interface TagOutputs {
  */
 export class Tag extends resourceClass<TagArgs, CommonOutputs & TagOutputs>({
   type: "Tag",
+  traits: tagTraits,
   outputs: {},
-  standsFor: ({ resources }) => (Array.isArray(resources) ? resources : []),
   prepare: ({ resources, ...args }) => ({
     ...args,
     resources: Array.isArray(resources) ? resources.map(idOf) : resources,

@@ -1,6 +1,5 @@
 import type * as pulumi from "@pulumi/pulumi";
 import {
-  membersOf,
   setsInput,
   type ConstraintArgs,
   type ResourceRole,
@@ -8,6 +7,7 @@ import {
 } from "./constraint";
 import { idOf, type ResourceReference } from "./reference";
 import { resourceClass, type CommonOutputs } from "./resource";
+import { constraintTraits } from "../manifest/traits";
 
 export interface TicketSetArgs<
   Reference = ResourceReference,
@@ -55,8 +55,8 @@ export class TicketConstraint extends resourceClass<
   CommonOutputs & TicketConstraintOutputs
 >({
   type: "TicketConstraint",
+  traits: constraintTraits,
   outputs: {},
-  isOn: ({ resource, sets }) => [resource, ...membersOf(sets)],
   prepare: (args) => ({
     ...args,
     resource: args.resource && idOf(args.resource),

@@ -1,8 +1,8 @@
 /** Wraps ssh2's client for the ssh agent, to select one key and to report the keys that cannot be used. */
 import { Socket } from "node:net";
 import { createAgent, utils, type BaseAgent, type ParsedKey } from "ssh2";
-import { fingerprint } from "./hostKey";
-import { securityKeysIn } from "./unsupportedKeys";
+import { keyFingerprint } from "./hostKey";
+import { findSecurityKeyTypes } from "./unsupportedKeys";
 
 /**
  * Creates a client for the ssh agent at `socket`.
@@ -12,7 +12,7 @@ import { securityKeysIn } from "./unsupportedKeys";
  *   would point the user to the node instead of the agent.
  * @param onSecurityKeys called with the types of the agent's FIDO security keys, which cannot be offered
  */
-export function agentOf(
+export function createAgentClient(
   socket: string,
   selectedKey: ParsedKey | undefined,
   onNoKey: (description: string) => void,
@@ -39,14 +39,14 @@ export function agentOf(
     getIdentities((error, keys) => {
       if (error || !keys) return callback(error);
       if (!selectedKey)
-        onSecurityKeys?.(securityKeysIn(Buffer.concat(responseChunks)));
+        onSecurityKeys?.(findSecurityKeyTypes(Buffer.concat(responseChunks)));
       const offered = selectedKey
         ? keys.filter((key) => isSameKey(key as ParsedKey, selectedKey))
         : keys;
       if (offered.length === 0)
         onNoKey(
           selectedKey
-            ? `the chosen key (${fingerprint(selectedKey.getPublicSSH())})`
+            ? `the chosen key (${keyFingerprint(selectedKey.getPublicSSH())})`
             : "any key that can be used",
         );
       callback(undefined, offered);

@@ -4,7 +4,7 @@
  * Restores the line breaks of a private key. A key that passed through a variable, a template or a form often has
  * spaces, indentation or a literal "\n" in their place. Text without a BEGIN and an END line is returned unchanged.
  */
-export function withLines(text: string): string {
+export function restoreKeyLineBreaks(text: string): string {
   // Match only the private key block, because openssl writes a separate block of parameters before an EC key.
   const match =
     /(-----BEGIN (?:[A-Z]+ )*PRIVATE KEY-----)([^]+?)(-----END [A-Z ]+-----)/.exec(

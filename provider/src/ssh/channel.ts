@@ -1,12 +1,12 @@
 /** Runs one command line on its own ssh channel, and collects its output and exit status. */
 import { constants } from "node:os";
 import type { ClientChannel } from "ssh2";
-import { OUTPUT_LIMIT, type Bounds } from "./timeouts";
-import type { Client } from "./client";
+import { OUTPUT_LIMIT_BYTES, type SshTimeouts } from "./timeouts";
+import type { SshClient } from "./client";
 import type { SshError } from "./failures";
 
 /** The result of trying to run a command line on a node. */
-export type Outcome =
+export type RemoteCommandOutcome =
   | {
       state: "ended";
       code: number;
@@ -29,18 +29,18 @@ export type Outcome =
   | { state: "flood" };
 
 /** Runs one command line on a new channel, and waits at most `timeoutMs` for the result. Never rejects. */
-export function runLine(
-  client: Client,
+export function runOnNewChannel(
+  client: SshClient,
   line: string,
   stdin: string | undefined,
   timeoutMs: number,
-  timeouts: Bounds,
-): Promise<Outcome> {
+  timeouts: SshTimeouts,
+): Promise<RemoteCommandOutcome> {
   return new Promise((resolve) => {
     // Undefined until the server has opened the channel, which takes a network round trip.
     let channel: ClientChannel | undefined;
     let settled = false;
-    const settle = (outcome: Outcome) => {
+    const settle = (outcome: RemoteCommandOutcome) => {
       if (settled) return;
       settled = true;
       clearTimeout(timer);
@@ -52,7 +52,7 @@ export function runLine(
     }, timeoutMs);
     try {
       client.ssh.exec(line, (error, openedChannel) => {
-        if (error) return settle(openFailure(error, client.closed));
+        if (error) return settle(classifyChannelError(error, client.closed));
         channel = openedChannel;
         if (settled) return abortCommand(openedChannel);
         collectOutput(client, openedChannel, stdin, timeouts, settle);
@@ -65,10 +65,10 @@ export function runLine(
 }
 
 /** Converts an error from ssh2's `exec` into the outcome of the command. */
-export function openFailure(
+export function classifyChannelError(
   error: SshError,
   isConnectionClosed: boolean,
-): Outcome {
+): RemoteCommandOutcome {
   // These are channel open failure codes. sshd sends 2 if MaxSessions is exceeded, and 4 means "resource shortage".
   if (error.reason === 2 || error.reason === 4)
     return { state: "no-session", detail: error.message };
@@ -89,11 +89,11 @@ export function openFailure(
 
 /** Writes stdin to a running command, collects its output, and calls `settle` with the outcome. */
 function collectOutput(
-  client: Client,
+  client: SshClient,
   channel: ClientChannel,
   stdin: string | undefined,
-  timeouts: Bounds,
-  settle: (outcome: Outcome) => void,
+  timeouts: SshTimeouts,
+  settle: (outcome: RemoteCommandOutcome) => void,
 ): void {
   const startedAt = performance.now();
   const stdoutChunks: Buffer[] = [];
@@ -132,15 +132,15 @@ function collectOutput(
         finish();
         abortCommand(channel);
       });
-    }, timeouts.linger).unref();
+    }, timeouts.outputDrain).unref();
   };
   const createCollector = (chunks: Buffer[]) => {
     let size = 0;
     return (chunk: Buffer) => {
-      if (size > OUTPUT_LIMIT) return;
+      if (size > OUTPUT_LIMIT_BYTES) return;
       size += chunk.length;
       receivedBytes += chunk.length;
-      if (size <= OUTPUT_LIMIT) {
+      if (size <= OUTPUT_LIMIT_BYTES) {
         chunks.push(chunk);
         if (exit) restartDrainTimer();
       } else {

@@ -6,22 +6,26 @@ import {
   type ConnectConfig,
 } from "ssh2";
 import type { PacemakerError } from "../common/errors";
-import type { Bounds } from "./timeouts";
+import type { SshTimeouts } from "./timeouts";
 import type { Endpoint } from "./endpoint";
 import {
-  earlyClose,
-  loginFailure,
-  stageTimeout,
+  closedDuringLoginError,
+  toLoginError,
+  loginTimeoutError,
   type SshError,
-  type Stage,
+  type LoginStage,
 } from "./failures";
-import { loginSteps, type Identity, type LoginRecord } from "./identity";
-import { passwordRecord, type Password } from "./passwords";
-import type { Verifier } from "./trust";
+import {
+  createLoginSteps,
+  type SshCredentials,
+  type LoginRecord,
+} from "./identity";
+import { createPasswordGuard, type PasswordGuard } from "./passwords";
+import type { HostKeyVerifier } from "./trust";
 import type { Wire } from "./wire";
 
 /** An authenticated ssh connection. */
-export interface Client {
+export interface SshClient {
   readonly endpoint: Endpoint;
   readonly ssh: Ssh;
   /** Whether the connection can no longer run commands. A closed client never reopens. */
@@ -29,11 +33,11 @@ export interface Client {
   /** Why the connection closed, as text for error messages, if the cause is known. */
   cause: string | undefined;
   /** The `performance.now()` time at which data last arrived from the server. */
-  heard: number;
+  lastReceivedAt: number;
   /** Whether the connection was aborted because the host stopped responding. A new connection would hang as well. */
-  silent: boolean;
+  isUnresponsive: boolean;
   /** Called once if the connection is aborted because the host stopped responding. */
-  onSilence: (() => void) | undefined;
+  onUnresponsive: (() => void) | undefined;
   /**
    * Sends a keepalive request. `onReply` is called when the server replies, and never if the connection closes first.
    */
@@ -44,7 +48,7 @@ export interface Client {
    * @param wasSuspended whether the local machine was suspended. The host is then not marked as unresponsive, because a
    *   new connection may work.
    */
-  giveUp(cause: string, wasSuspended?: boolean): void;
+  abort(cause: string, wasSuspended?: boolean): void;
   /** Keeps the process alive until a matching `unref` call. A new client starts with one reference. */
   ref(): void;
   unref(): void;
@@ -61,21 +65,21 @@ const groupExchange = "diffie-hellman-group-exchange-sha256";
 const fixedGroupsFirst = { remove: [groupExchange], append: [groupExchange] };
 
 /** Verifies the host key and authenticates over an open byte stream. Destroys the stream if the login fails. */
-export function login(
+export function loginOverSsh(
   wire: Wire,
   endpoint: Endpoint,
-  identity: Identity,
-  verifier: Verifier,
-  timeouts: Bounds,
-  passwordGuard: Password = passwordRecord(0),
-): Promise<Client> {
+  identity: SshCredentials,
+  verifier: HostKeyVerifier,
+  timeouts: SshTimeouts,
+  passwordGuard: PasswordGuard = createPasswordGuard(0),
+): Promise<SshClient> {
   return new Promise((resolve, reject) => {
     const ssh = new Ssh();
     const client = createClient(ssh, wire, endpoint, timeouts);
     const record: LoginRecord = { tried: [], allowed: [] };
-    const steps = loginSteps(identity, endpoint, record, passwordGuard);
+    const steps = createLoginSteps(identity, endpoint, record, passwordGuard);
     const notes: string[] = [];
-    let stage: Stage = "banner";
+    let stage: LoginStage = "banner";
     let bannerText = "";
     let hostKeyError: PacemakerError | undefined;
     let settled = false;
@@ -94,7 +98,7 @@ export function login(
       wire.unref();
     };
     const timer = setTimeout(
-      () => fail(stageTimeout(endpoint, stage, timeouts, record)),
+      () => fail(loginTimeoutError(endpoint, stage, timeouts, record)),
       timeouts.ready,
     );
 
@@ -110,7 +114,7 @@ export function login(
       } else {
         fail(
           hostKeyError ??
-            loginFailure(endpoint, stage, error, {
+            toLoginError(endpoint, stage, error, {
               record,
               notes,
               bannerText,
@@ -120,13 +124,13 @@ export function login(
     });
     // Some servers close the connection without reporting an error.
     ssh.on("close", () =>
-      fail(hostKeyError ?? earlyClose(endpoint, stage, bannerText)),
+      fail(hostKeyError ?? closedDuringLoginError(endpoint, stage, bannerText)),
     );
     ssh.once("handshake", () => (stage = "authentication"));
     ssh.on("change password", () => {
       notes.push("the password has expired");
       fail(
-        loginFailure(
+        toLoginError(
           endpoint,
           stage,
           Object.assign(new Error(), { level: "client-authentication" }),
@@ -176,7 +180,7 @@ export function login(
       ssh.connect(config);
     } catch (error) {
       fail(
-        loginFailure(endpoint, stage, error as SshError, {
+        toLoginError(endpoint, stage, error as SshError, {
           record,
           notes,
           bannerText,
@@ -187,7 +191,7 @@ export function login(
     // Add this listener only after `connect`, which pauses the stream. Otherwise it would consume bytes before ssh2
     // reads them.
     wire.stream.on("data", (chunk: Buffer) => {
-      client.heard = performance.now();
+      client.lastReceivedAt = performance.now();
       if (stage !== "banner") return;
       bannerText = (bannerText + chunk.toString("latin1")).slice(0, 4096);
       if (/^SSH-/m.test(bannerText)) stage = "key exchange";
@@ -200,8 +204,8 @@ function createClient(
   ssh: Ssh,
   wire: Wire,
   endpoint: Endpoint,
-  timeouts: Bounds,
-): Client {
+  timeouts: SshTimeouts,
+): SshClient {
   let refCount = 1;
   const closed = new Promise<void>((resolve) => {
     ssh.on("close", () => {
@@ -210,14 +214,14 @@ function createClient(
     });
     ssh.on("end", () => (client.closed = true));
   });
-  const client: Client = {
+  const client: SshClient = {
     endpoint,
     ssh,
     closed: false,
     cause: undefined,
-    heard: performance.now(),
-    silent: false,
-    onSilence: undefined,
+    lastReceivedAt: performance.now(),
+    isUnresponsive: false,
+    onUnresponsive: undefined,
     ping(onReply) {
       try {
         // Cancel a port forwarding that does not exist. This request has no effect, and every server must reply to it.
@@ -228,12 +232,12 @@ function createClient(
         // The connection has closed in the meantime, and ssh2 will emit "close".
       }
     },
-    giveUp(cause, wasSuspended = false) {
+    abort(cause, wasSuspended = false) {
       if (client.closed) return;
       client.cause = cause;
-      client.silent = !wasSuspended;
+      client.isUnresponsive = !wasSuspended;
       client.closed = true;
-      if (!wasSuspended) client.onSilence?.();
+      if (!wasSuspended) client.onUnresponsive?.();
       wire.stream.destroy();
     },
     ref() {
@@ -270,7 +274,7 @@ const suspendThresholdIntervals = 5;
  * Sends keepalives, also while the connection is idle, and aborts the connection after three go unanswered. Any
  * received byte counts as an answer. ssh2's own keepalive is not used, because its timer would keep the process alive.
  */
-function startKeepalive(client: Client, timeouts: Bounds): void {
+function startKeepalive(client: SshClient, timeouts: SshTimeouts): void {
   let unanswered = 0;
   let firstUnansweredAt = performance.now();
   // Detect a suspend of the local machine by the wall clock. During a suspend, timers stop and the network drops idle
@@ -278,7 +282,7 @@ function startKeepalive(client: Client, timeouts: Bounds): void {
   let lastTickAt = Date.now();
   let wasSuspended = false;
   const timer = setInterval(() => {
-    if (client.heard > firstUnansweredAt) {
+    if (client.lastReceivedAt > firstUnansweredAt) {
       unanswered = 0;
       wasSuspended = false;
     }
@@ -287,7 +291,7 @@ function startKeepalive(client: Client, timeouts: Bounds): void {
       now - lastTickAt > suspendThresholdIntervals * timeouts.keepalive;
     lastTickAt = now;
     if (unanswered >= 3) {
-      client.giveUp("three keepalives stayed without an answer", wasSuspended);
+      client.abort("three keepalives stayed without an answer", wasSuspended);
       return;
     }
     // Record the time of the first unanswered keepalive only. Any data received after that time resets the count.

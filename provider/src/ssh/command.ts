@@ -3,7 +3,7 @@ import type { Rights } from "./exec";
 import { quoteArgv } from "./quote";
 
 /** The uid and group names of the ssh login user on a node. */
-export interface Login {
+export interface LoginUser {
   uid: number;
   groups: readonly string[];
 }
@@ -14,7 +14,7 @@ const OUTPUT_MARKER = "pacemaker-login";
  * The command that prints the login user's uid and groups. It deliberately contains newlines, as many of our commands
  * do, so that it also detects a login shell that cannot pass them on, such as csh.
  */
-export const WHO: readonly string[] = [
+export const LOGIN_USER_COMMAND: readonly string[] = [
   "sh",
   "-c",
   `echo ${OUTPUT_MARKER}\nid -u\nid -Gn`,
@@ -24,9 +24,9 @@ export const WHO: readonly string[] = [
  * Parses the output of `LOGIN_USER_COMMAND`. `before` is any text that the login shell printed first. Returns undefined
  * if the output has another format.
  */
-export function parseWho(
+export function parseLoginUser(
   stdout: string,
-): { login: Login; before: string } | undefined {
+): { login: LoginUser; before: string } | undefined {
   const match = new RegExp(`^([^]*?)${OUTPUT_MARKER}\\n(\\d+)\\n(.*)\\n`).exec(
     stdout,
   );
@@ -38,7 +38,7 @@ export function parseWho(
 /** Whether a command must run with sudo. `sudoSetting` is the connection's `sudo` option. */
 export function needsSudo(
   rights: Rights,
-  loginUser: Login,
+  loginUser: LoginUser,
   sudoSetting: boolean | undefined,
 ): boolean {
   if (loginUser.uid === 0 || sudoSetting === false) return false;
@@ -53,7 +53,7 @@ export function needsSudo(
  * How a command is combined with sudo and with its timeout on the node. sudo runs entirely as root, so a `timeout` that
  * the login user starts in front of it cannot signal it. The timeout must be sudo's own, or run under sudo.
  */
-export type Way =
+export type SudoMode =
   /** No sudo: the login user runs the command under `timeout`. */
   | "plain"
   /** `sudo -T` enforces the timeout itself, so a sudoers rule needs to allow only the command. */
@@ -67,16 +67,16 @@ export type Way =
  * Builds the command line for the node's shell. It sets LC_ALL=C, so that messages are in English, and enforces the
  * timeout on the node.
  */
-export function commandLine(
+export function buildRemoteCommandLine(
   argv: readonly string[],
-  sudoMode: Way,
+  sudoMode: SudoMode,
   timeoutSeconds: number,
   killGraceSeconds: number,
   environment: Readonly<Record<string, string>> = {},
 ): string {
   const variables = Object.entries({ ...environment, LC_ALL: "C" });
   const timeoutArgs = ["-k", String(killGraceSeconds), String(timeoutSeconds)];
-  const prefixes: Readonly<Record<Way, readonly string[]>> = {
+  const prefixes: Readonly<Record<SudoMode, readonly string[]>> = {
     plain: ["timeout", ...timeoutArgs],
     sudo: ["sudo", "-n", "-T", String(Math.ceil(timeoutSeconds)), "--"],
     "sudo timeout": ["sudo", "-n", "--", "/usr/bin/timeout", ...timeoutArgs],
@@ -111,7 +111,7 @@ const SUDO_REFUSAL_PATTERNS: readonly RegExp[] = [
  * Returns the reason if sudo refused to run the command or is not installed, or undefined if the result is the
  * command's own.
  */
-export function sudoRefusal(
+export function parseSudoRefusal(
   code: number,
   stdout: string,
   stderr: string,
@@ -132,11 +132,11 @@ export function sudoRefusal(
  * Returns the mode to retry with if sudo rejected only its `-T` option, as forbidden or unknown. The command has not
  * run in that case. Returns undefined for any other result.
  */
-export function wayWithoutBound(
+export function fallbackSudoMode(
   code: number,
   stdout: string,
   stderr: string,
-): Way | undefined {
+): SudoMode | undefined {
   if (code !== 1 || stdout !== "") return undefined;
   if (/^invalid option provided\nusage: sudo /m.test(stderr))
     return "timeout sudo";
@@ -152,7 +152,7 @@ export function sudoersLines(
   user: string,
   argv: readonly string[],
   refusal: string,
-  sudoMode: Way = "sudo",
+  sudoMode: SudoMode = "sudo",
 ): string[] {
   const options = [
     ...(/must have a tty/.test(refusal) ? ["!requiretty"] : []),
@@ -177,7 +177,7 @@ function sudoersCommand(argv: readonly string[]): string {
 }
 
 /** Whether sudo could not find the command. sudo then exits with 1, whereas a shell exits with 127. */
-export function sudoFoundNothing(code: number, stderr: string): boolean {
+export function isSudoCommandNotFound(code: number, stderr: string): boolean {
   return code === 1 && /^sudo: .*: command not found$/m.test(stderr);
 }
 
@@ -185,7 +185,7 @@ export function sudoFoundNothing(code: number, stderr: string): boolean {
  * The exit codes of a command that was stopped by its timeout. `timeout` exits with 124, or with 137 if it had to send
  * SIGKILL. sudo ends with the same signal as the command: SIGHUP (129), SIGKILL (137) or SIGTERM (143).
  */
-const TIMEOUT_EXIT_CODES: Readonly<Record<Way, readonly number[]>> = {
+const TIMEOUT_EXIT_CODES: Readonly<Record<SudoMode, readonly number[]>> = {
   plain: [124, 137],
   sudo: [129, 137, 143],
   "sudo timeout": [124, 137],
@@ -196,11 +196,11 @@ const TIMEOUT_EXIT_CODES: Readonly<Record<Way, readonly number[]>> = {
  * Whether the command was stopped by its timeout. Pacemaker's tools also exit with 124, so the elapsed time is checked
  * too.
  */
-export function timedOut(
+export function wasStoppedByTimeout(
   code: number,
   elapsedMs: number,
   timeoutSeconds: number,
-  sudoMode: Way,
+  sudoMode: SudoMode,
 ): boolean {
   const effectiveSeconds =
     sudoMode === "sudo" ? Math.ceil(timeoutSeconds) : timeoutSeconds;
@@ -211,7 +211,7 @@ export function timedOut(
 }
 
 /** Formats a command for messages, truncated to 300 characters. */
-export function shown(argv: readonly string[]): string {
+export function formatArgvForMessage(argv: readonly string[]): string {
   const text = quoteArgv(argv);
   return text.length > 300 ? `${text.slice(0, 300)}...` : text;
 }

@@ -1,7 +1,7 @@
 /** Debug output and warnings of the ssh layer, which go to stderr. */
 
 /** Whether PACEMAKER_DEBUG=1 is set, which logs one line per remote command. */
-export function debugging(): boolean {
+export function isSshDebugEnabled(): boolean {
   return process.env.PACEMAKER_DEBUG === "1";
 }
 
@@ -9,8 +9,8 @@ export function debugging(): boolean {
  * Writes a line to stderr if PACEMAKER_DEBUG=1. Logged commands contain no secrets, because secrets are passed on
  * stdin.
  */
-export function debug(formatLine: () => string): void {
-  if (debugging()) process.stderr.write(`pacemaker: ${formatLine()}\n`);
+export function logSshDebug(formatLine: () => string): void {
+  if (isSshDebugEnabled()) process.stderr.write(`pacemaker: ${formatLine()}\n`);
 }
 
 /** Returns a function that writes a warning to stderr, unless it has already written the same text. */

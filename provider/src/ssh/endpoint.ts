@@ -33,7 +33,10 @@ export function endpointOf(connection: Connection, host: string): Endpoint {
  * server, the jump hosts, the credentials and the host key settings are all equal. The key is a hash, because its
  * inputs include secrets.
  */
-export function endpointKey(connection: Connection, host: string): string {
+export function connectionCacheKey(
+  connection: Connection,
+  host: string,
+): string {
   return createHash("sha256")
     .update(JSON.stringify(connectionKeyParts(connection, [host])))
     .digest("hex");
@@ -43,7 +46,7 @@ export function endpointKey(connection: Connection, host: string): string {
  * Returns a cache key for the connection's host list, user and password. It is a hash, because it includes the
  * password.
  */
-export function passwordKey(connection: Connection): string {
+export function passwordCacheKey(connection: Connection): string {
   const { hosts, password } = connection;
   const text = JSON.stringify([hosts, userOf(connection), password]);
   return createHash("sha256").update(text).digest("hex");

@@ -1,11 +1,12 @@
 /** Builds the user-facing errors for failures to connect to a node or to log in. */
 import { PacemakerError } from "../common/errors";
-import { seconds, type Bounds } from "./timeouts";
+import { formatMsAsSeconds, type SshTimeouts } from "./timeouts";
 import type { Endpoint } from "./endpoint";
 import type { LoginRecord } from "./identity";
 
 /** The stage that a connection attempt has reached. */
-export type Stage = "connect" | "banner" | "key exchange" | "authentication";
+export type LoginStage =
+  "connect" | "banner" | "key exchange" | "authentication";
 
 /** An Error with the properties that ssh2 and Node add. */
 export interface SshError extends Error {
@@ -66,9 +67,9 @@ const CHECK_JOURNAL_ADVICE =
  * Builds the error for a failed TCP connection. A reset before the ssh banner gives a `DroppedError`, which the pool
  * retries.
  */
-export function socketFailure(
+export function socketError(
   endpoint: Endpoint,
-  stage: Stage,
+  stage: LoginStage,
   error: SshError,
 ): PacemakerError {
   const code = typeof error.code === "string" ? error.code : undefined;
@@ -85,19 +86,19 @@ export function socketFailure(
 }
 
 /** Builds the error for a connection stage that timed out. */
-export function stageTimeout(
+export function loginTimeoutError(
   endpoint: Endpoint,
-  stage: Stage,
-  timeouts: Bounds,
+  stage: LoginStage,
+  timeouts: SshTimeouts,
   { tried }: Pick<LoginRecord, "tried"> = { tried: [] },
 ): PacemakerError {
   const mayAgentBePrompting = tried.at(-1)?.includes("agent") === true;
-  const messages: Record<Stage, string> = {
-    connect: `no answer to the TCP connection within ${seconds(timeouts.tcp)}. Is the node up, and does a firewall let this port through?`,
-    banner: `connected, but no ssh banner within ${seconds(timeouts.ready)}. Is it sshd that listens there, and is the node alive?`,
-    "key exchange": `the ssh key exchange did not end within ${seconds(timeouts.ready)}. ${CHECK_JOURNAL_ADVICE}`,
+  const messages: Record<LoginStage, string> = {
+    connect: `no answer to the TCP connection within ${formatMsAsSeconds(timeouts.tcp)}. Is the node up, and does a firewall let this port through?`,
+    banner: `connected, but no ssh banner within ${formatMsAsSeconds(timeouts.ready)}. Is it sshd that listens there, and is the node alive?`,
+    "key exchange": `the ssh key exchange did not end within ${formatMsAsSeconds(timeouts.ready)}. ${CHECK_JOURNAL_ADVICE}`,
     authentication:
-      `the login did not end within ${seconds(timeouts.ready)}. ` +
+      `the login did not end within ${formatMsAsSeconds(timeouts.ready)}. ` +
       (mayAgentBePrompting
         ? "The ssh agent may be waiting for you, for a PIN or a touch: answer it, and run this again. Or l"
         : "L") +
@@ -119,9 +120,9 @@ const PENALTY_HINT =
  *
  * @param bannerText the text that the server sent instead of an ssh banner, if any
  */
-export function earlyClose(
+export function closedDuringLoginError(
   endpoint: Endpoint,
-  stage: Stage,
+  stage: LoginStage,
   bannerText: string,
 ): PacemakerError {
   const excerpt = bannerText.trim().slice(0, 200);
@@ -143,7 +144,7 @@ export function earlyClose(
  * @param notes other problems during the login, such as errors of the ssh agent
  * @param disconnectMessage the server's message if it disconnected, usually after too many attempts
  */
-export function authFailure(
+export function authenticationError(
   endpoint: Endpoint,
   record: LoginRecord,
   notes: readonly string[],
@@ -161,20 +162,20 @@ export function authFailure(
     ? ` It ended the login: ${disconnectMessage}.`
     : "";
   const passwordWithheldNotes =
-    record.withheldFor === undefined
+    record.passwordRefusedBy === undefined
       ? []
       : [
-          `the password was not sent, since ${record.withheldFor} has refused it`,
+          `the password was not sent, since ${record.passwordRefusedBy} has refused it`,
         ];
   const missingKeyNotes =
-    record.agentLacks === undefined
+    record.missingAgentKey === undefined
       ? []
       : [
-          `the ssh agent does not hold ${record.agentLacks}; \`ssh-add -l\` lists its keys`,
+          `the ssh agent does not hold ${record.missingAgentKey}; \`ssh-add -l\` lists its keys`,
         ];
-  const skippedKeyNotes = record.agentSkipped?.length
+  const skippedKeyNotes = record.skippedAgentKeyTypes?.length
     ? [
-        `the ssh agent's FIDO security keys (${record.agentSkipped.join(", ")}) are not supported, and were not offered`,
+        `the ssh agent's FIDO security keys (${record.skippedAgentKeyTypes.join(", ")}) are not supported, and were not offered`,
       ]
     : [];
   const allNotes = [
@@ -198,18 +199,18 @@ export function authFailure(
 }
 
 /** Converts an error that ssh2 reports during the login into a user-facing error. */
-export function loginFailure(
+export function toLoginError(
   endpoint: Endpoint,
-  stage: Stage,
+  stage: LoginStage,
   error: SshError,
   login: { record: LoginRecord; notes: readonly string[]; bannerText: string },
 ): PacemakerError {
   const { record, notes, bannerText } = login;
   switch (error.level) {
     case "client-socket":
-      return socketFailure(endpoint, stage, error);
+      return socketError(endpoint, stage, error);
     case "client-authentication":
-      return authFailure(endpoint, record, notes);
+      return authenticationError(endpoint, record, notes);
     case "handshake":
       return new PacemakerError(
         "configuration",
@@ -218,11 +219,11 @@ export function loginFailure(
         endpoint.host,
       );
     case "protocol":
-      return earlyClose(endpoint, stage, bannerText);
+      return closedDuringLoginError(endpoint, stage, bannerText);
   }
   // The server sent a disconnect message. sshd uses the reason codes 2 and 14 for too many authentication attempts.
   if (stage === "authentication" && (error.code === 2 || error.code === 14)) {
-    return authFailure(endpoint, record, notes, error.message);
+    return authenticationError(endpoint, record, notes, error.message);
   }
   return new PacemakerError(
     "connect",

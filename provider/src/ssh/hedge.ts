@@ -6,7 +6,7 @@
  *
  * @throws the first error for which `isFatal` is true, or `AllFailedError` if every attempt fails.
  */
-export function firstOf<Item, Result>(
+export function firstSuccessful<Item, Result>(
   items: readonly Item[],
   headStartMs: number,
   attempt: (item: Item) => Promise<Result>,

@@ -8,7 +8,7 @@ export interface HostKey {
 }
 
 /** An entry of the connection's `hostKeys`: a complete public key, or its SHA-256 fingerprint. */
-export type Pin = { key: HostKey } | { fingerprint: string };
+export type HostKeyPin = { key: HostKey } | { fingerprint: string };
 
 /** The key types that ssh2 can verify, each with its signature algorithms, in ssh2's order of preference. */
 const ALGORITHMS_BY_KEY_TYPE: Readonly<Record<string, readonly string[]>> = {
@@ -26,7 +26,7 @@ const ALGORITHMS_BY_KEY_TYPE: Readonly<Record<string, readonly string[]>> = {
  *
  * @param excludedTypes key types whose algorithms are left out
  */
-export function algorithmsFor(
+export function hostKeyAlgorithms(
   knownTypes: readonly string[],
   excludedTypes: readonly string[] = [],
 ): string[] {
@@ -41,12 +41,12 @@ export function algorithmsFor(
 }
 
 /** Returns the SHA-256 fingerprint of a key, as `ssh-keygen -l` prints it. */
-export function fingerprint(blob: Buffer): string {
+export function keyFingerprint(blob: Buffer): string {
   return `SHA256:${createHash("sha256").update(blob).digest("base64").replace(/=+$/, "")}`;
 }
 
 /** Returns the key type from the first field of a key blob, or undefined if that field is malformed. */
-export function keyType(blob: Buffer): string | undefined {
+export function keyTypeOfBlob(blob: Buffer): string | undefined {
   if (blob.length < 4) return undefined;
   const length = blob.readUInt32BE(0);
   if (length === 0 || length > 64 || blob.length < 4 + length) return undefined;
@@ -86,22 +86,27 @@ function isCompleteBlob(type: string, blob: Buffer): boolean {
 /**
  * Parses a key from its type and base64 text. Returns undefined if the key is malformed, truncated or of another type.
  */
-export function parseKey(type: string, base64: string): HostKey | undefined {
+export function parseHostKey(
+  type: string,
+  base64: string,
+): HostKey | undefined {
   if (!/^[A-Za-z0-9+/]+={0,2}$/.test(base64) || base64.length % 4 !== 0)
     return undefined;
   const blob = Buffer.from(base64, "base64");
-  return keyType(blob) === type && isCompleteBlob(type, blob)
+  return keyTypeOfBlob(blob) === type && isCompleteBlob(type, blob)
     ? { type, blob }
     : undefined;
 }
 
 /** Formats a key as the line of a `.pub` file, without a comment. */
-export function keyLine(key: HostKey): string {
+export function formatPublicKeyLine(key: HostKey): string {
   return `${key.type} ${key.blob.toString("base64")}`;
 }
 
 /** Parses an entry of the connection's `hostKeys`. Returns a `problem` for the user if the entry is invalid. */
-export function parsePin(text: string): Pin | { problem: string } {
+export function parseHostKeyPin(
+  text: string,
+): HostKeyPin | { problem: string } {
   const words = text.trim().split(/\s+/);
   const [first = "", second] = words;
   if (/^SHA256:/i.test(first)) {
@@ -141,15 +146,15 @@ export function parsePin(text: string): Pin | { problem: string } {
             'must be a public key line such as "ssh-ed25519 AAAA..." or a fingerprint such as "SHA256:..."',
         };
   }
-  const key = second === undefined ? undefined : parseKey(first, second);
+  const key = second === undefined ? undefined : parseHostKey(first, second);
   return key
     ? { key }
     : { problem: `the text after ${first} is not a whole key of that type` };
 }
 
 /** Whether the key that the host presented matches the pinned key or fingerprint. */
-export function pinMatches(pin: Pin, presentedKey: Buffer): boolean {
+export function pinMatches(pin: HostKeyPin, presentedKey: Buffer): boolean {
   return "key" in pin
     ? pin.key.blob.equals(presentedKey)
-    : pin.fingerprint === fingerprint(presentedKey);
+    : pin.fingerprint === keyFingerprint(presentedKey);
 }

@@ -7,15 +7,15 @@ import {
 } from "ssh2";
 import { agentSocketOf, type Connection } from "../common/connection";
 import { PacemakerError } from "../common/errors";
-import { agentOf } from "./agent";
-import { withLines } from "./armor";
+import { createAgentClient } from "./agent";
+import { restoreKeyLineBreaks } from "./armor";
 import type { Endpoint } from "./endpoint";
-import type { Password } from "./passwords";
-import { fromPkcs8, isPkcs8 } from "./pkcs8";
-import { unsupportedKey } from "./unsupportedKeys";
+import type { PasswordGuard } from "./passwords";
+import { convertPkcs8Key, isPkcs8 } from "./pkcs8";
+import { detectUnsupportedKey } from "./unsupportedKeys";
 
 /** The credentials that a login may try. */
-export interface Identity {
+export interface SshCredentials {
   key?: ParsedKey;
   /** The ssh agent's socket. If `selectedKey` is set, only that key of the agent is offered. */
   agent?: { socket: string; selectedKey?: ParsedKey };
@@ -27,10 +27,10 @@ export interface Identity {
  *
  * @throws PacemakerError (configuration) if the key is unusable, or if the connection has no credentials.
  */
-export function identityOf(
+export function loadSshCredentials(
   connection: Connection,
   endpoint: Endpoint,
-): Identity {
+): SshCredentials {
   const { privateKey } = connection;
   const privateKeyPassword = normalizePassword(connection.privateKeyPassword);
   const password = normalizePassword(connection.password);
@@ -46,7 +46,7 @@ export function identityOf(
   const parsed =
     privateKey === undefined
       ? undefined
-      : readKey(withLines(privateKey), privateKeyPassword);
+      : parseLoginKey(restoreKeyLineBreaks(privateKey), privateKeyPassword);
   if (typeof parsed === "string") return fail(parsed);
   const selectedAgentKey =
     parsed && !parsed.isPrivateKey() ? parsed : undefined;
@@ -90,17 +90,17 @@ const WRONG_PASSPHRASE_MESSAGE =
  * Parses a private key or a public key line. Returns an error message if that fails; the message never contains key
  * material.
  */
-export function readKey(
+export function parseLoginKey(
   text: string,
   passphrase: string | undefined,
 ): ParsedKey | string {
-  const unsupported = unsupportedKey(text);
+  const unsupported = detectUnsupportedKey(text);
   // Check this before the passphrase, because even the right passphrase would not make a security key usable.
   if (unsupported?.kind === "security key") {
     return `connection.privateKey is a FIDO security key (${unsupported.type}), which is not supported, not even through an ssh agent. Use an Ed25519, EC or RSA key.`;
   }
   const converted = isPkcs8(text)
-    ? fromPkcs8(text, passphrase)
+    ? convertPkcs8Key(text, passphrase)
     : { text, passphrase };
   if ("problem" in converted) {
     switch (converted.problem) {
@@ -144,11 +144,11 @@ export interface LoginRecord {
   /** The authentication methods that the server listed in its latest reply. */
   allowed: string[];
   /** Describes the key that the ssh agent lacks, if the agent had no key to offer. */
-  agentLacks?: string;
+  missingAgentKey?: string;
   /** The types of the agent's FIDO security keys, which were not offered. */
-  agentSkipped?: string[];
+  skippedAgentKeyTypes?: string[];
   /** Set if the password was not sent to this host: the label of the other host that had already refused it. */
-  withheldFor?: string;
+  passwordRefusedBy?: string;
 }
 
 /** Returns the next authentication method to try, or `false` to end the login. ssh2 calls this before each attempt. */
@@ -180,11 +180,11 @@ interface AuthAttempt {
  * password. Each method is tried once, and only if the server allows it. Because a second failure could lock the
  * account, the password is sent at most once, and not at all if another host of the connection has refused it.
  */
-export function loginSteps(
-  credentials: Identity,
+export function createLoginSteps(
+  credentials: SshCredentials,
   { user, label }: Endpoint,
   record: LoginRecord,
-  passwordGuard: Password,
+  passwordGuard: PasswordGuard,
 ): LoginSteps {
   let passwordSent = false;
   let isPasswordPending = false;
@@ -226,9 +226,9 @@ export function loginSteps(
       }
       wasAgentLastStep = step.name === "publickey (agent)";
       if (step.method !== "publickey") {
-        const refusedBy = await passwordGuard.ask();
+        const refusedBy = await passwordGuard.waitForPermission();
         if (refusedBy !== undefined) {
-          record.withheldFor = refusedBy;
+          record.passwordRefusedBy = refusedBy;
           continue;
         }
       }
@@ -252,7 +252,7 @@ export function loginSteps(
  * password is sent.
  */
 function listAuthAttempts(
-  { key, agent, password }: Identity,
+  { key, agent, password }: SshCredentials,
   user: string,
   record: LoginRecord,
   onPasswordSent: () => void,
@@ -277,11 +277,11 @@ function listAuthAttempts(
       createRequest: () => ({
         type: "agent",
         username: user,
-        agent: agentOf(
+        agent: createAgentClient(
           agent.socket,
           agent.selectedKey,
-          (description) => (record.agentLacks = description),
-          (types) => (record.agentSkipped = types),
+          (description) => (record.missingAgentKey = description),
+          (types) => (record.skippedAgentKeyTypes = types),
         ) as AgentAuthMethod["agent"],
       }),
     });

@@ -1,8 +1,4 @@
-import { createPool } from "./pool";
-
+/** What the layers above need of the SSH transport. */
 export type { Exec, ExecOptions, ExecResult, Host, Rights } from "./exec";
-export { AllFailedError, firstOf } from "./hedge";
+export { AllFailedError, firstSuccessful } from "./hedge";
 export { quoteArgv } from "./quote";
-
-/** One pool for the process: every resource's handler shares its connections. */
-export const { openHost, wireTo, closeAll, readInSessions } = createPool();

@@ -1,7 +1,7 @@
 /** Parses OpenSSH's known_hosts format, and matches its entries against host names. */
 import { createHmac } from "node:crypto";
 import { isIPv6, SocketAddress } from "node:net";
-import { parseKey, type HostKey } from "./hostKey";
+import { parseHostKey, type HostKey } from "./hostKey";
 
 /** A line of a known_hosts file (sshd(8), "SSH_KNOWN_HOSTS FILE FORMAT"). */
 export interface KnownHost {
@@ -37,7 +37,7 @@ function parseLine(text: string, line: number): KnownHost | undefined {
   const [hosts, type, base64] = words;
   if (hosts === undefined || type === undefined || base64 === undefined)
     return undefined;
-  const key = parseKey(type, base64);
+  const key = parseHostKey(type, base64);
   return key && { line, marker, hosts, key };
 }
 
@@ -57,7 +57,7 @@ function canonicalIpv6(ipv6: string): string {
 }
 
 /** Whether the host field of a known_hosts entry matches a name from `knownHostsName`. */
-export function entryMatches(hosts: string, name: string): boolean {
+export function knownHostMatches(hosts: string, name: string): boolean {
   return hosts.startsWith("|")
     ? hashMatches(hosts, name)
     : patternsMatch(hosts, name);

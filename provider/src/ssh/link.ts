@@ -1,19 +1,19 @@
 /** A pooled ssh connection, which limits how many commands run on it at the same time. */
-import { CHANNELS } from "./timeouts";
-import type { Client } from "./client";
-import type { Login, Way } from "./command";
-import type { Session } from "./session";
+import { MAX_CONCURRENT_CHANNELS } from "./timeouts";
+import type { SshClient } from "./client";
+import type { LoginUser, SudoMode } from "./command";
+import type { ReadSession } from "./session";
 
 /** The command was not sent, because the pooled connection was already closed or retired. */
 export class NotSentError extends Error {}
 
 /** A connection in the pool: the ssh client, its queue of commands, and cached facts about the login user. */
-export interface Link {
-  readonly client: Client;
+export interface PooledLink {
+  readonly client: SshClient;
   /** Whether `readInSessions()` has been called on the pool that owns this connection. */
   readSessionsEnabled(): boolean;
   /** Whether the connection is retired or closed, so that new commands need a new connection. */
-  retired(): boolean;
+  isRetired(): boolean;
   /** Stops accepting commands, and closes the connection once the running commands have finished. */
   retire(): void;
   /**
@@ -21,31 +21,31 @@ export interface Link {
    *
    * @throws NotSentError if the connection is retired before the task starts.
    */
-  inTurn<T>(task: () => Promise<T>): Promise<T>;
+  withChannelSlot<T>(task: () => Promise<T>): Promise<T>;
   /**
    * Lowers the number of tasks that may run at once. A task calls this if sshd refused to open a channel for it.
    *
    * @returns false if the caller is the only running task, so that waiting for another task would not free a channel.
    */
-  narrow(): boolean;
+  reduceConcurrency(): boolean;
   /** The login user's uid and groups, which are queried once per connection. */
-  login?: Promise<Login>;
+  loginUser?: Promise<LoginUser>;
   /**
    * The session for read-only commands, if the pool enables it. Resolves to undefined if the session could not be
    * started, or was closed to free its channel.
    */
-  session?: Promise<Session | undefined>;
+  readSession?: Promise<ReadSession | undefined>;
   /** The fallback way to run sudo on this node. Set once sudo has rejected its `-T` timeout option. */
-  sudo?: Way;
+  sudoMode?: SudoMode;
 }
 
 /** Wraps a logged-in client for use in the pool. */
-export function linkOn(
-  client: Client,
+export function createPooledLink(
+  client: SshClient,
   readSessionsEnabled: () => boolean,
-): Link {
+): PooledLink {
   let running = 0;
-  let maxConcurrent = CHANNELS;
+  let maxConcurrent = MAX_CONCURRENT_CHANNELS;
   let retired = false;
   const waiting: (() => void)[] = [];
   const closeWhenIdle = () => {
@@ -55,12 +55,12 @@ export function linkOn(
   return {
     client,
     readSessionsEnabled,
-    retired: () => retired || client.closed,
+    isRetired: () => retired || client.closed,
     retire() {
       retired = true;
       closeWhenIdle();
     },
-    async inTurn(task) {
+    async withChannelSlot(task) {
       client.ref();
       // A finishing task hands its slot directly to the next waiting task, so `running` is always accurate.
       if (running >= maxConcurrent)
@@ -78,7 +78,7 @@ export function linkOn(
         closeWhenIdle();
       }
     },
-    narrow() {
+    reduceConcurrency() {
       if (running < 2) return false;
       maxConcurrent = Math.min(maxConcurrent, running - 1);
       return true;

@@ -5,14 +5,14 @@ import { deferred, type Deferred } from "../common/deferred";
  * Tracks whether one user's password has been accepted or refused, across all hosts of a connection. The hosts often
  * share their accounts, so failed attempts on different hosts add up to a lockout.
  */
-export interface Password {
+export interface PasswordGuard {
   /**
    * Call this before sending the password. If an attempt on another host is pending, waits for its result, but only for
    * a limited time, because that host may hang.
    *
    * @returns the label of a host that has refused the password, in which case the password must not be sent.
    */
-  ask(): Promise<string | undefined>;
+  waitForPermission(): Promise<string | undefined>;
   /** Records that a host accepted the password. From then on, a refusal by one host no longer blocks the others. */
   accepted(): void;
   /** Records that the host with this label refused the password. */
@@ -26,7 +26,7 @@ export interface Password {
  *
  * @param maxWaitMs how long `waitForPermission` waits for the result of another host's attempt
  */
-export function passwordRecord(maxWaitMs: number): Password {
+export function createPasswordGuard(maxWaitMs: number): PasswordGuard {
   let wasAccepted = false;
   let refusedBy: string | undefined;
   let pendingAttempt: Deferred<void> | undefined;
@@ -36,7 +36,7 @@ export function passwordRecord(maxWaitMs: number): Password {
     pendingAttempt = undefined;
   };
   return {
-    async ask() {
+    async waitForPermission() {
       const deadline = performance.now() + maxWaitMs;
       while (pendingAttempt && refusedBy === undefined && !wasAccepted) {
         const remainingMs = deadline - performance.now();

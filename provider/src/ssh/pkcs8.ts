@@ -10,12 +10,15 @@ export function isPkcs8(text: string): boolean {
  * The converted key, or why the conversion failed. The problem "type" means an unreadable key or an unsupported
  * algorithm.
  */
-export type Converted =
+export type Pkcs8Conversion =
   | { readonly text: string; readonly passphrase?: undefined }
   | { readonly problem: "no passphrase" | "wrong passphrase" | "type" };
 
 /** Decrypts a PKCS#8 key if necessary, and converts it to a format that ssh2 reads. */
-export function fromPkcs8(text: string, passphrase?: string): Converted {
+export function convertPkcs8Key(
+  text: string,
+  passphrase?: string,
+): Pkcs8Conversion {
   if (/BEGIN ENCRYPTED/.test(text) && passphrase === undefined)
     return { problem: "no passphrase" };
   let key: KeyObject;

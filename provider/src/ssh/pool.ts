@@ -3,25 +3,30 @@
  */
 import type { Connection } from "../common/connection";
 import { PacemakerError, type ErrorKind } from "../common/errors";
-import { BOUNDS, type Bounds } from "./timeouts";
-import { login, type Client } from "./client";
+import { DEFAULT_SSH_TIMEOUTS, type SshTimeouts } from "./timeouts";
+import { loginOverSsh, type SshClient } from "./client";
 import { createWarningLogger } from "./debug";
 import {
-  endpointKey,
+  connectionCacheKey,
   endpointOf,
-  passwordKey,
+  passwordCacheKey,
   type Endpoint,
 } from "./endpoint";
 import type { Host } from "./exec";
 import { DroppedError } from "./failures";
-import { AllFailedError, firstOf } from "./hedge";
-import { algorithmsFor, keyType } from "./hostKey";
-import { identityOf, type Identity } from "./identity";
-import { linkOn, type Link } from "./link";
-import { passwordRecord, type Password } from "./passwords";
-import { execOn } from "./run";
-import { loadTrust, mayHaveAnother, verifierOf, type Verifier } from "./trust";
-import { jumpWire, SilentJumpError, tcpWire, type Wire } from "./wire";
+import { AllFailedError, firstSuccessful } from "./hedge";
+import { hostKeyAlgorithms, keyTypeOfBlob } from "./hostKey";
+import { loadSshCredentials, type SshCredentials } from "./identity";
+import { createPooledLink, type PooledLink } from "./link";
+import { createPasswordGuard, type PasswordGuard } from "./passwords";
+import { createHostExec } from "./run";
+import {
+  loadHostTrust,
+  mayHaveOtherPinnedKey,
+  createHostKeyVerifier,
+  type HostKeyVerifier,
+} from "./trust";
+import { openJumpWire, SilentJumpError, openTcpWire, type Wire } from "./wire";
 
 export interface Pool {
   /**
@@ -42,9 +47,9 @@ export interface Pool {
 
 interface PoolEntry {
   /** The connection attempt. After a failure, this promise is rejected with the cached error. */
-  link: Promise<Link>;
+  link: Promise<PooledLink>;
   /** Set while the connection is established. */
-  established?: Link;
+  established?: PooledLink;
   /** Set if connecting failed or the host stopped responding. `at` is a `performance.now()` time. */
   failed?: { at: number; isPermanent: boolean };
 }
@@ -56,16 +61,19 @@ interface PoolEntry {
 const PERMANENT_ERROR_KINDS: readonly ErrorKind[] = ["auth", "trust"];
 
 /** Creates an empty pool. Idle connections do not keep the process alive. */
-export function createPool(timeouts: Bounds = BOUNDS): Pool {
+export function createPool(timeouts: SshTimeouts = DEFAULT_SSH_TIMEOUTS): Pool {
   const entries = new Map<string, PoolEntry>();
-  const passwordGuards = new Map<string, Password>();
+  const passwordGuards = new Map<string, PasswordGuard>();
   const warnOnce = createWarningLogger();
   let readSessionsEnabled = false;
 
   // Returns the pooled connection to a host, and connects if there is none. Rejects with the cached error of a recent
   // failure.
-  function acquire(connection: Connection, address: string): Promise<Link> {
-    const key = endpointKey(connection, address);
+  function acquire(
+    connection: Connection,
+    address: string,
+  ): Promise<PooledLink> {
+    const key = connectionCacheKey(connection, address);
     const existing = entries.get(key);
     if (existing && isEntryValid(existing, connection, address))
       return existing.link;
@@ -75,7 +83,7 @@ export function createPool(timeouts: Bounds = BOUNDS): Pool {
     entry.link.then(
       (link) => {
         entry.established = link;
-        link.client.onSilence = () => {
+        link.client.onUnresponsive = () => {
           // Do not cache the failure for a host behind a jump host: it may be the jump host that stopped responding.
           if (!connection.proxy)
             cacheFailure(entry, unresponsiveHostError(link));
@@ -102,7 +110,7 @@ export function createPool(timeouts: Bounds = BOUNDS): Pool {
     connection: Connection,
     address: string,
   ): boolean {
-    if (!entry.failed) return !entry.established?.retired();
+    if (!entry.failed) return !entry.established?.isRetired();
     if (entry.failed.isPermanent) return true;
     const cacheDurationMs = connection.hosts.some(
       (otherAddress) =>
@@ -114,25 +122,27 @@ export function createPool(timeouts: Bounds = BOUNDS): Pool {
   }
 
   function isConnected(connection: Connection, address: string): boolean {
-    const link = entries.get(endpointKey(connection, address))?.established;
-    return link !== undefined && !link.retired();
+    const link = entries.get(
+      connectionCacheKey(connection, address),
+    )?.established;
+    return link !== undefined && !link.isRetired();
   }
 
   // Loads the credentials and the trusted host keys, and connects to the host.
   async function connect(
     connection: Connection,
     address: string,
-  ): Promise<Link> {
+  ): Promise<PooledLink> {
     const endpoint = endpointOf(connection, address);
-    const identity = identityOf(connection, endpoint);
-    const trust = loadTrust(connection, endpoint);
+    const identity = loadSshCredentials(connection, endpoint);
+    const trust = loadHostTrust(connection, endpoint);
     const rejectedKeyTypes: string[] = [];
     let firstMismatch: PacemakerError | undefined;
     // A pinned fingerprint does not tell the key's type. If the presented key matches no pin, reconnect and ask for a
     // key of another type. In all other cases this loop runs once.
     for (;;) {
       let presentedKey: Buffer | undefined;
-      const { algorithms, verify } = verifierOf(
+      const { algorithms, verify } = createHostKeyVerifier(
         trust,
         endpoint,
         warnOnce,
@@ -154,13 +164,13 @@ export function createPool(timeouts: Bounds = BOUNDS): Pool {
         // The key exchange failed because the host has no key of the remaining types. Report the first mismatch.
         if (firstMismatch && error.kind === "configuration")
           throw firstMismatch;
-        const type = presentedKey && keyType(presentedKey);
+        const type = presentedKey && keyTypeOfBlob(presentedKey);
         const isLastAttempt =
           !presentedKey ||
           !type ||
           rejectedKeyTypes.includes(type) ||
-          !mayHaveAnother(trust, presentedKey) ||
-          algorithmsFor([], [...rejectedKeyTypes, type]).length === 0;
+          !mayHaveOtherPinnedKey(trust, presentedKey) ||
+          hostKeyAlgorithms([], [...rejectedKeyTypes, type]).length === 0;
         if (isLastAttempt)
           throw error.kind === "trust" ? (firstMismatch ?? error) : error;
         firstMismatch ??= error;
@@ -174,12 +184,12 @@ export function createPool(timeouts: Bounds = BOUNDS): Pool {
   async function connectWithRetry(
     connection: Connection,
     endpoint: Endpoint,
-    identity: Identity,
-    verifier: Verifier,
-  ): Promise<Link> {
+    identity: SshCredentials,
+    verifier: HostKeyVerifier,
+  ): Promise<PooledLink> {
     for (let attempt = 0; ; attempt++) {
       try {
-        const client = await login(
+        const client = await loginOverSsh(
           await wireTo(connection, endpoint),
           endpoint,
           identity,
@@ -188,9 +198,9 @@ export function createPool(timeouts: Bounds = BOUNDS): Pool {
           getPasswordGuard(connection),
         );
         client.unref();
-        return linkOn(client, () => readSessionsEnabled);
+        return createPooledLink(client, () => readSessionsEnabled);
       } catch (error) {
-        const delayMs = timeouts.dropped[attempt];
+        const delayMs = timeouts.reconnectDelays[attempt];
         if (!(error instanceof DroppedError) || delayMs === undefined)
           throw error;
         // The random jitter keeps connections that were dropped together from retrying together.
@@ -199,11 +209,14 @@ export function createPool(timeouts: Bounds = BOUNDS): Pool {
     }
   }
 
-  function getPasswordGuard(connection: Connection): Password {
-    const key = passwordKey(connection);
+  function getPasswordGuard(connection: Connection): PasswordGuard {
+    const key = passwordCacheKey(connection);
     let guard = passwordGuards.get(key);
     if (!guard)
-      passwordGuards.set(key, (guard = passwordRecord(timeouts.headStart)));
+      passwordGuards.set(
+        key,
+        (guard = createPasswordGuard(timeouts.headStart)),
+      );
     return guard;
   }
 
@@ -212,11 +225,11 @@ export function createPool(timeouts: Bounds = BOUNDS): Pool {
     { proxy }: Connection,
     endpoint: Endpoint,
   ): Promise<Wire> {
-    if (!proxy) return tcpWire(endpoint, timeouts);
+    if (!proxy) return openTcpWire(endpoint, timeouts);
     for (let hosts = proxy.hosts; ;) {
       const jump = await acquireJumpHost(proxy, hosts);
       try {
-        return await jumpWire(jump, endpoint, timeouts, hosts.length > 1);
+        return await openJumpWire(jump, endpoint, timeouts, hosts.length > 1);
       } catch (error) {
         if (!(error instanceof SilentJumpError)) throw error;
         // Try the other jump hosts. The unresponsive one stays open for its current users until its keepalives fail.
@@ -229,9 +242,9 @@ export function createPool(timeouts: Bounds = BOUNDS): Pool {
   async function acquireJumpHost(
     proxy: Connection,
     hosts: readonly string[],
-  ): Promise<Client> {
+  ): Promise<SshClient> {
     try {
-      const link = await firstOf(
+      const link = await firstSuccessful(
         hosts,
         timeouts.headStart,
         (address) => acquire(proxy, address),
@@ -265,7 +278,11 @@ export function createPool(timeouts: Bounds = BOUNDS): Pool {
     return {
       address,
       label: endpointOf(connection, address).label,
-      exec: execOn(connection, () => acquire(connection, address), timeouts),
+      exec: createHostExec(
+        connection,
+        () => acquire(connection, address),
+        timeouts,
+      ),
     };
   }
 
@@ -290,7 +307,7 @@ export function createPool(timeouts: Bounds = BOUNDS): Pool {
 /** Builds the error that is cached for a host that stopped responding. */
 function unresponsiveHostError({
   client: { endpoint, cause = "" },
-}: Link): PacemakerError {
+}: PooledLink): PacemakerError {
   return new PacemakerError(
     "connect",
     `${endpoint.label}: the connection was given up: ${cause}. Is the node up, and the network between?`,

@@ -1,10 +1,15 @@
 /** Fetches a host's public key without logging in, like ssh-keyscan. */
 import { PacemakerError } from "../common/errors";
-import { BOUNDS, type Bounds } from "./timeouts";
-import { login } from "./client";
+import { DEFAULT_SSH_TIMEOUTS, type SshTimeouts } from "./timeouts";
+import { loginOverSsh } from "./client";
 import type { Endpoint } from "./endpoint";
-import { algorithmsFor, fingerprint, keyLine, keyType } from "./hostKey";
-import { tcpWire, type Wire } from "./wire";
+import {
+  hostKeyAlgorithms,
+  keyFingerprint,
+  formatPublicKeyLine,
+  keyTypeOfBlob,
+} from "./hostKey";
+import { openTcpWire, type Wire } from "./wire";
 
 /** The key that a host presented. It has not been verified. */
 export interface PresentedKey {
@@ -20,10 +25,10 @@ export interface PresentedKey {
  *
  * @throws PacemakerError (connect or configuration) if the host is unreachable or presents no usable key.
  */
-export async function presentedKey(
+export async function fetchHostKey(
   endpoint: Endpoint,
-  timeouts: Bounds = BOUNDS,
-  openWire: () => Promise<Wire> = () => tcpWire(endpoint, timeouts),
+  timeouts: SshTimeouts = DEFAULT_SSH_TIMEOUTS,
+  openWire: () => Promise<Wire> = () => openTcpWire(endpoint, timeouts),
 ): Promise<PresentedKey> {
   let keyBlob: Buffer | undefined;
   // Reject every key with this sentinel error, so that the login stops after the key is received.
@@ -34,12 +39,12 @@ export async function presentedKey(
   };
   const wire = await openWire();
   try {
-    const algorithms = algorithmsFor([]);
-    await login(wire, endpoint, {}, { algorithms, verify }, timeouts);
+    const algorithms = hostKeyAlgorithms([]);
+    await loginOverSsh(wire, endpoint, {}, { algorithms, verify }, timeouts);
   } catch (error) {
     if (error !== keyReceived) throw error;
   }
-  const type = keyBlob && keyType(keyBlob);
+  const type = keyBlob && keyTypeOfBlob(keyBlob);
   if (!keyBlob || !type)
     throw new PacemakerError(
       "configuration",
@@ -48,7 +53,7 @@ export async function presentedKey(
     );
   return {
     type,
-    line: keyLine({ type, blob: keyBlob }),
-    fingerprint: fingerprint(keyBlob),
+    line: formatPublicKeyLine({ type, blob: keyBlob }),
+    fingerprint: keyFingerprint(keyBlob),
   };
 }

@@ -4,26 +4,30 @@
  */
 import type { Connection } from "../common/connection";
 import { PacemakerError, type ErrorKind } from "../common/errors";
-import { OUTPUT_LIMIT, seconds, type Bounds } from "./timeouts";
-import { runLine, type Outcome } from "./channel";
 import {
-  commandLine,
+  OUTPUT_LIMIT_BYTES,
+  formatMsAsSeconds,
+  type SshTimeouts,
+} from "./timeouts";
+import { runOnNewChannel, type RemoteCommandOutcome } from "./channel";
+import {
+  buildRemoteCommandLine,
   needsSudo,
-  parseWho,
-  shown,
+  parseLoginUser,
+  formatArgvForMessage,
   sudoersLines,
-  sudoFoundNothing,
-  sudoRefusal,
-  timedOut,
-  wayWithoutBound,
-  WHO,
-  type Login,
-  type Way,
+  isSudoCommandNotFound,
+  parseSudoRefusal,
+  wasStoppedByTimeout,
+  fallbackSudoMode,
+  LOGIN_USER_COMMAND,
+  type LoginUser,
+  type SudoMode,
 } from "./command";
-import { debug } from "./debug";
+import { logSshDebug } from "./debug";
 import type { Exec, ExecOptions, ExecResult } from "./exec";
-import { NotSentError, type Link } from "./link";
-import { openSession, type Session } from "./session";
+import { NotSentError, type PooledLink } from "./link";
+import { openReadSession, type ReadSession } from "./session";
 
 /** The timeout of a command that does not set `timeoutSeconds`. */
 const DEFAULT_TIMEOUT_SECONDS = 30;
@@ -38,7 +42,7 @@ const RERUN_ADVICE =
  * again.
  */
 class LostReadError extends Error {
-  constructor(readonly told: PacemakerError) {
+  constructor(readonly userError: PacemakerError) {
     super();
   }
 }
@@ -49,10 +53,10 @@ class LostReadError extends Error {
  *
  * @param acquire returns the pooled connection, and reconnects if necessary
  */
-export function execOn(
+export function createHostExec(
   connection: Connection,
-  acquire: () => Promise<Link>,
-  timeouts: Bounds,
+  acquire: () => Promise<PooledLink>,
+  timeouts: SshTimeouts,
 ): Exec {
   return async (argv, options = {}) => {
     const { timeoutSeconds = DEFAULT_TIMEOUT_SECONDS } = options;
@@ -68,7 +72,8 @@ export function execOn(
     } catch (error) {
       if (!isRetryable(error)) throw error;
       // Do not retry if the host stopped responding, because a new connection would hang as well.
-      if (firstLink.client.silent) throw toUserError(error, firstLink, argv);
+      if (firstLink.client.isUnresponsive)
+        throw toUserError(error, firstLink, argv);
     }
     firstLink.retire();
     const retryLink = await acquire();
@@ -88,17 +93,17 @@ function isRetryable(error: unknown): error is NotSentError | LostReadError {
 /** Converts a retryable error into the error for the user, once no retry is left. */
 function toUserError(
   error: NotSentError | LostReadError,
-  link: Link,
+  link: PooledLink,
   argv: readonly string[],
 ): PacemakerError {
-  if (error instanceof LostReadError) return error.told;
+  if (error instanceof LostReadError) return error.userError;
   const causeSuffix = link.client.cause ? ` (${link.client.cause})` : "";
   return failure(
     link,
     "connect",
-    link.client.silent
-      ? `the connection went silent before ${shown(argv)} was sent${causeSuffix}. Nothing ran. Is the node up?`
-      : `the connection closed twice before ${shown(argv)} was sent${causeSuffix}. Nothing ran.`,
+    link.client.isUnresponsive
+      ? `the connection went silent before ${formatArgvForMessage(argv)} was sent${causeSuffix}. Nothing ran. Is the node up?`
+      : `the connection closed twice before ${formatArgvForMessage(argv)} was sent${causeSuffix}. Nothing ran.`,
   );
 }
 
@@ -114,10 +119,10 @@ type Command = ExecOptions & {
  *   result.
  */
 async function runCommand(
-  link: Link,
+  link: PooledLink,
   command: Command,
   connection: Connection,
-  timeouts: Bounds,
+  timeouts: SshTimeouts,
 ): Promise<ExecResult> {
   const { argv, rights = "none", timeoutSeconds } = command;
   // Query the login user even if the connection has `sudo: false`, because the query also detects a login shell that
@@ -126,13 +131,13 @@ async function runCommand(
   const usesSudo =
     needsLoginUser &&
     needsSudo(rights, await getLoginUser(link, timeouts), connection.sudo);
-  let sudoMode: Way = usesSudo ? (link.sudo ?? "sudo") : "plain";
+  let sudoMode: SudoMode = usesSudo ? (link.sudoMode ?? "sudo") : "plain";
   let outcome = await sendCommand(link, command, sudoMode, timeouts);
   if (sudoMode === "sudo" && outcome.state === "ended") {
     const { code, stdout, stderr } = outcome;
-    const fallbackMode = wayWithoutBound(code, stdout, stderr);
+    const fallbackMode = fallbackSudoMode(code, stdout, stderr);
     if (fallbackMode) {
-      sudoMode = link.sudo = fallbackMode;
+      sudoMode = link.sudoMode = fallbackMode;
       outcome = await sendCommand(link, command, sudoMode, timeouts);
     }
   }
@@ -153,10 +158,10 @@ async function runCommand(
       "the command `timeout` is missing. Install coreutils on the node.",
     );
   }
-  if (usesSudo && sudoFoundNothing(code, stderr)) {
+  if (usesSudo && isSudoCommandNotFound(code, stderr)) {
     return { code: 127, stdout, stderr };
   }
-  const refusal = usesSudo ? sudoRefusal(code, stdout, stderr) : undefined;
+  const refusal = usesSudo ? parseSudoRefusal(code, stdout, stderr) : undefined;
   if (refusal !== undefined) {
     const { user } = link.client.endpoint;
     throw failure(
@@ -170,11 +175,11 @@ async function runCommand(
           )}\nor log in as root. docs/security.md has all the lines that a program needs.`,
     );
   }
-  if (timedOut(code, elapsedMs, timeoutSeconds, sudoMode)) {
+  if (wasStoppedByTimeout(code, elapsedMs, timeoutSeconds, sudoMode)) {
     throw failure(
       link,
       "timeout",
-      `${shown(argv)} did not end within ${timeoutSeconds} s and was stopped on the node. Is it overloaded?`,
+      `${formatArgvForMessage(argv)} did not end within ${timeoutSeconds} s and was stopped on the node. Is it overloaded?`,
     );
   }
   return { code, stdout, stderr };
@@ -187,18 +192,23 @@ const SESSION_START_TIMEOUT_MS = 5_000;
  * Returns the connection's read session, and starts it on first use. Returns undefined if sessions are disabled or
  * unavailable.
  */
-function getReadSession(link: Link): Promise<Session | undefined> {
+function getReadSession(link: PooledLink): Promise<ReadSession | undefined> {
   if (!link.readSessionsEnabled()) return Promise.resolve(undefined);
-  return (link.session ??= startReadSession(link));
+  return (link.readSession ??= startReadSession(link));
 }
 
 /** Starts a read session. This takes no channel slot, because tasks that hold a slot may be waiting for the session. */
-async function startReadSession(link: Link): Promise<Session | undefined> {
+async function startReadSession(
+  link: PooledLink,
+): Promise<ReadSession | undefined> {
   const startedAt = performance.now();
   link.client.ref();
   try {
-    const session = await openSession(link.client, SESSION_START_TIMEOUT_MS);
-    debug(() => {
+    const session = await openReadSession(
+      link.client,
+      SESSION_START_TIMEOUT_MS,
+    );
+    logSshDebug(() => {
       const elapsedSeconds = ((performance.now() - startedAt) / 1000).toFixed(
         3,
       );
@@ -216,22 +226,23 @@ async function startReadSession(link: Link): Promise<Session | undefined> {
  * @throws NotSentError if the connection closed before the command was sent.
  */
 async function sendCommand(
-  link: Link,
+  link: PooledLink,
   { argv, stdin, environment, reads, timeoutSeconds }: Command,
-  sudoMode: Way,
-  timeouts: Bounds,
-): Promise<Exclude<Outcome, { state: "not-sent" }>> {
-  const line = commandLine(
+  sudoMode: SudoMode,
+  timeouts: SshTimeouts,
+): Promise<Exclude<RemoteCommandOutcome, { state: "not-sent" }>> {
+  const line = buildRemoteCommandLine(
     argv,
     sudoMode,
     timeoutSeconds,
-    Math.max(1, Math.round(timeouts.kill / 1000)),
+    Math.max(1, Math.round(timeouts.killGrace / 1000)),
     environment,
   );
-  const timeoutMs = timeoutSeconds * 1000 + timeouts.kill + timeouts.guard;
+  const timeoutMs =
+    timeoutSeconds * 1000 + timeouts.killGrace + timeouts.exitStatusGrace;
   const session = reads ? await getReadSession(link) : undefined;
   for (;;) {
-    const outcome = await link.inTurn(async () => {
+    const outcome = await link.withChannelSlot(async () => {
       const startedAt = performance.now();
       const sessionOutcome = await session?.run(line, stdin, timeoutMs);
       const result =
@@ -240,13 +251,13 @@ async function sendCommand(
       // sshd's MaxSessions is used up by our own channels. Free one or wait for one, and queue the command again.
       if (result.state === "no-session" && (await makeRoomForChannel(link)))
         return undefined;
-      debug(() => {
+      logSshDebug(() => {
         const status =
           result.state === "ended" ? `exit ${result.code}` : result.state;
         const elapsedSeconds = ((performance.now() - startedAt) / 1000).toFixed(
           3,
         );
-        return `${link.client.endpoint.label}${sessionOutcome ? " in its session," : ""} ${elapsedSeconds} s, ${status}: ${sudoMode === "plain" ? "" : "sudo "}${shown(argv)}`;
+        return `${link.client.endpoint.label}${sessionOutcome ? " in its session," : ""} ${elapsedSeconds} s, ${status}: ${sudoMode === "plain" ? "" : "sudo "}${formatArgvForMessage(argv)}`;
       });
       if (result.state === "not-sent") throw new NotSentError();
       return result;
@@ -259,11 +270,11 @@ async function sendCommand(
  * Makes room for a channel by closing the read session, or else by running fewer commands at once. Returns false if
  * neither is possible.
  */
-async function makeRoomForChannel(link: Link): Promise<boolean> {
-  const session = await link.session;
-  link.session = Promise.resolve(undefined);
+async function makeRoomForChannel(link: PooledLink): Promise<boolean> {
+  const session = await link.readSession;
+  link.readSession = Promise.resolve(undefined);
   session?.end();
-  return session !== undefined || link.narrow();
+  return session !== undefined || link.reduceConcurrency();
 }
 
 /**
@@ -271,21 +282,21 @@ async function makeRoomForChannel(link: Link): Promise<boolean> {
  * shortly after its command has ended.
  */
 async function runOnOwnChannel(
-  link: Link,
+  link: PooledLink,
   line: string,
   stdin: string | undefined,
   timeoutMs: number,
-  timeouts: Bounds,
-): Promise<Outcome> {
+  timeouts: SshTimeouts,
+): Promise<RemoteCommandOutcome> {
   for (let attempt = 0; ; attempt++) {
-    const outcome = await runLine(
+    const outcome = await runOnNewChannel(
       link.client,
       line,
       stdin,
       timeoutMs,
       timeouts,
     );
-    const delayMs = timeouts.noSession[attempt];
+    const delayMs = timeouts.channelRetryDelays[attempt];
     if (outcome.state !== "no-session" || delayMs === undefined) return outcome;
     await new Promise((resolve) => setTimeout(resolve, delayMs));
   }
@@ -296,16 +307,16 @@ async function runOnOwnChannel(
  * `unknown-outcome` error.
  */
 function missingResultError(
-  link: Link,
-  outcome: Exclude<Outcome, { state: "ended" | "not-sent" }>,
+  link: PooledLink,
+  outcome: Exclude<RemoteCommandOutcome, { state: "ended" | "not-sent" }>,
   { argv, timeoutSeconds, reads = false }: Command,
-  timeouts: Bounds,
+  timeouts: SshTimeouts,
 ): PacemakerError | LostReadError {
-  const command = shown(argv);
+  const command = formatArgvForMessage(argv);
   switch (outcome.state) {
     case "no-session": {
-      const waited = seconds(
-        timeouts.noSession.reduce((sum, delayMs) => sum + delayMs, 0),
+      const waited = formatMsAsSeconds(
+        timeouts.channelRetryDelays.reduce((sum, delayMs) => sum + delayMs, 0),
       );
       return failure(
         link,
@@ -341,8 +352,8 @@ function missingResultError(
       // The timeout on the node should have ended the command by now. Either the node hangs or its reply is not
       // arriving, so stop using this connection.
       link.retire();
-      const waited = seconds(
-        timeoutSeconds * 1000 + timeouts.kill + timeouts.guard,
+      const waited = formatMsAsSeconds(
+        timeoutSeconds * 1000 + timeouts.killGrace + timeouts.exitStatusGrace,
       );
       return reads
         ? failure(
@@ -362,23 +373,26 @@ function missingResultError(
         ? failure(
             link,
             "configuration",
-            `${command}, which changes nothing, printed more than ${OUTPUT_LIMIT / 1024 / 1024} MiB and was stopped. Run it on the node by hand.`,
+            `${command}, which changes nothing, printed more than ${OUTPUT_LIMIT_BYTES / 1024 / 1024} MiB and was stopped. Run it on the node by hand.`,
           )
         : failure(
             link,
             "unknown-outcome",
-            `${command} printed more than ${OUTPUT_LIMIT / 1024 / 1024} MiB and was stopped; whether it took effect is unknown. ${RERUN_ADVICE}`,
+            `${command} printed more than ${OUTPUT_LIMIT_BYTES / 1024 / 1024} MiB and was stopped; whether it took effect is unknown. ${RERUN_ADVICE}`,
           );
   }
 }
 
 /** Returns the login user's uid and groups. A successful query is cached for the connection. */
-function getLoginUser(link: Link, timeouts: Bounds): Promise<Login> {
-  link.login ??= queryLoginUser(link, timeouts).catch((error: unknown) => {
-    delete link.login;
+function getLoginUser(
+  link: PooledLink,
+  timeouts: SshTimeouts,
+): Promise<LoginUser> {
+  link.loginUser ??= queryLoginUser(link, timeouts).catch((error: unknown) => {
+    delete link.loginUser;
     throw error;
   });
-  return link.login;
+  return link.loginUser;
 }
 
 /**
@@ -386,18 +400,21 @@ function getLoginUser(link: Link, timeouts: Bounds): Promise<Login> {
  *
  * @throws PacemakerError (configuration) if the login shell cannot run the query, or prints text before its output.
  */
-async function queryLoginUser(link: Link, timeouts: Bounds): Promise<Login> {
+async function queryLoginUser(
+  link: PooledLink,
+  timeouts: SshTimeouts,
+): Promise<LoginUser> {
   const session = await getReadSession(link);
-  if (session) return session.login;
+  if (session) return session.loginUser;
   const command = {
-    argv: WHO,
+    argv: LOGIN_USER_COMMAND,
     timeoutSeconds: LOGIN_USER_TIMEOUT_SECONDS,
     reads: true,
   };
   const outcome = await sendCommand(link, command, "plain", timeouts);
   if (outcome.state !== "ended")
     throw missingResultError(link, outcome, command, timeouts);
-  const parsed = parseWho(outcome.stdout);
+  const parsed = parseLoginUser(outcome.stdout);
   if (!parsed) {
     const output = (outcome.stderr || outcome.stdout).trim().slice(0, 200);
     throw failure(
@@ -418,7 +435,11 @@ async function queryLoginUser(link: Link, timeouts: Bounds): Promise<Login> {
   return parsed.login;
 }
 
-function failure(link: Link, kind: ErrorKind, text: string): PacemakerError {
+function failure(
+  link: PooledLink,
+  kind: ErrorKind,
+  text: string,
+): PacemakerError {
   const { label, host } = link.client.endpoint;
   return new PacemakerError(kind, `${label}: ${text}`, host);
 }

@@ -1,10 +1,10 @@
 /** The client side of session.py, which runs many read-only commands over a single ssh channel. */
 import type { ClientChannel } from "ssh2";
 import { pythonCommand } from "../common/python";
-import { shipped } from "../common/nodeScripts";
-import type { Outcome } from "./channel";
-import type { Client } from "./client";
-import type { Login } from "./command";
+import { readNodeScript } from "../common/nodeScripts";
+import type { RemoteCommandOutcome } from "./channel";
+import type { SshClient } from "./client";
+import type { LoginUser } from "./command";
 import { quoteArgv } from "./quote";
 
 /**
@@ -12,8 +12,8 @@ import { quoteArgv } from "./quote";
  * each command the cost of its own ssh channel: two network round trips, sshd's session setup, and the start of a login
  * shell.
  */
-export interface Session {
-  readonly login: Login;
+export interface ReadSession {
+  readonly loginUser: LoginUser;
   /**
    * Runs a command line. Never rejects.
    *
@@ -25,7 +25,7 @@ export interface Session {
     line: string,
     stdin: string | undefined,
     timeoutMs: number,
-  ): Promise<Outcome | undefined>;
+  ): Promise<RemoteCommandOutcome | undefined>;
   /** Closes the session's channel. Pending `run` calls resolve to undefined. */
   end(): void;
 }
@@ -46,7 +46,7 @@ interface SessionReply {
 }
 
 const sessionCommandLine = (): string =>
-  quoteArgv(pythonCommand("-u", "-c", shipped(__dirname, "session.py")));
+  quoteArgv(pythonCommand("-u", "-c", readNodeScript(__dirname, "session.py")));
 
 /**
  * Starts session.py on the node. Never rejects.
@@ -55,13 +55,13 @@ const sessionCommandLine = (): string =>
  * @returns undefined if sshd has no free channel, the node has no Python, the login shell prints text of its own, or
  *   the script does not start in time.
  */
-export function openSession(
-  client: Client,
+export function openReadSession(
+  client: SshClient,
   startTimeoutMs: number,
-): Promise<Session | undefined> {
+): Promise<ReadSession | undefined> {
   return new Promise((resolve) => {
     let channel: ClientChannel | undefined;
-    let loginUser: Login | undefined;
+    let loginUser: LoginUser | undefined;
     let lastRequestId = 0;
     let hasEnded = false;
     const pendingRequests = new Map<number, (reply?: SessionReply) => void>();
@@ -81,8 +81,8 @@ export function openSession(
     };
     const startTimer = setTimeout(end, startTimeoutMs);
 
-    const createSession = (user: Login): Session => ({
-      login: user,
+    const createSession = (user: LoginUser): ReadSession => ({
+      loginUser: user,
       end,
       async run(line, stdin = "", timeoutMs) {
         if (hasEnded || !channel) return undefined;

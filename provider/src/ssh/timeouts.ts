@@ -1,17 +1,17 @@
 /** The timeouts and limits of the ssh layer. */
 
 /** All timeouts and retry delays of the ssh layer, in milliseconds. Only tests override the defaults. */
-export interface Bounds {
+export interface SshTimeouts {
   /** The time allowed for the TCP connection to be established, or for the jump host to open the tunnel. */
   tcp: number;
   /** The part of `tcp` allowed for each address of a host name except the last. It covers one retransmitted packet. */
-  address: number;
+  tcpPerAddress: number;
   /** The time allowed from the TCP connection to the completed login: banner, key exchange and authentication. */
   ready: number;
   /** How long to wait for a jump host before the next one is tried in parallel. */
   headStart: number;
   /** The delays before reconnecting after sshd dropped the connection without a banner (MaxStartups). */
-  dropped: readonly number[];
+  reconnectDelays: readonly number[];
   /**
    * How long a connection failure is cached while another host of the connection is reachable, so that not every
    * resource waits for a dead node. Most operations finish within this time. The failure must expire, because work that
@@ -31,36 +31,36 @@ export interface Bounds {
    */
   keepalive: number;
   /** The delays before requesting a channel again while sshd has no free session (MaxSessions). */
-  noSession: readonly number[];
+  channelRetryDelays: readonly number[];
   /**
    * The time between SIGTERM and SIGKILL on the node for a command that exceeds its timeout. It is rounded to whole
    * seconds.
    */
-  kill: number;
+  killGrace: number;
   /** How much longer the client waits for the exit status after the node should have sent SIGKILL. */
-  guard: number;
+  exitStatusGrace: number;
   /**
    * How long to wait for more output after a command has exited, if a background process keeps its stdout or stderr
    * open.
    */
-  linger: number;
+  outputDrain: number;
   /** The time allowed for a clean disconnect before the socket is destroyed. */
   close: number;
 }
 
-export const BOUNDS: Bounds = {
+export const DEFAULT_SSH_TIMEOUTS: SshTimeouts = {
   tcp: 5_000,
-  address: 1_500,
+  tcpPerAddress: 1_500,
   ready: 10_000,
   headStart: 2_500,
-  dropped: [300, 900],
+  reconnectDelays: [300, 900],
   failure: 60_000,
   failureAlone: 10_000,
   keepalive: 2_000,
-  noSession: [50, 100, 200, 400, 800, 1_600, 3_200],
-  kill: 5_000,
-  guard: 5_000,
-  linger: 5_000,
+  channelRetryDelays: [50, 100, 200, 400, 800, 1_600, 3_200],
+  killGrace: 5_000,
+  exitStatusGrace: 5_000,
+  outputDrain: 5_000,
   close: 1_000,
 };
 
@@ -68,12 +68,12 @@ export const BOUNDS: Bounds = {
  * The maximum number of commands that run at once on one connection. sshd's MaxSessions is 10 by default, but with
  * channels constantly opening and closing, requests start to fail at 6.
  */
-export const CHANNELS = 4;
+export const MAX_CONCURRENT_CHANNELS = 4;
 
 /** The maximum size of a command's stdout, and separately of its stderr. */
-export const OUTPUT_LIMIT = 16 * 1024 * 1024;
+export const OUTPUT_LIMIT_BYTES = 16 * 1024 * 1024;
 
 /** Formats a duration for messages, such as "5 s" or "0.3 s". */
-export function seconds(milliseconds: number): string {
+export function formatMsAsSeconds(milliseconds: number): string {
   return `${Number((milliseconds / 1000).toFixed(1))} s`;
 }

@@ -5,16 +5,16 @@ import { join } from "node:path";
 import type { Connection } from "../common/connection";
 import { PacemakerError } from "../common/errors";
 import {
-  algorithmsFor,
-  fingerprint,
-  keyLine,
-  keyType,
-  parsePin,
+  hostKeyAlgorithms,
+  keyFingerprint,
+  formatPublicKeyLine,
+  keyTypeOfBlob,
+  parseHostKeyPin,
   pinMatches,
-  type Pin,
+  type HostKeyPin,
 } from "./hostKey";
 import {
-  entryMatches,
+  knownHostMatches,
   knownHostsName,
   parseKnownHosts,
   type KnownHost,
@@ -22,22 +22,22 @@ import {
 import type { Endpoint } from "./endpoint";
 
 /** The information against which one host's key is verified. */
-export interface Trust {
+export interface HostTrust {
   /** The keys and fingerprints pinned in `hostKeys`. If there are any, only a pinned key is accepted. */
-  pins: readonly Pin[];
+  pins: readonly HostKeyPin[];
   /** The known_hosts entries that match this host, each with the file or setting that it came from. */
-  known: readonly (KnownHost & { source: string })[];
+  knownHostsEntries: readonly (KnownHost & { source: string })[];
   /**
    * The known_hosts files that could not be read, each with its error code. These are tolerated only for a host with
    * pins.
    */
-  unread?: readonly string[];
+  unreadableFiles?: readonly string[];
   /** Whether the connection sets `insecureIgnoreHostKey`. */
   insecure: boolean;
 }
 
 /** The result of checking the key that a host presented. */
-export type Verdict =
+export type HostKeyVerdict =
   /** `insecure` is true if the key was accepted only because the user set `insecureIgnoreHostKey`. */
   | { accepted: true; insecure: boolean }
   | {
@@ -57,7 +57,7 @@ const SYSTEM_KNOWN_HOSTS_FILES = [
 ];
 
 /** Returns the known_hosts files that `ssh` reads by default, starting with the user's own. */
-export function usualFiles(): string[] {
+export function defaultKnownHostsFiles(): string[] {
   return [
     join(homedir(), ".ssh", "known_hosts"),
     join(homedir(), ".ssh", "known_hosts2"),
@@ -71,11 +71,11 @@ export function usualFiles(): string[] {
  * @throws PacemakerError (configuration) if a file is unreadable and the host has no pins. With pins, a file could only
  *   add that a key is revoked.
  */
-export function loadTrust(
+export function loadHostTrust(
   connection: Connection,
   endpoint: Endpoint,
-  files: readonly string[] = usualFiles(),
-): Trust {
+  files: readonly string[] = defaultKnownHostsFiles(),
+): HostTrust {
   const pins = parsePinsForHost(connection, endpoint.host);
   const unreadableFiles: string[] = [];
   const read = (file: string): string => {
@@ -93,24 +93,24 @@ export function loadTrust(
   const name = knownHostsName(endpoint.host, endpoint.port);
   return {
     pins,
-    known: texts.flatMap(({ source, text }) =>
+    knownHostsEntries: texts.flatMap(({ source, text }) =>
       parseKnownHosts(text)
-        .filter((entry) => entryMatches(entry.hosts, name))
+        .filter((entry) => knownHostMatches(entry.hosts, name))
         .map((entry) => ({ ...entry, source })),
     ),
-    unread: unreadableFiles,
+    unreadableFiles,
     insecure: connection.insecureIgnoreHostKey === true,
   };
 }
 
-function parsePinsForHost(connection: Connection, host: string): Pin[] {
+function parsePinsForHost(connection: Connection, host: string): HostKeyPin[] {
   const hostEntries = Object.entries(connection.hostKeys ?? {}).filter(
     ([pinnedHost]) => pinnedHost.toLowerCase() === host.toLowerCase(),
   );
   return hostEntries
     .flatMap(([, value]) => value)
     .map((text) => {
-      const pin = parsePin(text);
+      const pin = parseHostKeyPin(text);
       if ("problem" in pin) {
         throw new PacemakerError(
           "configuration",
@@ -151,16 +151,16 @@ function unreadableFileError(
 }
 
 /** Returns the types of the host's trusted keys. A pinned fingerprint has no known type, and so adds none. */
-export function knownTypes(trust: Trust): string[] {
+export function trustedKeyTypes(trust: HostTrust): string[] {
   if (trust.pins.length > 0)
     return trust.pins.flatMap((pin) => ("key" in pin ? [pin.key.type] : []));
-  return trust.known
+  return trust.knownHostsEntries
     .filter((entry) => entry.marker === "none")
     .map((entry) => entry.key.type);
 }
 
 /** Verifies the host key during a login. */
-export interface Verifier {
+export interface HostKeyVerifier {
   /** The host key algorithms to offer, in order of preference. */
   readonly algorithms: readonly string[];
   /** Returns "accepted", or the error that explains why the key is rejected. */
@@ -173,22 +173,23 @@ export interface Verifier {
  *
  * @param excludedTypes key types not to request, because the host's keys of these types have already been rejected
  */
-export function verifierOf(
-  trust: Trust,
+export function createHostKeyVerifier(
+  trust: HostTrust,
   endpoint: Endpoint,
   warn: (text: string) => void,
   excludedTypes: readonly string[] = [],
-): Verifier {
+): HostKeyVerifier {
   return {
-    algorithms: algorithmsFor(knownTypes(trust), excludedTypes),
+    algorithms: hostKeyAlgorithms(trustedKeyTypes(trust), excludedTypes),
     verify(presentedKey) {
-      const verdict = judge(trust, presentedKey);
-      if (!verdict.accepted) return refusal(endpoint, verdict, presentedKey);
+      const verdict = checkHostKey(trust, presentedKey);
+      if (!verdict.accepted)
+        return hostKeyError(endpoint, verdict, presentedKey);
       if (verdict.insecure)
         warn(
           `${endpoint.label}: the host key is not verified (insecureIgnoreHostKey).`,
         );
-      for (const file of trust.unread ?? [])
+      for (const file of trust.unreadableFiles ?? [])
         warn(
           `${endpoint.label}: ${file} cannot be read. The host key is the pinned one; whether that file revokes it is not known.`,
         );
@@ -201,8 +202,11 @@ export function verifierOf(
  * Whether the presented key matches no pin, but another key of the same host might. A pinned fingerprint does not
  * reveal its key's type, so the login may have requested the wrong type.
  */
-export function mayHaveAnother(trust: Trust, presentedKey: Buffer): boolean {
-  const verdict = judge(trust, presentedKey);
+export function mayHaveOtherPinnedKey(
+  trust: HostTrust,
+  presentedKey: Buffer,
+): boolean {
+  const verdict = checkHostKey(trust, presentedKey);
   return (
     !verdict.accepted &&
     verdict.reason === "pin-mismatch" &&
@@ -214,8 +218,11 @@ export function mayHaveAnother(trust: Trust, presentedKey: Buffer): boolean {
  * Decides whether to accept a host key. A revoked key is always rejected. Otherwise the pins decide if there are any;
  * if not, the key must be in known_hosts, unless `insecureIgnoreHostKey` is set.
  */
-export function judge(trust: Trust, presentedKey: Buffer): Verdict {
-  const matchingEntries = trust.known.filter((entry) =>
+export function checkHostKey(
+  trust: HostTrust,
+  presentedKey: Buffer,
+): HostKeyVerdict {
+  const matchingEntries = trust.knownHostsEntries.filter((entry) =>
     entry.key.blob.equals(presentedKey),
   );
   const refuse = (
@@ -228,10 +235,12 @@ export function judge(trust: Trust, presentedKey: Buffer): Verdict {
       ...(conflictingEntry && {
         at: `${conflictingEntry.source} line ${conflictingEntry.line}`,
       }),
-      otherTypes: [...new Set(knownTypes(trust))].filter(
-        (type) => type !== keyType(presentedKey),
+      otherTypes: [...new Set(trustedKeyTypes(trust))].filter(
+        (type) => type !== keyTypeOfBlob(presentedKey),
       ),
-      authority: trust.known.some((entry) => entry.marker === "cert-authority"),
+      authority: trust.knownHostsEntries.some(
+        (entry) => entry.marker === "cert-authority",
+      ),
     }) as const;
 
   const revoked = matchingEntries.find((entry) => entry.marker === "revoked");
@@ -244,9 +253,9 @@ export function judge(trust: Trust, presentedKey: Buffer): Verdict {
   if (matchingEntries.some((entry) => entry.marker === "none"))
     return { accepted: true, insecure: false };
   if (trust.insecure) return { accepted: true, insecure: true };
-  const changed = trust.known.find(
+  const changed = trust.knownHostsEntries.find(
     (entry) =>
-      entry.marker === "none" && entry.key.type === keyType(presentedKey),
+      entry.marker === "none" && entry.key.type === keyTypeOfBlob(presentedKey),
   );
   return changed ? refuse("changed", changed) : refuse("unknown");
 }
@@ -254,7 +263,7 @@ export function judge(trust: Trust, presentedKey: Buffer): Verdict {
 /**
  * Returns the command that an operator can run on a node to print the fingerprint of its host key of the given type.
  */
-export function showOnNode(type: string): string {
+export function hostKeyFingerprintCommand(type: string): string {
   const name = type.replace(/^ssh-/, "").replace(/^ecdsa-.*/, "ecdsa");
   return `ssh-keygen -lf /etc/ssh/ssh_host_${name}_key.pub`;
 }
@@ -262,17 +271,17 @@ export function showOnNode(type: string): string {
 /**
  * Builds the error for a rejected host key. It names the key, the reason, and how to verify the key and then trust it.
  */
-export function refusal(
+export function hostKeyError(
   endpoint: Endpoint,
-  verdict: Verdict & { accepted: false },
+  verdict: HostKeyVerdict & { accepted: false },
   presentedKey: Buffer,
 ): PacemakerError {
-  const type = keyType(presentedKey) ?? "unknown type";
-  const presentedFingerprint = fingerprint(presentedKey);
+  const type = keyTypeOfBlob(presentedKey) ?? "unknown type";
+  const presentedFingerprint = keyFingerprint(presentedKey);
   const keyDescription = `${type} ${presentedFingerprint}`;
-  const compareAdvice = `First compare it on the node's own console: \`${showOnNode(type)}\` must print ${presentedFingerprint}.`;
+  const compareAdvice = `First compare it on the node's own console: \`${hostKeyFingerprintCommand(type)}\` must print ${presentedFingerprint}.`;
   const pinLine = `hostKeys: { "${endpoint.host}": "${presentedFingerprint}" }`;
-  const knownHostsLine = `${knownHostsName(endpoint.host, endpoint.port)} ${keyLine({ type, blob: presentedKey })}`;
+  const knownHostsLine = `${knownHostsName(endpoint.host, endpoint.port)} ${formatPublicKeyLine({ type, blob: presentedKey })}`;
   return new PacemakerError(
     "trust",
     `${endpoint.label}: ${text()}`,

@@ -1,5 +1,5 @@
 /** Recognizes the keys that ssh2 cannot log in with, so that messages can name them. */
-import { keyType } from "./hostKey";
+import { keyTypeOfBlob } from "./hostKey";
 
 export type UnsupportedKey =
   | { readonly kind: "security key"; readonly type: string }
@@ -14,7 +14,7 @@ const isSecurityKey = (type: string): boolean =>
  *
  * @param text the text of a private key file, or a public key line
  */
-export function unsupportedKey(text: string): UnsupportedKey | undefined {
+export function detectUnsupportedKey(text: string): UnsupportedKey | undefined {
   if (/^\s*PuTTY-User-Key-File-\d/.test(text)) return { kind: "PuTTY" };
   const type = privateKeyType(text) ?? text.trim().split(/\s/, 1)[0]!;
   return isSecurityKey(type) ? { kind: "security key", type } : undefined;
@@ -36,15 +36,15 @@ function privateKeyType(text: string): string | undefined {
   const keysOffset =
     header.reduce((offset, field) => offset + 4 + field.length, 0) + 4;
   const [publicKey] = splitSshStrings(body.subarray(keysOffset));
-  return publicKey && keyType(publicKey);
+  return publicKey && keyTypeOfBlob(publicKey);
 }
 
 /** Returns the types of the FIDO security keys in the ssh agent's raw response to a request for its identities. */
-export function securityKeysIn(response: Buffer): string[] {
+export function findSecurityKeyTypes(response: Buffer): string[] {
   // The ssh agent's list of keys has a 9-byte header (length, message type, key count), and then a blob and a comment per key.
   const types = splitSshStrings(response.subarray(9))
     .filter((_, index) => index % 2 === 0)
-    .map((blob) => keyType(blob) ?? "");
+    .map((blob) => keyTypeOfBlob(blob) ?? "");
   return [...new Set(types.filter(isSecurityKey))];
 }
 

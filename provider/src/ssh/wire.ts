@@ -2,10 +2,10 @@
 import { connect as connectTcp } from "node:net";
 import type { Duplex } from "node:stream";
 import { PacemakerError } from "../common/errors";
-import { seconds, type Bounds } from "./timeouts";
-import type { Client } from "./client";
+import { formatMsAsSeconds, type SshTimeouts } from "./timeouts";
+import type { SshClient } from "./client";
 import type { Endpoint } from "./endpoint";
-import { socketFailure, stageTimeout, type SshError } from "./failures";
+import { socketError, loginTimeoutError, type SshError } from "./failures";
 
 /** The byte stream that carries an ssh connection. It keeps the process alive until `unref` is called. */
 export interface Wire {
@@ -18,24 +18,27 @@ export interface Wire {
  * Opens a TCP connection. We do this instead of ssh2 in order to control the timeout, the socket options and the
  * errors.
  */
-export function tcpWire(endpoint: Endpoint, timeouts: Bounds): Promise<Wire> {
+export function openTcpWire(
+  endpoint: Endpoint,
+  timeouts: SshTimeouts,
+): Promise<Wire> {
   return new Promise((resolve, reject) => {
     const socket = connectTcp({
       host: endpoint.host,
       port: endpoint.port,
       // If a name has several addresses, Node by default abandons each but the last after 250 ms, which is too short
       // for a distant node.
-      autoSelectFamilyAttemptTimeout: timeouts.address,
+      autoSelectFamilyAttemptTimeout: timeouts.tcpPerAddress,
     });
     const connectTimer = setTimeout(() => {
       socket.destroy();
-      reject(stageTimeout(endpoint, "connect", timeouts));
+      reject(loginTimeoutError(endpoint, "connect", timeouts));
     }, timeouts.tcp);
     // Never remove this listener: the socket can emit an error at any time, and an unhandled error would end the
     // process.
     socket.on("error", (error) => {
       clearTimeout(connectTimer);
-      reject(socketFailure(endpoint, "connect", error));
+      reject(socketError(endpoint, "connect", error));
     });
     socket.once("connect", () => {
       clearTimeout(connectTimer);
@@ -61,10 +64,10 @@ export class SilentJumpError extends Error {}
  * @throws SilentJumpError if `hasOtherJumpHosts` is true and the jump host sends nothing within `timeouts.headStart`.
  * @throws PacemakerError if the jump host forbids forwarding, or cannot reach the endpoint in time.
  */
-export function jumpWire(
-  jump: Client,
+export function openJumpWire(
+  jump: SshClient,
   endpoint: Endpoint,
-  timeouts: Bounds,
+  timeouts: SshTimeouts,
   hasOtherJumpHosts: boolean,
 ): Promise<Wire> {
   const label = `${endpoint.label} (through ${jump.endpoint.label})`;
@@ -82,7 +85,7 @@ export function jumpWire(
     const unresponsiveTimer = setTimeout(() => {
       // A working jump host answers the ping immediately. If it has sent anything, keep waiting: only the node behind
       // it is slow.
-      if (!hasOtherJumpHosts || jump.heard >= startedAt) return;
+      if (!hasOtherJumpHosts || jump.lastReceivedAt >= startedAt) return;
       hasTimedOut = true;
       clearTimeout(connectTimer);
       unref();
@@ -95,7 +98,7 @@ export function jumpWire(
       reject(
         fail(
           "connect",
-          `the jump host got no TCP connection within ${seconds(timeouts.tcp)}. Is the node up?`,
+          `the jump host got no TCP connection within ${formatMsAsSeconds(timeouts.tcp)}. Is the node up?`,
         ),
       );
     }, timeouts.tcp);

@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import type { Lab } from "../../../lab";
-import type { Report } from "../../../provider/src/commands/preview/report";
+import type { DryRunReport } from "../../../provider/src/commands/preview/report";
 import {
   configuration,
   epoch,
@@ -91,7 +91,7 @@ export async function takenOverWhole(
   await configure(project, program);
   const previewed = await oursIn(project, ["preview", "--json"]);
   assert.equal(previewed.code, 0, previewed.stdout + previewed.stderr);
-  const { results, effects } = JSON.parse(previewed.stdout) as Report;
+  const { results, effects } = JSON.parse(previewed.stdout) as DryRunReport;
   assert.ok(results.length > 0);
   assert.deepEqual(
     // The preview does not look at files. adopt has compared those of a health check.

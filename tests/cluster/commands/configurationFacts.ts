@@ -1,10 +1,13 @@
 /** Reduces a CIB to what it means, so that two configurations can be compared without their generated ids and spellings. */
-import { parseCib, type Operation } from "../../../provider/src/model/cib";
+import {
+  parseCib,
+  type ConfiguredOperation,
+} from "../../../provider/src/model/cib";
 import { parseDuration } from "../../../provider/src/model/duration";
 import { configurationOf } from "../../../provider/src/model/settings";
-import { parsePrefix, roleOf } from "../../../provider/src/model/values";
+import { parsePrefix, normalizeRole } from "../../../provider/src/model/values";
 import { child, type XmlElement } from "../../../provider/src/model/xml";
-import { utilizationOf } from "../../../provider/src/plan/primitive";
+import { primitiveUtilization } from "../../../provider/src/plan/primitive";
 
 /** Attributes that mean the same as their absence. */
 const defaults = [
@@ -27,7 +30,7 @@ function normalized(values: Readonly<Record<string, string>>): string[] {
   const spelled = (name: string, value: string) => {
     if (["interval", "timeout"].includes(name)) return parseDuration(value);
     if (name === "cidr_netmask") return parsePrefix(value);
-    return name.endsWith("role") ? roleOf(value) : value;
+    return name.endsWith("role") ? normalizeRole(value) : value;
   };
   return Object.entries(values)
     .map(([name, value]) => `${name}=${spelled(name, value)}`)
@@ -58,7 +61,7 @@ function operationText({
   interval,
   attributes,
   nested = [],
-}: Operation): string {
+}: ConfiguredOperation): string {
   return [
     name,
     ...normalized({ interval, ...attributes }),
@@ -83,7 +86,7 @@ export function factsOf(text: string, original = text): Map<string, unknown> {
       agent: one.agent.replace(/(@-)?(\.service)?$/, ""),
       options: normalized(one.options),
       meta: normalized(one.meta),
-      utilization: utilizationOf(one),
+      utilization: primitiveUtilization(one),
       operations: one.operations
         .filter(({ name }) => names?.includes(name))
         .map(operationText)

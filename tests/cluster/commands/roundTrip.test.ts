@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import fc from "fast-check";
 import type { Lab } from "../../../lab";
-import { adopted } from "../../../provider/src/adopt";
+import { adoptCib } from "../../../provider/src/adopt";
 import { parseCib } from "../../../provider/src/model/cib";
 import { furnished, shapes } from "../../../soak/properties/shapes";
 import { PaperCluster } from "../../../soak/properties/simulated";
@@ -126,7 +126,7 @@ for (const suite of suitesOr("bookworm"))
           const original = await cluster.text();
           const { destroyed, recreated } = await roundTrip(t, lab, cluster);
 
-          const declarations = adopted(
+          const declarations = adoptCib(
             parseCib(original),
             new Map(),
           ).sections.flatMap((section) => section.declarations);

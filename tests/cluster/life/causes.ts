@@ -1,17 +1,14 @@
 /** What the product says of resources that do not run, asked as its user's commands ask, and how a test makes such causes. */
 import assert from "node:assert/strict";
 import { execOnNode, type Lab } from "../../../lab";
-import { lookForCauses } from "../../../provider/src/diagnosis/collectEvidence";
+import { collectEvidence } from "../../../provider/src/diagnosis/collectEvidence";
 import { explainNotStarted } from "../../../provider/src/diagnosis/explain";
-import {
-  clusterOf,
-  type Cluster,
-} from "../../../provider/src/cluster/nodes/nodeSet";
 import { observe } from "../../../provider/src/cluster/cibReader";
+import { sessionFor } from "../../support/deployment";
 
 /** The lab's cluster, as a user's commands reach it, without ssh between. */
 export function clusterAs(lab: Lab, user = "root"): Cluster {
-  return clusterOf({ hosts: ["node-01"], user }, async () => ({
+  return sessionFor({ hosts: ["node-01"], user }, async () => ({
     address: "node-01",
     label: "node-01:22",
     exec: async (argv, { stdin } = {}) =>
@@ -35,7 +32,7 @@ export const meta = (id: string, name: string, value: string, rule = "") =>
 export async function causes(lab: Lab, ...ids: string[]): Promise<string[]> {
   const cluster = clusterAs(lab);
   const { status, cib } = await observe(cluster);
-  const evidence = await lookForCauses(cluster);
+  const evidence = await collectEvidence(cluster);
   assert.ok(evidence);
   return explainNotStarted(status, cib, ids, evidence)
     .split("\n")

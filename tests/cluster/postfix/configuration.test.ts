@@ -10,7 +10,7 @@ import {
   type Lab,
 } from "../../../lab";
 import { pythonCommand } from "../../../provider/src/common/python";
-import { shown as shownCommand } from "../../../provider/src/ssh/command";
+import { formatArgvForMessage } from "../../../provider/src/ssh/command";
 import {
   eventually,
   failedWith,
@@ -113,7 +113,7 @@ onLab("bookworm", "files that are the same on every node", (lab) => {
     const asked = remoteCommands(calm);
     assert.deepEqual(
       asked,
-      lab().nodes.map(() => shownCommand(pythonCommand("-"))),
+      lab().nodes.map(() => formatArgvForMessage(pythonCommand("-"))),
       "one remote command a node",
     );
     texts.set("refresh", calm.output);

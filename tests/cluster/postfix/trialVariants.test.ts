@@ -4,10 +4,10 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { execOnNode, labReset, type Lab } from "../../../lab";
-import { clusterOf } from "../../../provider/src/cluster/nodes/nodeSet";
 import { reportBy } from "../../../provider/src/common/reporter";
-import { postfixConfiguration } from "../../../provider/src/resources/files/postfixConfiguration";
+import { postfixConfiguration } from "../../support/provider";
 import { bringUp, eventually, onNode, suitesOr } from "../harness";
+import { sessionFor } from "../../support/deployment";
 
 const [key, cert] = ["key", "cert"].map((what) =>
   readFileSync(
@@ -313,7 +313,7 @@ for (const suite of suitesOr("trixie"))
         hosts: [`${suite}-${++count}.invalid`],
         user: "root",
       };
-      clusterOf(connection, async (_, address) => ({
+      sessionFor(connection, async (_, address) => ({
         ...{ address, label: "node-01" },
         exec: (argv, { stdin } = {}) =>
           execOnNode(lab, "node-01", [...prefix, ...argv], {

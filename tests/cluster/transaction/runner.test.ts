@@ -3,13 +3,13 @@ import { test } from "node:test";
 import type { Lab } from "../../../lab";
 import {
   addToGroup,
-  changeType,
+  changeAgentType,
   createPrimitive,
-  createStandIn,
+  createPlaceholderPrimitive,
   deleteResource,
-  deleteUnnamed,
+  deleteUnreferencedPrimitive,
   dissolveGroup,
-  forgetFailures,
+  clearFailureRecords,
   removeFromGroup,
   removeFromTag,
   setMeta,
@@ -17,7 +17,10 @@ import {
   setOptions,
   type PcsCommand,
 } from "../../../provider/src/pcs/commands";
-import { stagedMeta, unstage } from "../../../provider/src/model/staging";
+import {
+  heldStoppedMeta,
+  releaseHeldStoppedCommands,
+} from "../../../provider/src/model/staging";
 import { cibText, eventually, onLab, onNode, suitesOr } from "../harness";
 import { differenceOf, stageOn } from "./staging";
 
@@ -95,14 +98,14 @@ const batches: Record<string, PcsCommand[]> = {
         start: { timeout: "33s" },
         stop: { timeout: "44" },
       },
-      meta: { "migration-threshold": "3", ...stagedMeta("new-group") },
+      meta: { "migration-threshold": "3", ...heldStoppedMeta("new-group") },
     }),
     createPrimitive({
       id: "new_service",
       agent: "systemd:postfix@-",
       options: {},
       operations: { ...monitor, stop: { timeout: "300s" } },
-      meta: stagedMeta("new-group"),
+      meta: heldStoppedMeta("new-group"),
     }),
     setOptions("alone", { ip: "192.0.2.26", cidr_netmask: "24" }),
     setOptions("a", { nic: "" }),
@@ -110,15 +113,15 @@ const batches: Record<string, PcsCommand[]> = {
     setOperation("c", "start", { interval: "0s", timeout: "61s" }),
     setOperation("d", "stop", { interval: "0s", timeout: "62s" }),
     setMeta("five", { "resource-stickiness": "100" }),
-    ...unstage(["waiting", "new_ip"]),
+    ...releaseHeldStoppedCommands(["waiting", "new_ip"]),
     setMeta("e", { "pulumi-staged": "two" }),
     addToGroup("new-group", ["new_ip", "new-ip.6"]),
     addToGroup("two", ["new_service"], { after: "f" }),
     addToGroup("five", ["alone"], { before: "c" }),
     addToGroup("five", ["waiting"]),
-    changeType("service", "systemd", "postfix@-"),
-    changeType("g", "systemd", `a&b<c"d'e`),
-    createStandIn("to-come"),
+    changeAgentType("service", "systemd", "postfix@-"),
+    changeAgentType("g", "systemd", `a&b<c"d'e`),
+    createPlaceholderPrimitive("to-come"),
     addToGroup("two", ["to-come"]),
   ],
   "what takes away": [
@@ -129,9 +132,9 @@ const batches: Record<string, PcsCommand[]> = {
     dissolveGroup("two"),
     deleteResource("a"),
     deleteResource("alone"),
-    deleteUnnamed("waiting"),
+    deleteUnreferencedPrimitive("waiting"),
     // Of one that has none as well.
-    ...forgetFailures("f"),
+    ...clearFailureRecords("f"),
   ],
   "hostile values": [
     setMeta("alone", hostile),
@@ -141,7 +144,7 @@ const batches: Record<string, PcsCommand[]> = {
     setOptions("b", { iflabel: `"'<&>$(id)`, ip: "-f" }),
     createPrimitive({
       ...ip("new_ip", "192.0.2.25"),
-      meta: { ...hostile, ...stagedMeta("five") },
+      meta: { ...hostile, ...heldStoppedMeta("five") },
     }),
     setMeta("new_ip", { "x-spaces": "", "x-quotes": "" }),
   ],
@@ -154,13 +157,13 @@ const alike = {
       createPrimitive({
         ...ip(id, `192.0.2.${30 + index}`),
         options: { ip: `192.0.2.${30 + index}`, nic: "eth0", iflabel: `<&"'` },
-        meta: stagedMeta(`group-of-${id}`),
+        meta: heldStoppedMeta(`group-of-${id}`),
       }),
     ),
     addToGroup("g1", ["x1", "alone"]),
-    ...unstage(["x1", "alone"]),
+    ...releaseHeldStoppedCommands(["x1", "alone"]),
     addToGroup("g2", ["x2.b", "x4"]),
-    ...unstage(["x2.b", "x4", "waiting"]),
+    ...releaseHeldStoppedCommands(["x2.b", "x4", "waiting"]),
     // Its member leaves another group.
     addToGroup("g3", ["x3", "a"]),
     addToGroup("g4", ["new_ip"]),
@@ -178,7 +181,10 @@ const changedAlike = {
     ...["a", "b", "c"].flatMap((id, index) => [
       setOptions(id, { ip: `192.0.2.${30 + index}`, iflabel: `<&"'${id}` }),
       setOperation(id, "monitor", { interval: "45s" }),
-      setMeta(id, { "resource-stickiness": "7", ...stagedMeta(`of-${id}`) }),
+      setMeta(id, {
+        "resource-stickiness": "7",
+        ...heldStoppedMeta(`of-${id}`),
+      }),
     ]),
     // Each keeps the values that it is not given.
     ...["a", "b", "c"].map((id) => setOptions(id, { nic: "" })),
@@ -277,7 +283,10 @@ for (const suite of suitesOr("trixie"))
     test("what nothing names is deleted as pcs deletes it", async () => {
       const cib = await furnished(lab());
       for (const id of ["waiting", "service"]) {
-        const [ours, byPcs] = [deleteUnnamed(id), deleteResource(id)];
+        const [ours, byPcs] = [
+          deleteUnreferencedPrimitive(id),
+          deleteResource(id),
+        ];
         const difference = differenceOf(await stageOn(lab(), cib, [ours]));
         assert.match(
           difference,

@@ -1,6 +1,5 @@
 // A process that changes a cluster as a stack does: one line of JSON in for each change, one out. It ends with its stdin.
 import { createInterface } from "node:readline";
-import { clusterOf } from "../../../provider/src/cluster/nodes/nodeSet";
 import { transact } from "../../../provider/src/cluster/transaction/transact";
 import type { Connection } from "../../../provider/src/common/connection";
 import { PacemakerError } from "../../../provider/src/common/errors";
@@ -12,9 +11,10 @@ import {
   type PcsCommand,
 } from "../../../provider/src/pcs/commands";
 import type { Change, Verdict } from "./writers";
+import { sessionFor } from "../../support/deployment";
 
 const connection = JSON.parse(process.env.CONNECTION ?? "") as Connection;
-const cluster = clusterOf(connection);
+const cluster = sessionFor(connection);
 
 function commands(cib: Cib, change: Change): PcsCommand[] {
   const found = cib.primitives.get(change.resource);

@@ -13,7 +13,7 @@ import {
   stagingScript,
 } from "../../../provider/src/cluster/transaction/stage";
 import { parseCib } from "../../../provider/src/model/cib";
-import { parseSimulation } from "../../../provider/src/model/simulatedActions";
+import { parseSimulatedActions } from "../../../provider/src/model/simulatedActions";
 import { parseStatus } from "../../../provider/src/model/status";
 import { descendants, parseXml } from "../../../provider/src/model/xml";
 import { cibText, onLab, suitesOr } from "../harness";
@@ -197,7 +197,7 @@ async function printedBy(lab: Lab, script: string): Promise<string> {
 function seenIn(printed: string) {
   const found = readAdvanced(printed, "mark");
   assert.ok(found, printed);
-  const turns = found.simulations.map(parseSimulation);
+  const turns = found.simulations.map(parseSimulatedActions);
   return {
     isCalm: (turns.at(-1) ?? []).length === 0,
     text: found.cib.replace(/>\s+</g, "><").trim(),

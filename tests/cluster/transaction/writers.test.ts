@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { clusterOf } from "../../../provider/src/cluster/nodes/nodeSet";
 import { transact } from "../../../provider/src/cluster/transaction/transact";
 import { setMeta } from "../../../provider/src/pcs/commands";
 import { execOnNode } from "../../../lab";
 import { cib, eventually, onLab, onNode } from "../harness";
 import { randomOf, Writers } from "./writers";
+import { sessionFor } from "../../support/deployment";
 
 const rounds = 10;
 
@@ -41,7 +41,7 @@ onLab("bookworm", "writers at the same time", (lab) => {
     let planned: number | undefined;
     let offers = 0;
     // Not by ssh: the test runs outside the lab's network. Before a change is first offered, the status has moved on.
-    const cluster = clusterOf(
+    const cluster = sessionFor(
       { hosts: [first!.address], user: "root" },
       async (_connection, address) => ({
         address,

@@ -14,10 +14,6 @@ import {
   type Lab,
 } from "../../../lab";
 import { observe } from "../../../provider/src/cluster/cibReader";
-import {
-  clusterOf,
-  type Cluster,
-} from "../../../provider/src/cluster/nodes/nodeSet";
 import type { Connection } from "../../../provider/src/common/connection";
 import { PacemakerError } from "../../../provider/src/common/errors";
 import type { Host } from "../../../provider/src/ssh/exec";
@@ -27,6 +23,8 @@ import { makeKey } from "../../ssh/keys";
 import { eventually, labConnection, onNode } from "../harness";
 import { watchHandover, type Handover } from "./handover";
 import { open, shut } from "./lab";
+import { sessionFor } from "../../support/deployment";
+import type { ClusterSession } from "../../../provider/src/session/clusterSession";
 
 /** With that as the first host, the next one is to do the work. */
 export interface Row {
@@ -81,7 +79,7 @@ export async function measure(
     withPool(async (pool) => {
       const since = performance.now();
       const handover = watchHandover(pool.openHost);
-      const { member } = await observe(clusterOf(how, handover.open));
+      const { member } = await observe(sessionFor(how, handover.open));
       const askedAfter = handover.askedAfter();
       return { node: member.node, seconds: seconds(since), askedAfter };
     });
@@ -89,7 +87,7 @@ export async function measure(
     withPool(async (pool) => {
       const since = performance.now();
       try {
-        await observe(clusterOf(how, pool.openHost));
+        await observe(sessionFor(how, pool.openHost));
       } catch (error) {
         if (!(error instanceof PacemakerError)) throw error;
         const { kind, message } = error;
@@ -274,7 +272,11 @@ export async function measure(
    * cluster has taken it in again by its own word too.
    */
   const onFirst = async (
-    task: (cluster: Cluster, host: Host, handover: Handover) => Promise<Row>,
+    task: (
+      cluster: ClusterSession,
+      host: Host,
+      handover: Handover,
+    ) => Promise<Row>,
   ): Promise<Row> => {
     await eventually(`${first.name} to be asked first`, async () => {
       const { node } = await work(usual);
@@ -282,7 +284,7 @@ export async function measure(
     });
     return withPool(async (pool) => {
       const handover = watchHandover(pool.openHost);
-      const cluster = clusterOf(usual, handover.open);
+      const cluster = sessionFor(usual, handover.open);
       const { member } = await observe(cluster);
       if (member.node !== first.name) throw new Error(`on ${member.node}`);
       handover.reset();

@@ -1,5 +1,5 @@
 import type { ClusterStatus } from "../../model/status";
-import type { Cluster } from "../nodes/nodeSet";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /** What a state says of a resource: where it runs. */
 export interface Placed {
@@ -7,21 +7,6 @@ export interface Placed {
   /** The resources that it is about: itself, or a group's members. */
   readonly resources: readonly string[];
   readonly node: string | undefined;
-}
-
-/** The status as it was seen last, whatever was changed since. */
-const seen = new WeakMap<Cluster, ClusterStatus>();
-
-/** By the ids of resources that this run leaves as they are: the nodes that their outputs name. */
-const kept = new WeakMap<Cluster, Map<string, string>>();
-
-/** Notes what was seen, and returns it. */
-export function noteStatus(
-  cluster: Cluster,
-  status: ClusterStatus,
-): ClusterStatus {
-  seen.set(cluster, status);
-  return status;
 }
 
 /** The one node on which all the resources run that run at all. */
@@ -37,11 +22,10 @@ export function nodeOf(
  * Whether this process has seen that a resource is elsewhere than its state says. Nothing is asked: where it has seen
  * nothing, nothing is known.
  */
-export function hasMoved(cluster: Cluster, placed: Placed): boolean {
-  const status = seen.get(cluster);
+export function hasMoved(session: ClusterSession, placed: Placed): boolean {
+  const status = session.cibCache.lastStatus;
   const moved = status !== undefined && isElsewhere(status, placed);
-  const names = kept.get(cluster) ?? new Map<string, string>();
-  kept.set(cluster, names);
+  const names = session.journal.checks.storedActiveNodes;
   if (placed.node === undefined || moved) names.delete(placed.id);
   else names.set(placed.id, placed.node);
   return moved;
@@ -58,8 +42,11 @@ function isElsewhere(
 }
 
 /** The resources that this run leaves as they are, though their outputs name one of these nodes. */
-export function keptOn(cluster: Cluster, nodes: readonly string[]): string[] {
-  return [...(kept.get(cluster) ?? [])]
+export function keptOn(
+  session: ClusterSession,
+  nodes: readonly string[],
+): string[] {
+  return [...session.journal.checks.storedActiveNodes]
     .filter(([, node]) => nodes.includes(node))
     .map(([id]) => id);
 }

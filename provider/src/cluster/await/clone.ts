@@ -1,18 +1,18 @@
 /** What becomes of a clone: instances on every node that takes one. */
 import { PacemakerError } from "../../common/errors";
-import { contentOf } from "../../model/cib";
+import { clonedPrimitives } from "../../model/cib";
 import { isDisabled } from "../../model/staging";
 import type { ClusterStatus } from "../../model/status";
 import { observeRecent } from "../cibReader";
-import type { Cluster } from "../nodes/nodeSet";
-import { warn } from "../../common/reporter";
-import { lookForCauses } from "../../diagnosis/collectEvidence";
-import { explainNotStarted } from "../../diagnosis/explain";
+import { collectEvidence } from "../../diagnosis/collectEvidence";
+import { diagnoseNotStarted } from "../../diagnosis/explain";
 import { waitsForOperator, warnIfHeld } from "./operatorHold";
 import { reportIfKeptStopped } from "./keptStopped";
 import { newStartFailures } from "./startFailures";
 import { startBound } from "./start";
 import { waitFor } from "./wait";
+import type { ClusterSession } from "../../session/clusterSession";
+import { formatDiagnostics } from "../../diagnosis/diagnostic";
 
 /** Where instances run, and where they are promoted. */
 export interface Instances {
@@ -53,21 +53,21 @@ export function instancesOf(
  * @throws PacemakerError when none runs then, or one has failed to start since, with the reasons.
  */
 export async function cloneSettles(
-  cluster: Cluster,
+  session: ClusterSession,
   id: string,
   before?: ClusterStatus,
 ): Promise<Instances> {
-  const { cib, status } = await observeRecent(cluster);
+  const { cib, status } = await observeRecent(session);
   const clone = cib.clones.get(id);
-  const content = contentOf(cib, clone?.content ?? "");
-  warnIfHeld(id, { status, cib }, content);
+  const content = clonedPrimitives(cib, clone?.content ?? "");
+  warnIfHeld(session, id, { status, cib }, content);
   const disabled = [
     clone,
     cib.groups.get(clone?.content ?? ""),
     ...content.map((one) => cib.primitives.get(one)),
   ].find((one) => one !== undefined && isDisabled(one));
   if (disabled) {
-    warn(
+    session.reporter.warn(
       id,
       `${content.join(", ")} is not started: ${disabled.id} is disabled by an operator (target-role=Stopped); left so. ` +
         `"pcs resource enable ${disabled.id}" ends it.`,
@@ -75,8 +75,8 @@ export async function cloneSettles(
     return instancesOf(status, content);
   }
   const explain = async (now: ClusterStatus) =>
-    explainNotStarted(now, cib, content, await lookForCauses(cluster));
-  const started = await waitFor(cluster, {
+    diagnoseNotStarted(now, cib, content, await collectEvidence(session));
+  const started = await waitFor(session, {
     what: `${id} to start`,
     resources: content,
     timeoutSeconds: startBound(cib, content),
@@ -88,9 +88,9 @@ export async function cloneSettles(
     untilSettled: true,
     explain,
   }).catch(async (error: unknown) => {
-    const now = await waitsForOperator(cluster, id, content, error);
+    const now = await waitsForOperator(session, id, content, error);
     if (now) return { found: instancesOf(now, content), now };
-    if (await reportIfKeptStopped(cluster, content, error)) return undefined;
+    if (await reportIfKeptStopped(session, content, error)) return undefined;
     throw error;
   });
   if (!started) return { nodes: [], promotedNodes: [] };
@@ -107,7 +107,7 @@ export async function cloneSettles(
   if (failed.size > 0 && found.nodes.length < most)
     throw new PacemakerError(
       "cluster",
-      `${id} runs on ${found.nodes.join(", ")}, and has failed to start on ${[...failed].join(", ")}:\n${await explain(now)}\n` +
+      `${id} runs on ${found.nodes.join(", ")}, and has failed to start on ${[...failed].join(", ")}:\n${formatDiagnostics(await explain(now))}\n` +
         `Fix the cause and run this again; failures on record are cleaned up then.`,
     );
   return found;

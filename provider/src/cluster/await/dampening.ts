@@ -1,6 +1,10 @@
 import type { Cib } from "../../model/cib";
 import { parseDuration } from "../../model/duration";
-import { chainOf, parsePlacement, type Placement } from "../../model/placement";
+import {
+  resourceAndAncestors,
+  parsePlacement,
+  type Placement,
+} from "../../model/placement";
 import { descendants } from "../../model/xml";
 
 /** Agents that write what they find as an attribute of their node, which others' rules look at. */
@@ -22,7 +26,7 @@ export function dampeningFor(cib: Cib, resources: readonly string[]): number {
   const placement = cib.memo(placementOf, cib);
   const subjects = resources.flatMap((id) => [
     id,
-    ...chainOf(placement, id).map((one) => one.id),
+    ...resourceAndAncestors(placement, id).map((one) => one.id),
   ]);
   const isAsked = placement.constraints.some(
     (constraint) =>

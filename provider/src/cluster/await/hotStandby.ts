@@ -1,17 +1,17 @@
-import { cloneOf, standbyOf } from "../../model/hotStandby";
+import { hotStandbyCloneId, findHotStandby } from "../../model/hotStandby";
 import { isTrue } from "../../model/placement";
-import { isDisabled, isStaged } from "../../model/staging";
+import { isDisabled, hasStagedMark } from "../../model/staging";
 import type { Cib } from "../../model/cib";
 import type { ClusterStatus, NodeStatus } from "../../model/status";
 import { PacemakerError } from "../../common/errors";
 import { observe, observeRecent } from "../cibReader";
-import type { Cluster } from "../nodes/nodeSet";
-import { warn } from "../../common/reporter";
-import { lookForCauses } from "../../diagnosis/collectEvidence";
-import { explainNotStarted } from "../../diagnosis/explain";
+import { collectEvidence } from "../../diagnosis/collectEvidence";
+import { diagnoseNotStarted } from "../../diagnosis/explain";
 import { waitsForOperator, warnIfHeld } from "./operatorHold";
 import { memberSettled, runsTogether, startBound, type Started } from "./start";
 import { waitFor } from "./wait";
+import type { ClusterSession } from "../../session/clusterSession";
+import { formatDiagnostics } from "../../diagnosis/diagnostic";
 
 /** A service that stands by hot, and the addresses that follow it; these may be none. */
 export interface Standby {
@@ -28,16 +28,16 @@ export interface Standby {
  * @throws PacemakerError when the cluster cannot start them, with its reasons.
  */
 export async function standsBy(
-  cluster: Cluster,
+  session: ClusterSession,
   what: string,
   { service, addresses }: Standby,
 ): Promise<Started | undefined> {
-  const { cib, status: before } = await observeRecent(cluster);
+  const { cib, status: before } = await observeRecent(session);
   const resources = [...addresses, service];
-  warnIfHeld(what, { status: before, cib }, resources);
+  warnIfHeld(session, what, { status: before, cib }, resources);
   const disabled = disabledIn(cib, { service, addresses });
   if (disabled !== undefined) {
-    warn(
+    session.reporter.warn(
       what,
       `${resources.join(", ")} is not started: ${disabled} is disabled by an operator (target-role=Stopped); left so. ` +
         `"pcs resource enable ${disabled}" ends it.`,
@@ -58,9 +58,9 @@ export async function standsBy(
     return node !== undefined && isServed ? { node, cib, status } : undefined;
   };
   const explain = async (status: ClusterStatus) =>
-    explainNotStarted(status, cib, resources, await lookForCauses(cluster));
+    diagnoseNotStarted(status, cib, resources, await collectEvidence(session));
   try {
-    return await waitFor(cluster, {
+    return await waitFor(session, {
       what: `${what} to start`,
       resources,
       timeoutSeconds: startBound(cib, resources),
@@ -76,18 +76,18 @@ export async function standsBy(
       error instanceof PacemakerError &&
       ["cluster", "timeout"].includes(error.kind);
     if (!isOutcome) throw error;
-    const { status } = await observe(cluster);
+    const { status } = await observe(session);
     const reached = found(status);
     const missing = nodesWithout(status, service);
     const isBroken = status.failures.some(
       ({ resource, node }) => resource === service && missing.includes(node),
     );
-    if (!reached && (await waitsForOperator(cluster, what, resources, error)))
+    if (!reached && (await waitsForOperator(session, what, resources, error)))
       return undefined;
     if (!reached || isBroken) throw error;
-    warn(
+    session.reporter.warn(
       what,
-      `${service} does not run on ${missing.join(", ")}, so the address cannot move there:\n${await explain(status)}`,
+      `${service} does not run on ${missing.join(", ")}, so the address cannot move there:\n${formatDiagnostics(await explain(status))}`,
     );
     return reached;
   }
@@ -95,13 +95,13 @@ export async function standsBy(
 
 /** As `memberSettled`, of a member that may stand by hot. */
 export async function memberSettles(
-  cluster: Cluster,
+  session: ClusterSession,
   id: string,
   group: string,
 ): Promise<Started | undefined> {
-  const { cib } = await observeRecent(cluster);
+  const { cib } = await observeRecent(session);
   const found = cib.primitives.get(id);
-  const standby = standbyOf(cib, id);
+  const standby = findHotStandby(cib, id);
   const service = cib.primitives.get(standby?.service ?? "");
   const clone = cib.clones.get(service?.parent?.id ?? "");
   // What follows a promoted instance, or a group's clone, does not stand by.
@@ -111,14 +111,14 @@ export async function memberSettles(
     !standby ||
     !isHot ||
     found.group !== undefined ||
-    isStaged(found)
+    hasStagedMark(found)
   )
-    return memberSettled(cluster, id, group);
-  return standsBy(cluster, id, {
+    return memberSettled(session, id, group);
+  return standsBy(session, id, {
     service: standby.service,
     // Those that wait to be started by another change of ours are not waited for.
     addresses: standby.addresses
-      .filter((one) => !isStaged(cib.primitives.get(one)!))
+      .filter((one) => !hasStagedMark(cib.primitives.get(one)!))
       // The first one says the node: others' addresses may be elsewhere.
       .sort((one, other) => Number(other === id) - Number(one === id)),
   });
@@ -129,7 +129,7 @@ function disabledIn(
   cib: Cib,
   { service, addresses }: Standby,
 ): string | undefined {
-  const clone = cib.clones.get(cloneOf(service));
+  const clone = cib.clones.get(hotStandbyCloneId(service));
   const primitives = [service, ...addresses].flatMap(
     (id) => cib.primitives.get(id) ?? [],
   );

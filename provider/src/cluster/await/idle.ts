@@ -1,10 +1,10 @@
-import { explainNotStopped } from "../../diagnosis/explain";
-import { isUnderWay, type ClusterStatus } from "../../model/status";
+import { diagnoseNotStopped } from "../../diagnosis/explain";
+import { hasOperationInProgress, type ClusterStatus } from "../../model/status";
 import { refuseLost } from "./startFailures";
 import { startBound } from "./start";
 import { waitFor } from "./wait";
-import type { Cluster } from "../nodes/nodeSet";
 import { observePlans, observeRecent, observeStatus } from "../cibReader";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /**
  * Waits until the cluster has done what comes of a change that is not one of a resource: what it plans now has been done, or
@@ -15,34 +15,36 @@ import { observePlans, observeRecent, observeStatus } from "../cibReader";
  * @throws PacemakerError (timeout) when it is still at it after 300 s; (cluster) when what ran before has failed to start.
  */
 export async function untilQuiet(
-  cluster: Cluster,
+  session: ClusterSession,
   what: string,
   before?: ClusterStatus,
   isForAll = false,
 ): Promise<void> {
-  const status = await observeStatus(cluster);
-  const { actions, resources } = await observePlans(cluster, status);
+  const status = await observeStatus(session);
+  const { actions, resources } = await observePlans(session, status);
   const planned = [
     ...actions
       .filter(({ blocked, action }) => !blocked && action !== "delete")
       .map(({ resource }) => resource),
-    ...[...resources.values()].filter(isUnderWay).map(({ id }) => id),
+    ...[...resources.values()]
+      .filter(hasOperationInProgress)
+      .map(({ id }) => id),
   ];
   const busy = new Set(
     planned.filter((id) => isForAll || !wasFailing(before ?? status, id)),
   );
   if (busy.size === 0) return;
   const ids = [...busy].filter((id) => resources.has(id));
-  const { cib } = await observeRecent(cluster);
-  const after = await waitFor(cluster, {
+  const { cib } = await observeRecent(session);
+  const after = await waitFor(session, {
     what: `${ids.join(", ")} to become as ${what} has it`,
     resources: ids,
     timeoutSeconds: startBound(cib, ids),
     reached: (now) => now,
     untilSettled: true,
-    explain: (now) => explainNotStopped(now, cib, ids),
+    explain: (now) => diagnoseNotStopped(now, cib, ids),
   });
-  if (before) await refuseLost(cluster, what, cib, before, after);
+  if (before) await refuseLost(session, what, cib, before, after);
 }
 
 function wasFailing(
@@ -50,7 +52,7 @@ function wasFailing(
   id: string,
 ): boolean {
   const found = resources.get(id);
-  const ran = found?.active && !found.failed && !isUnderWay(found);
+  const ran = found?.active && !found.failed && !hasOperationInProgress(found);
   return (
     !ran &&
     failures.some(({ resource, task }) => resource === id && task === "start")

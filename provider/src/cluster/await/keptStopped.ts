@@ -1,23 +1,23 @@
 /** Tells a resource that is stopped on purpose from one that cannot start. */
 import { PacemakerError } from "../../common/errors";
 import { holdsIn } from "../../model/holds";
-import { contentOf, type Cib } from "../../model/cib";
+import { clonedPrimitives, type Cib } from "../../model/cib";
 import { isTrue } from "../../model/placement";
-import { isStaged } from "../../model/staging";
+import { hasStagedMark } from "../../model/staging";
 import type { ClusterStatus } from "../../model/status";
 import { parseScore } from "../../model/score";
-import { parseSimulation } from "../../model/simulatedActions";
+import { parseSimulatedActions } from "../../model/simulatedActions";
 import {
   descendants,
   parseXml,
   renderXml,
   type XmlElement,
 } from "../../model/xml";
-import { read, type Cluster } from "../nodes/nodeSet";
-import { warn } from "../../common/reporter";
+import { read } from "../nodes/nodeSet";
 import { observe } from "../cibReader";
-import { lookForCauses } from "../../diagnosis/collectEvidence";
+import { collectEvidence } from "../../diagnosis/collectEvidence";
 import { explainNotStarted } from "../../diagnosis/explain";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /**
  * Whether the resources are stopped only because of the time of day, a ticket that is not granted, or a hold. The cause
@@ -27,13 +27,13 @@ import { explainNotStarted } from "../../diagnosis/explain";
  * @param error how the wait for their start ended
  */
 export async function reportIfKeptStopped(
-  cluster: Cluster,
+  session: ClusterSession,
   resources: readonly string[],
   error: unknown,
 ): Promise<boolean> {
   if (!(error instanceof PacemakerError) || error.kind !== "cluster")
     return false;
-  const { member, cib, status, whole } = await observe(cluster);
+  const { member, cib, status, whole } = await observe(session);
   const stopped = resources.filter(
     (id) => status.resources.get(id)?.active !== true,
   );
@@ -46,12 +46,12 @@ export async function reportIfKeptStopped(
     ["/usr/sbin/crm_simulate", "--xml-pipe", "--run", "--output-as=xml"],
     { stdin: withoutConditions(whole, cib, status) },
   );
-  const starting = parseSimulation(printed)
+  const starting = parseSimulatedActions(printed)
     .filter(({ action, blocked }) => action === "start" && !blocked)
     .map(({ resource }) => resource);
   if (!stopped.every((id) => starting.includes(id))) return false;
-  const evidence = await lookForCauses(cluster);
-  warn(
+  const evidence = await collectEvidence(session);
+  session.reporter.warn(
     stopped.join(", "),
     `stays stopped for now. Pacemaker starts it when its constraints allow that:\n` +
       explainNotStarted(status, cib, stopped, evidence),
@@ -123,7 +123,8 @@ function withoutStaging(
     element.name === "primitive"
       ? cib.primitives.get(element.attributes.id ?? "")
       : undefined;
-  const isStagedHere = isInStaged || (found !== undefined && isStaged(found));
+  const isStagedHere =
+    isInStaged || (found !== undefined && hasStagedMark(found));
   return {
     ...element,
     children: element.children
@@ -139,7 +140,7 @@ function withoutStaging(
 function stoppedPromotable(cib: Cib, status: ClusterStatus): string[] {
   return [...cib.clones.values()]
     .filter(({ meta }) => isTrue(meta.promotable))
-    .flatMap(({ content }) => contentOf(cib, content))
+    .flatMap(({ content }) => clonedPrimitives(cib, content))
     .filter((id) => status.resources.get(id)?.active !== true);
 }
 

@@ -3,30 +3,35 @@
  * a resource is unmanaged. The change is in the CIB and takes effect when that ends, so it has succeeded, and it waits.
  */
 import { PacemakerError } from "../../common/errors";
-import { parseSimulation } from "../../model/simulatedActions";
+import { parseSimulatedActions } from "../../model/simulatedActions";
 import type { ClusterStatus } from "../../model/status";
-import type { Cluster } from "../nodes/nodeSet";
-import { indent, warn } from "../../common/reporter";
+import { indent } from "../../common/reporter";
 import { observe, type Observation } from "../cibReader";
 import {
-  heldByOperator,
-  nodesInMaintenance,
-  type Held,
+  findOperatorHold,
+  nodeMaintenanceHold,
+  type OperatorHold,
 } from "../../diagnosis/explain";
 import { simulateScores } from "../../diagnosis/inspectCluster";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /** Warns that a change waits, if Pacemaker does not manage one of the resources. */
 export function warnIfHeld(
+  session: ClusterSession,
   what: string,
   { status, cib }: Pick<Observation, "status" | "cib">,
   resources: readonly string[],
 ): void {
-  const held = heldByOperator(status, cib, resources);
-  if (held) warnOfWaiting(what, held);
+  const held = findOperatorHold(status, cib, resources);
+  if (held) warnOfWaiting(session, what, held);
 }
 
-function warnOfWaiting(what: string, { why, wayOut }: Held): void {
-  warn(
+function warnOfWaiting(
+  session: ClusterSession,
+  what: string,
+  { why, remedy: wayOut }: OperatorHold,
+): void {
+  session.reporter.warn(
     what,
     `${why}, so Pacemaker neither starts nor stops it. The change is in the CIB, and waits until "${wayOut}" ends that.`,
   );
@@ -40,21 +45,21 @@ function warnOfWaiting(what: string, { why, wayOut }: Held): void {
  * @returns the current status, or undefined if the error stands
  */
 export async function waitsForOperator(
-  cluster: Cluster,
+  session: ClusterSession,
   what: string,
   resources: readonly string[],
   error: unknown,
 ): Promise<ClusterStatus | undefined> {
-  const seen = await observeAfter(cluster, error);
+  const seen = await observeAfter(session, error);
   if (!seen) return undefined;
   const { status, cib } = seen;
   const down = resources.filter((id) => !runs(status, id));
-  const managed = down.filter((id) => !heldByOperator(status, cib, [id]));
+  const managed = down.filter((id) => !findOperatorHold(status, cib, [id]));
   if (managed.length === 0)
-    return heldByOperator(status, cib, resources) && status;
+    return findOperatorHold(status, cib, resources) && status;
   const held = await holdOnOthers(seen, managed);
-  if (held && !heldByOperator(status, cib, resources))
-    warnOfWaiting(what, held);
+  if (held && !findOperatorHold(status, cib, resources))
+    warnOfWaiting(session, what, held);
   return held && status;
 }
 
@@ -65,19 +70,19 @@ export async function waitsForOperator(
  * @returns the current status, or undefined if the error stands
  */
 export async function checkWaitsForOperator(
-  cluster: Cluster,
+  session: ClusterSession,
   what: string,
   resources: readonly string[],
   error: unknown,
 ): Promise<ClusterStatus | undefined> {
-  const seen = await observeAfter(cluster, error);
+  const seen = await observeAfter(session, error);
   if (!seen) return undefined;
   const { status, cib } = seen;
   const known = resources.filter((id) => cib.primitives.has(id));
   const allRun = known.length > 0 && known.every((id) => runs(status, id));
-  const held = allRun && heldByOperator(status, cib, known);
+  const held = allRun && findOperatorHold(status, cib, known);
   if (!held) return undefined;
-  warn(
+  session.reporter.warn(
     what,
     `is not yet as declared, and ${held.why}. When that has ended, "pulumi refresh" checks this again:\n` +
       indent((error as PacemakerError).message),
@@ -87,13 +92,13 @@ export async function checkWaitsForOperator(
 
 /** Reads the cluster again, if the error is about an outcome and not about reaching the cluster. */
 async function observeAfter(
-  cluster: Cluster,
+  session: ClusterSession,
   error: unknown,
 ): Promise<Observation | undefined> {
   const isOutcome =
     error instanceof PacemakerError &&
     ["cluster", "timeout"].includes(error.kind);
-  return isOutcome ? observe(cluster).catch(() => undefined) : undefined;
+  return isOutcome ? observe(session).catch(() => undefined) : undefined;
 }
 
 function runs({ resources }: ClusterStatus, id: string): boolean {
@@ -108,14 +113,14 @@ function runs({ resources }: ClusterStatus, id: string): boolean {
 async function holdOnOthers(
   { member, status, cib, whole }: Observation,
   resources: readonly string[],
-): Promise<Held | undefined> {
+): Promise<OperatorHold | undefined> {
   // A resource that failed to start is an error, even if a node in maintenance could take it later.
   if (status.failures.some(({ resource }) => resources.includes(resource)))
     return undefined;
   const holds = allHolds({ status, cib });
   if (holds.length === 0) return undefined;
   const actions = await simulateScores(member, withoutHolds(whole))
-    .then(parseSimulation)
+    .then(parseSimulatedActions)
     .catch(() => []);
   const wouldStart = (id: string): boolean =>
     actions.some(
@@ -125,7 +130,7 @@ async function holdOnOthers(
   return resources.every(wouldStart)
     ? {
         why: holds.map(({ why }) => why).join(" and "),
-        wayOut: holds.map(({ wayOut }) => wayOut).join(" && "),
+        remedy: holds.map(({ remedy: wayOut }) => wayOut).join(" && "),
       }
     : undefined;
 }
@@ -134,16 +139,16 @@ async function holdOnOthers(
 function allHolds({
   status,
   cib,
-}: Pick<Observation, "status" | "cib">): Held[] {
+}: Pick<Observation, "status" | "cib">): OperatorHold[] {
   const nodes = status.nodes.flatMap(({ name, maintenance }) =>
     maintenance ? [name] : [],
   );
   const elsewhere = [...status.resources.values()]
     .filter((one) => !one.nodes.some((node) => nodes.includes(node)))
     .map(({ id }) => id);
-  const unmanaged = heldByOperator(status, cib, elsewhere);
+  const unmanaged = findOperatorHold(status, cib, elsewhere);
   return [
-    ...(nodes.length > 0 ? [nodesInMaintenance(nodes)] : []),
+    ...(nodes.length > 0 ? [nodeMaintenanceHold(nodes)] : []),
     ...(unmanaged ? [unmanaged] : []),
   ];
 }

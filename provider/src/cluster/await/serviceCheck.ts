@@ -6,8 +6,9 @@ import {
   sameAddress,
   type NodeAddress,
 } from "../../model/network";
-import { memberOn, type Cluster, type Member } from "../nodes/nodeSet";
-import { indent, warn } from "../../common/reporter";
+import { memberOn, type Member } from "../nodes/nodeSet";
+import { indent } from "../../common/reporter";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /** An address that must be on the node, with the length of its prefix where it is known. */
 export interface ExpectedAddress {
@@ -27,12 +28,12 @@ const listenSeconds = 20;
  * @throws PacemakerError (cluster) that says what was found where.
  */
 export async function checkAddresses(
-  cluster: Cluster,
+  session: ClusterSession,
   node: string,
   expected: readonly ExpectedAddress[],
 ): Promise<void> {
   if (expected.length === 0) return;
-  const look = await lookAt(cluster, node, expected[0]!.resource);
+  const look = await lookAt(session, node, expected[0]!.resource);
   if (!look) return;
   const [wrong] = wrongAddresses(look.addresses, node, expected);
   if (wrong) throw wrong.error;
@@ -44,7 +45,7 @@ export async function checkAddresses(
  * @throws PacemakerError (cluster) that says which port is closed where.
  */
 export async function checkPorts(
-  cluster: Cluster,
+  session: ClusterSession,
   resource: string,
   node: string,
   ports: readonly number[],
@@ -53,7 +54,7 @@ export async function checkPorts(
   if (ports.length === 0) return;
   const started = Date.now();
   for (;;) {
-    const look = await lookAt(cluster, node, resource);
+    const look = await lookAt(session, node, resource);
     const closed = look && closedPorts(look.tables, ports, addresses);
     if (closed === undefined) return;
     if (Date.now() - started > listenSeconds * 1000)
@@ -81,13 +82,13 @@ export interface Expected {
  * @returns whether all that could be looked at is as it should be
  */
 export async function isStillProved(
-  cluster: Cluster,
+  session: ClusterSession,
   { resource, node, addresses, ports }: Expected,
 ): Promise<boolean> {
   if (addresses.length === 0 && ports.length === 0) return true;
   const started = Date.now();
   for (;;) {
-    const look = await lookShared(cluster, node, resource);
+    const look = await lookShared(session, node, resource);
     if (!look) return true;
     const wrong = wrongAddresses(look.addresses, node, addresses);
     const closed = closedPorts(
@@ -102,9 +103,9 @@ export async function isStillProved(
       continue;
     }
     for (const { resource: id, error } of wrong)
-      warn(id, error.message.slice(id.length + 1));
+      session.reporter.warn(id, error.message.slice(id.length + 1));
     if (closed !== undefined)
-      warn(
+      session.reporter.warn(
         resource,
         `is Started on ${node}, but nothing listens on port ${closed}: clients are refused. See "ss -lntp" and the ` +
           `service's log on ${node}, and fix its configuration; the next "pulumi up" looks again.`,
@@ -115,10 +116,10 @@ export async function isStillProved(
 
 /** Whether something listens on the ports now; where nobody can look, it counts as so. */
 export async function listensNow(
-  cluster: Cluster,
+  session: ClusterSession,
   { resource, node, addresses, ports }: Expected,
 ): Promise<boolean> {
-  const look = await lookShared(cluster, node, resource);
+  const look = await lookShared(session, node, resource);
   const ips = addresses.map(({ ip }) => ip);
   return !look || closedPorts(look.tables, ports, ips) === undefined;
 }
@@ -134,24 +135,21 @@ interface NodeLook {
   readonly tables: string;
 }
 
-interface SharedLook {
+export interface SharedLook {
   readonly at: number;
   readonly look: Promise<NodeLook | undefined>;
 }
 
-const looks = new WeakMap<Cluster, Map<string, SharedLook>>();
-
 function lookShared(
-  cluster: Cluster,
+  session: ClusterSession,
   node: string,
   resource: string,
 ): Promise<NodeLook | undefined> {
-  const all = looks.get(cluster) ?? new Map<string, SharedLook>();
-  looks.set(cluster, all);
+  const all = session.nodeCache.networkState;
   const last = all.get(node);
   if (last && Date.now() - last.at < sharedFor) return last.look;
-  const look = lookAt(cluster, node, resource).catch((error: unknown) => {
-    warn(
+  const look = lookAt(session, node, resource).catch((error: unknown) => {
+    session.reporter.warn(
       resource,
       `whether it answers on ${node} could not be checked: ${error instanceof Error ? error.message : String(error)}`,
     );
@@ -162,11 +160,11 @@ function lookShared(
 }
 
 async function lookAt(
-  cluster: Cluster,
+  session: ClusterSession,
   node: string,
   resource: string,
 ): Promise<NodeLook | undefined> {
-  const member = await memberToAsk(cluster, node, resource);
+  const member = await memberToAsk(session, node, resource);
   if (!member) return undefined;
   // A node without IPv6 has no second table.
   const script = `ip -json address show && echo && cat /proc/net/tcp && { cat /proc/net/tcp6 2>/dev/null || true; }`;
@@ -239,13 +237,13 @@ function closedPorts(
 
 /** The member to look on. Where the connection does not reach it, a warning says what was not looked at. */
 async function memberToAsk(
-  cluster: Cluster,
+  session: ClusterSession,
   node: string,
   resource: string,
 ): Promise<Member | undefined> {
-  const member = await memberOn(cluster, node);
+  const member = await memberOn(session, node);
   if (!member)
-    warn(
+    session.reporter.warn(
       resource,
       `runs on ${node}, which none of connection.hosts reaches: whether it answers there was not checked.`,
     );

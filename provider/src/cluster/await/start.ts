@@ -1,16 +1,23 @@
-import { withFollowers, type Cib, type Primitive } from "../../model/cib";
+import {
+  withLaterGroupMembers,
+  type Cib,
+  type Primitive,
+} from "../../model/cib";
 import { boundFor } from "./timeout";
 import { dampeningFor } from "./dampening";
-import { lookForCauses } from "../../diagnosis/collectEvidence";
-import { enabling, explainNotStarted } from "../../diagnosis/explain";
+import { collectEvidence } from "../../diagnosis/collectEvidence";
+import {
+  enableResourceCommand,
+  explainNotStarted,
+  diagnoseNotStarted,
+} from "../../diagnosis/explain";
 import { waitsForOperator, warnIfHeld } from "./operatorHold";
 import { reportIfKeptStopped } from "./keptStopped";
-import { isDisabled, isStaged } from "../../model/staging";
+import { isDisabled, hasStagedMark } from "../../model/staging";
 import type { ClusterStatus } from "../../model/status";
 import { observe, observeRecent, type Observation } from "../cibReader";
-import { type Cluster } from "../nodes/nodeSet";
-import { warn } from "../../common/reporter";
 import { waitFor } from "./wait";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /** The bound on a start: three nodes may be tried in turn, each with the agent's own time-out of up to 100 s. */
 export const startSeconds = 300;
@@ -37,16 +44,16 @@ export interface Started {
  * @throws PacemakerError when the cluster cannot start them, with its reasons.
  */
 export async function startedOn(
-  cluster: Cluster,
+  session: ClusterSession,
   what: string,
   which: readonly string[] | ((cib: Cib) => readonly string[]),
 ): Promise<Started | undefined> {
   const begun = Date.now();
   const resourcesIn = typeof which === "function" ? which : () => which;
-  const seen = await observeRecent(cluster);
+  const seen = await observeRecent(session);
   const { cib: first, status: before } = seen;
   const resources = resourcesIn(first);
-  warnIfHeld(what, seen, resources);
+  warnIfHeld(session, what, seen, resources);
   // Right after a change, what it restarts still looks as before; what is not up yet cannot be taken for its result.
   const untilSettled = resources.some((id) => isUp(before, id));
   let cib = first;
@@ -54,10 +61,10 @@ export async function startedOn(
   const held = resources.find((id) => !expected.includes(id));
   if (held !== undefined) {
     const disabled = disabledBy(cib, held)!;
-    warn(
+    session.reporter.warn(
       what,
       `${resources.slice(resources.indexOf(held)).join(", ")} is not started: ${disabled} is disabled by an operator ` +
-        `(target-role=Stopped); left so. "${enabling(cib, disabled)}" ends it.`,
+        `(target-role=Stopped); left so. "${enableResourceCommand(cib, disabled)}" ends it.`,
     );
   }
   while (expected.length > 0) {
@@ -65,7 +72,7 @@ export async function startedOn(
     const judged = cib;
     const timeoutSeconds = startBound(judged, waited);
     try {
-      const started = await waitFor(cluster, {
+      const started = await waitFor(session, {
         what: `${what} to start`,
         resources: waited,
         timeoutSeconds,
@@ -77,17 +84,17 @@ export async function startedOn(
         ...(judged === first ? { seen } : {}),
         idleFor: dampeningFor(judged, waited),
         explain: async (status) =>
-          explainNotStarted(
+          diagnoseNotStarted(
             status,
             judged,
             waited,
-            await lookForCauses(cluster),
+            await collectEvidence(session),
           ),
       });
-      warnOfPretended(what, started.status, waited);
+      warnOfPretended(session, what, started.status, waited);
       return started;
     } catch (error) {
-      ({ cib } = await observe(cluster));
+      ({ cib } = await observe(session));
       const now = untilDisabled(cib, resourcesIn(cib));
       expected = waited.filter((id) => now.includes(id));
       // What another change of ours had stopped may be on its way up again already.
@@ -95,9 +102,9 @@ export async function startedOn(
         sameConfiguration(judged, cib) ||
         Date.now() - begun > timeoutSeconds * 1000;
       if (expected.length < waited.length || !isOver) continue;
-      if (await waitsForOperator(cluster, what, waited, error))
+      if (await waitsForOperator(session, what, waited, error))
         return undefined;
-      if (await reportIfKeptStopped(cluster, waited, error)) return undefined;
+      if (await reportIfKeptStopped(session, waited, error)) return undefined;
       throw error;
     }
   }
@@ -106,6 +113,7 @@ export async function startedOn(
 
 /** With on-fail=ignore, Pacemaker shows as started what has failed to. */
 function warnOfPretended(
+  session: ClusterSession,
   what: string,
   { resources, failures }: ClusterStatus,
   waited: readonly string[],
@@ -117,7 +125,7 @@ function warnOfPretended(
         resource === id && task === "start" && nodes.includes(node),
     );
     if (isFailureIgnored && failure)
-      warn(
+      session.reporter.warn(
         what,
         `${id} has failed to start on ${failure.node} (${failure.exitReason || failure.exitStatus}), and counts as started, since its ` +
           `start has on-fail=ignore.`,
@@ -140,43 +148,43 @@ function sameConfiguration(
  * @returns what was found; undefined when nothing is to be expected of it.
  */
 export async function memberSettled(
-  cluster: Cluster,
+  session: ClusterSession,
   id: string,
   group: string,
 ): Promise<Started | undefined> {
-  const failed = failedBefore.get(cluster)?.get(id);
+  const failed = session.journal.checks.failedFollowers.get(id);
   const isCut = (found: Primitive): boolean =>
-    isStaged(found) || failed?.has(found.id) === true;
-  const { cib, status } = await observeRecent(cluster);
-  const broken = withFollowers(cib, id).find((one) => failed?.has(one));
+    hasStagedMark(found) || failed?.has(found.id) === true;
+  const { cib, status } = await observeRecent(session);
+  const broken = withLaterGroupMembers(cib, id).find((one) => failed?.has(one));
   if (broken !== undefined && status.resources.get(broken)?.role !== "Started")
-    warn(
+    session.reporter.warn(
       id,
       `${broken}, after it in the group ${group}, did not run before the change either; not waited for:\n` +
-        explainNotStarted(status, cib, [broken], await lookForCauses(cluster)),
+        explainNotStarted(
+          status,
+          cib,
+          [broken],
+          await collectEvidence(session),
+        ),
     );
-  return startedOn(cluster, id, (now) => {
+  return startedOn(session, id, (now) => {
     if (now.primitives.get(id)?.group !== group) return [];
-    const members = withFollowers(now, id);
+    const members = withLaterGroupMembers(now, id);
     const end = members.findIndex((one) => isCut(now.primitives.get(one)!));
     return end < 0 ? members : members.slice(0, end);
   });
 }
 
-/** By resource: the members after it that were broken while it ran, before its change under way. They are not its affair. */
-const failedBefore = new WeakMap<Cluster, Map<string, ReadonlySet<string>>>();
-
 export function noteFailed(
-  cluster: Cluster,
+  session: ClusterSession,
   { cib, status }: Observation,
   id: string,
   isRepeated: boolean,
 ): void {
-  const all = failedBefore.get(cluster) ?? new Map();
-  failedBefore.set(cluster, all);
   const isUp = status.resources.get(id)?.role === "Started";
   // Where the last change of it ended badly, they may have broken by that.
-  const failed = withFollowers(cib, id).filter(
+  const failed = withLaterGroupMembers(cib, id).filter(
     (one) =>
       one !== id &&
       isUp &&
@@ -184,16 +192,16 @@ export function noteFailed(
       status.resources.get(one)?.role !== "Started" &&
       status.failures.some(({ resource }) => resource === one),
   );
-  all.set(id, new Set(failed));
+  session.journal.checks.failedFollowers.set(id, new Set(failed));
 }
 
 /** Of a group's members, or of a resource and those after it: what is to run, and runs nowhere. */
 export function downOf({ cib, status }: Observation, id: string): string[] {
-  const all = cib.groups.get(id)?.members ?? withFollowers(cib, id);
+  const all = cib.groups.get(id)?.members ?? withLaterGroupMembers(cib, id);
   return all.filter((one) => {
     const found = cib.primitives.get(one);
     const { nodes = [] } = status.resources.get(one) ?? {};
-    return found !== undefined && !isStaged(found) && nodes.length === 0;
+    return found !== undefined && !hasStagedMark(found) && nodes.length === 0;
   });
 }
 

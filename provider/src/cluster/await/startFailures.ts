@@ -1,11 +1,11 @@
 /** What a change takes down that is not about a resource itself: it has to go elsewhere, and fails to start there. */
 import { PacemakerError } from "../../common/errors";
 import type { Cib } from "../../model/cib";
-import { isToStop } from "../../model/staging";
+import { isTargetRoleStopped } from "../../model/staging";
 import type { ClusterStatus, FailureStatus } from "../../model/status";
-import type { Cluster } from "../nodes/nodeSet";
-import { lookForCauses } from "../../diagnosis/collectEvidence";
+import { collectEvidence } from "../../diagnosis/collectEvidence";
 import { explainNotStarted } from "../../diagnosis/explain";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /** The starts that have failed since. */
 export function newStartFailures(
@@ -27,7 +27,7 @@ export function newStartFailures(
  * @throws PacemakerError (cluster) that names what has failed to start since, with the causes.
  */
 export async function refuseLost(
-  cluster: Cluster,
+  session: ClusterSession,
   what: string,
   cib: Cib,
   before: ClusterStatus,
@@ -36,7 +36,11 @@ export async function refuseLost(
   const isToRun = (id: string): boolean => {
     const found = cib.primitives.get(id);
     const group = cib.groups.get(found?.group ?? "");
-    return !!found && !isToStop(found) && !(group && isToStop(group));
+    return (
+      !!found &&
+      !isTargetRoleStopped(found) &&
+      !(group && isTargetRoleStopped(group))
+    );
   };
   const lost = [
     ...new Set(newStartFailures(before, now).map(({ resource }) => resource)),
@@ -50,7 +54,7 @@ export async function refuseLost(
   throw new PacemakerError(
     "cluster",
     `${what} is in place, but ${lost.join(", ")} ran before, and has failed to start since:\n` +
-      `${explainNotStarted(now, cib, lost, await lookForCauses(cluster))}\n` +
+      `${explainNotStarted(now, cib, lost, await collectEvidence(session))}\n` +
       `Fix the cause, or take the change back.`,
   );
 }

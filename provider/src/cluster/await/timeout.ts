@@ -1,4 +1,8 @@
-import { contentOf, withFollowers, type Cib } from "../../model/cib";
+import {
+  clonedPrimitives,
+  withLaterGroupMembers,
+  type Cib,
+} from "../../model/cib";
 import { parseDuration } from "../../model/duration";
 
 /** What the bounds of our waits allow each operation already, in seconds: pcs gives a systemd resource as much. */
@@ -54,10 +58,11 @@ function stoppingFirst(cib: Cib, resources: readonly string[]): string[] {
     const after = cib.constraints.flatMap(({ kind, attributes }) => {
       const { first, then = "" } = attributes;
       return kind === "order" && first !== undefined && names.includes(first)
-        ? contentOf(cib, cib.clones.get(then)?.content ?? then)
+        ? clonedPrimitives(cib, cib.clones.get(then)?.content ?? then)
         : [];
     });
-    for (const one of [...withFollowers(cib, id), ...after]) found.add(one);
+    for (const one of [...withLaterGroupMembers(cib, id), ...after])
+      found.add(one);
   }
   return [...found].filter((id) => !resources.includes(id));
 }

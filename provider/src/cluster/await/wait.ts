@@ -1,22 +1,25 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { PacemakerError } from "../../common/errors";
-import { tellOfWait, warn } from "../../common/reporter";
-import type { Plans } from "../../model/simulatedActions";
+import type { SchedulerSnapshot } from "../../model/simulatedActions";
 import {
-  isUnderWay,
-  withoutLooks,
+  hasOperationInProgress,
+  withoutPendingMonitors,
   type ClusterStatus,
 } from "../../model/status";
 import {
-  forgetObservations,
   isIdle,
   observePlans,
   observeStatus,
   plansIn,
-  pushCount,
   type Observation,
 } from "../cibReader";
-import { isLost, type Cluster } from "../nodes/nodeSet";
+import { isLost } from "../nodes/nodeSet";
+import type { ClusterSession } from "../../session/clusterSession";
+import {
+  type Diagnostic,
+  formatDiagnostics,
+  formatDiagnostic,
+} from "../../diagnosis/diagnostic";
 
 export interface Wait<Result> {
   /** What is waited for, in words: "smtp-stack to start". */
@@ -41,7 +44,9 @@ export interface Wait<Result> {
   /** How long a cluster with nothing to do may still bring it, in milliseconds. Default 1500. */
   readonly idleFor?: number;
   /** Why it did not come, in words, given the last status. It may look further; it must not fail. */
-  readonly explain: (status: ClusterStatus) => string | Promise<string>;
+  readonly explain: (
+    status: ClusterStatus,
+  ) => readonly Diagnostic[] | Promise<readonly Diagnostic[]>;
 }
 
 /** When a person is first told that the wait goes on, in ms; each next time after twice as long. */
@@ -73,13 +78,13 @@ const longestBlind = 30_000;
  * @throws PacemakerError (cluster) when it will not be reached, (timeout) when the bound ended.
  */
 export async function waitFor<Result>(
-  cluster: Cluster,
+  session: ClusterSession,
   wait: Wait<Result>,
 ): Promise<Result> {
   const { seen } = wait;
-  if (seen && pushCount(cluster) === 0) {
+  if (seen && session.cibCache.pushCount === 0) {
     // One look serves all of the hundreds that may be taken over as they are.
-    const plans = () => plansIn(cluster, seen);
+    const plans = () => plansIn(session, seen);
     const result = await reachedBy(wait, seen.status, plans);
     if (result !== undefined) return result;
   }
@@ -89,12 +94,12 @@ export async function waitFor<Result>(
   let lastBusy = started;
   let tellAfter = firstTold;
   for (;;) {
-    const status = await statusAgain(cluster);
-    const plans = () => observePlans(cluster, status);
+    const status = await statusAgain(session);
+    const plans = () => observePlans(session, status);
     const result = await reachedBy(wait, status, plans);
     if (result !== undefined) {
       // What was read before it was reached must not be planned with.
-      forgetObservations(cluster);
+      session.cibCache.invalidate();
       return result;
     }
     const elapsed = Date.now() - started;
@@ -102,32 +107,34 @@ export async function waitFor<Result>(
       // With a start-delay, a first look may be under way for minutes after all the rest.
       const last = await whenUnplanned(plans(), status, wait.resources);
       const isBusy = wait.resources.some((id) =>
-        isUnderWay(last?.resources.get(id)),
+        hasOperationInProgress(last?.resources.get(id)),
       );
       const late =
-        last && !isBusy ? wait.reached(withoutLooks(last)) : undefined;
+        last && !isBusy
+          ? wait.reached(withoutPendingMonitors(last))
+          : undefined;
       if (late !== undefined) {
-        forgetObservations(cluster);
+        session.cibCache.invalidate();
         return late;
       }
       throw new PacemakerError(
         "timeout",
-        `waited for ${wait.what}, but it did not within ${wait.timeoutSeconds} s:\n${await wait.explain(status)}\n` +
+        `waited for ${wait.what}, but it did not within ${wait.timeoutSeconds} s:\n${formatDiagnostics(await wait.explain(status))}\n` +
           `Fix the cause and run this again.`,
       );
     }
     if (elapsed > tellAfter) {
       tellAfter *= 2;
-      const [state = ""] = (await wait.explain(status)).split("\n");
-      tellOfWait(
+      const [first] = await wait.explain(status);
+      session.reporter.progress(
         wait.what,
         elapsed / 1000,
         wait.timeoutSeconds,
-        state.replace(/^- /, ""),
+        first ? formatDiagnostic(first) : "",
       );
     }
     if (elapsed > idleBeforeDecided) {
-      const isNowIdle = await isIdle(cluster, status).catch(unlessLost);
+      const isNowIdle = await isIdle(session, status).catch(unlessLost);
       if (!isNowIdle) lastBusy = Date.now();
       const settled = isNowIdle
         ? await whenUnplanned(plans(), status, wait.resources)
@@ -136,10 +143,10 @@ export async function waitFor<Result>(
         idleSince = undefined;
         const found =
           Date.now() - lastBusy > idleBeforePlansIgnored
-            ? reachedDespitePlans(wait, status)
+            ? reachedDespitePlans(session, wait, status)
             : undefined;
         if (found !== undefined) {
-          forgetObservations(cluster);
+          session.cibCache.invalidate();
           return found;
         }
       } else {
@@ -147,14 +154,14 @@ export async function waitFor<Result>(
         const idleFor = Math.max(wait.idleFor ?? 0, idleBeforeDecided);
         if (Date.now() - idleSince > idleFor) {
           // A first look at what has started is waited for as long as the cluster has to do; a later one may always be under way.
-          const found = wait.reached(withoutLooks(settled));
+          const found = wait.reached(withoutPendingMonitors(settled));
           if (found !== undefined) {
-            forgetObservations(cluster);
+            session.cibCache.invalidate();
             return found;
           }
           throw new PacemakerError(
             "cluster",
-            `waited for ${wait.what}, but the cluster has stopped trying:\n${await wait.explain(status)}\n` +
+            `waited for ${wait.what}, but the cluster has stopped trying:\n${formatDiagnostics(await wait.explain(status))}\n` +
               `Fix the cause and run this again; failures on record are cleaned up then.`,
           );
         }
@@ -166,12 +173,13 @@ export async function waitFor<Result>(
 }
 
 function reachedDespitePlans<Result>(
+  session: ClusterSession,
   wait: Wait<Result>,
   status: ClusterStatus,
 ): Result | undefined {
   const result = wait.reached(status);
   if (result !== undefined)
-    warn(
+    session.reporter.warn(
       wait.resources.join(", "),
       `the cluster is idle, but its scheduler still plans an action for it. Pacemaker runs that with the next change or ` +
         `recheck: "crm_simulate --live-check --run" shows it.`,
@@ -180,13 +188,14 @@ function reachedDespitePlans<Result>(
 }
 
 /** The status, as soon as a node tells it again; of a cluster that has let nobody in, the error at once. */
-async function statusAgain(cluster: Cluster): Promise<ClusterStatus> {
+async function statusAgain(session: ClusterSession): Promise<ClusterStatus> {
   const end = Date.now() + longestBlind;
   for (;;) {
     try {
-      return await observeStatus(cluster);
+      return await observeStatus(session);
     } catch (error) {
-      if (!isLost(error) || !cluster.isReached || Date.now() > end) throw error;
+      if (!isLost(error) || !session.nodes.isReached || Date.now() > end)
+        throw error;
       await sleep(longestPause);
     }
   }
@@ -201,14 +210,14 @@ function unlessLost(error: unknown): undefined {
 async function reachedBy<Result>(
   wait: Wait<Result>,
   status: ClusterStatus,
-  plans: () => Promise<Plans>,
+  plans: () => Promise<SchedulerSnapshot>,
 ): Promise<Result | undefined> {
   const result = wait.reached(status);
   if (result === undefined || !wait.untilSettled) return result;
   const unplanned = await whenUnplanned(plans(), status, wait.resources);
   // Of a stop or start under way nothing is planned any more.
   const changes = wait.resources.some((id) =>
-    isUnderWay(unplanned?.resources.get(id)),
+    hasOperationInProgress(unplanned?.resources.get(id)),
   );
   return unplanned && !changes ? wait.reached(unplanned) : undefined;
 }
@@ -218,7 +227,7 @@ async function reachedBy<Result>(
  * runs must be of one moment: between two looks, what was planned may have begun.
  */
 async function whenUnplanned(
-  planning: Promise<Plans>,
+  planning: Promise<SchedulerSnapshot>,
   status: ClusterStatus,
   ids: readonly string[],
 ): Promise<ClusterStatus | undefined> {

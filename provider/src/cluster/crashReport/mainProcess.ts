@@ -1,6 +1,9 @@
 /** Whether systemd knows the main process of a service, without which it does not notice a crash. */
-import { fullName } from "../../model/unit";
-import { instanceFunctions, instanceOf } from "../../postfix/instance";
+import { fullUnitName } from "../../model/unit";
+import {
+  instanceShellFunctions,
+  postfixInstanceOfUnit,
+} from "../../postfix/instance";
 import { systemctl } from "../systemd/inspect";
 
 /**
@@ -15,7 +18,7 @@ export type MainProcess = "known" | "after-reload" | "unknown" | "never";
 export const showMainProcess = (unit: string): string[] => [
   ...[systemctl, "show"],
   "--property=Type,RemainAfterExit,GuessMainPID,PIDFile,MainPID,ActiveState",
-  ...["--", fullName(unit)],
+  ...["--", fullUnitName(unit)],
 ];
 
 export function mainProcessOf(unit: string, shown: string): MainProcess {
@@ -23,7 +26,7 @@ export function mainProcessOf(unit: string, shown: string): MainProcess {
   if (lines.has("Type=oneshot")) return "never";
   if (!lines.has("Type=forking")) return "known";
   const runsWithout = lines.has("ActiveState=active") && lines.has("MainPID=0");
-  if (instanceOf(unit) !== undefined)
+  if (postfixInstanceOfUnit(unit) !== undefined)
     return runsWithout ? "after-reload" : "known";
   const cannotFind = lines.has("GuessMainPID=no") && !/^PIDFile=./m.test(shown);
   if (cannotFind && lines.has("RemainAfterExit=yes")) return "never";
@@ -38,7 +41,7 @@ export function mainProcessOf(unit: string, shown: string): MainProcess {
  * choose between two processes. So the unit has a PIDFile for this one reload.
  */
 export function findMaster(unit: string, instance: string): string[] {
-  const script = `${instanceFunctions}
+  const script = `${instanceShellFunctions}
 unit=$1
 isKnown() { [ "$(systemctl show --property=MainPID --value -- "$unit")" != 0 ]; }
 if isKnown || ! systemctl is-active --quiet -- "$unit"; then exit 0; fi
@@ -53,6 +56,6 @@ mkdir -p "$folder" &&
 isKnown || { echo "systemd has not found the master that $queue/pid/master.pid names."; exit 1; }`;
   return [
     ...["/bin/sh", "-c", script, "the reload of Postfix"],
-    ...[fullName(unit), instance],
+    ...[fullUnitName(unit), instance],
   ];
 }

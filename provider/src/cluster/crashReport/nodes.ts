@@ -1,13 +1,12 @@
 /** Compares, installs and removes the files of `reportCrashes` on every node. */
 import { PacemakerError } from "../../common/errors";
-import { fullName } from "../../model/unit";
-import { isDone, planFiles, type FilesPlan } from "../../plan/files";
-import { instanceOf } from "../../postfix/instance";
+import { fullUnitName } from "../../model/unit";
+import { isFilesPlanEmpty, planFiles, type FilesPlan } from "../../plan/files";
+import { postfixInstanceOfUnit } from "../../postfix/instance";
 import { lookEverywhere, type FilesNode } from "../files/inspect";
 import { inWords, rollOut } from "../files/rollout";
 import { deleteFiles } from "../files/script";
 import { systemctl } from "../systemd/inspect";
-import type { Cluster } from "../nodes/nodeSet";
 import { crashReportFiles, dropInFolder } from "./dropIn";
 import {
   findMaster,
@@ -15,9 +14,10 @@ import {
   showMainProcess,
   type MainProcess,
 } from "./mainProcess";
+import type { ClusterSession } from "../../session/clusterSession";
 
 export interface CrashReportTarget {
-  readonly cluster: Cluster;
+  readonly session: ClusterSession;
   readonly resource: string;
   /** The unit that is to have the files, if any is. */
   readonly unit: string | undefined;
@@ -48,16 +48,16 @@ const pathsOf = (resource: string, unit: string): string[] =>
   crashReportFiles(resource, unit).map(({ path }) => path);
 
 export const needsInstall = ({ files, reloads }: NodePlan): boolean =>
-  !isDone(files) || reloads;
+  !isFilesPlanEmpty(files) || reloads;
 
 /** Runs one command on each node, which changes nothing. */
 export async function planCrashReport(
   target: CrashReportTarget,
 ): Promise<CrashReportPlan> {
-  const { cluster, resource, unit, dropped, isRegistered } = target;
+  const { session, resource, unit, dropped, isRegistered } = target;
   const wanted = unit === undefined ? [] : crashReportFiles(resource, unit);
   const units = [...(unit === undefined ? [] : [unit]), ...dropped];
-  const { nodes, down } = await lookEverywhere(cluster, resource, resource, {
+  const { nodes, down } = await lookEverywhere(session, resource, resource, {
     paths: units.flatMap((one) => pathsOf(resource, one)),
     folders: units.map(dropInFolder),
     texts: [],
@@ -94,18 +94,18 @@ export async function planCrashReport(
 export async function installCrashReport(
   plan: CrashReportPlan,
 ): Promise<readonly string[]> {
-  const { cluster, resource, unit, isRegistered } = plan;
+  const { session, resource, unit, isRegistered } = plan;
   const open = plan.nodes.filter(needsInstall);
   if (unit === undefined || open.length === 0) return [];
-  if (cluster.isPaper) {
+  if (session.isShadow) {
     for (const { at, reloads } of open) {
       await at.who.host.exec(daemonReload);
       if (reloads)
-        await at.who.host.exec([systemctl, "reload", fullName(unit)]);
+        await at.who.host.exec([systemctl, "reload", fullUnitName(unit)]);
     }
     return [];
   }
-  const instance = isRegistered ? instanceOf(unit) : undefined;
+  const instance = isRegistered ? postfixInstanceOfUnit(unit) : undefined;
   // Every node checks for itself whether it needs the reload, because Postfix may have moved since the plan was made.
   const argv = [
     daemonReload,
@@ -130,12 +130,12 @@ export async function installCrashReport(
 
 /** Deletes the files of these units, and their folders if they are empty, on the nodes of the plan. */
 export async function removeCrashReport(
-  { cluster, resource, nodes }: CrashReportPlan,
+  { session, resource, nodes }: CrashReportPlan,
   units: readonly string[],
 ): Promise<void> {
   if (units.length === 0) return;
   const removeFrom = async ({ at, dropped }: NodePlan): Promise<void> => {
-    if (cluster.isPaper) {
+    if (session.isShadow) {
       if (dropped.length > 0) await at.who.host.exec(daemonReload);
       return;
     }

@@ -1,10 +1,9 @@
 /** Deletes files from every node. */
 import { PacemakerError } from "../../common/errors";
-import type { Cluster } from "../nodes/nodeSet";
-import { warn } from "../../common/reporter";
 import { lookEverywhere } from "./inspect";
 import { inWords } from "./rollout";
 import { deleteFiles } from "./script";
+import type { ClusterSession } from "../../session/clusterSession";
 
 export interface Deletion {
   readonly paths: readonly string[];
@@ -20,11 +19,11 @@ export interface Deletion {
  * @throws PacemakerError if a file could not be deleted, or a command failed.
  */
 export async function deleteEverywhere(
-  cluster: Cluster,
+  session: ClusterSession,
   resource: string,
   deletion: Deletion,
 ): Promise<void> {
-  const { nodes, down } = await lookEverywhere(cluster, resource, undefined, {
+  const { nodes, down } = await lookEverywhere(session, resource, undefined, {
     paths: [],
     texts: [],
     owners: [],
@@ -40,7 +39,7 @@ export async function deleteEverywhere(
       );
   }
   if (down.length > 0 && deletion.paths.length > 0)
-    warn(
+    session.reporter.warn(
       resource,
       `${down.join(", ")} is down and keeps these files: ${deletion.paths.join(", ")}. Delete them there by hand.`,
     );

@@ -1,13 +1,14 @@
 import { userOf } from "../../common/connection";
 import { PacemakerError } from "../../common/errors";
 import { parseStatus, type ClusterStatus } from "../../model/status";
-import { asPacemakerError, noMember, type Cluster } from "../nodes/nodeSet";
+import { asPacemakerError, noMember } from "../nodes/nodeSet";
 import {
-  inMaintenance,
-  unmanagedAmong,
-  type Held,
+  findMaintenanceHold,
+  findUnmanagedResources,
+  type OperatorHold,
 } from "../../diagnosis/explain";
 import { lookAt, type Looked, type LookRequest, type Who } from "./script";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /** A node whose files can be worked on, and what was seen there. */
 export interface FilesNode {
@@ -20,7 +21,7 @@ export interface FilesNode {
   /** The nodes on which a resource runs. */
   readonly runs: (resource: string) => readonly string[];
   /** What keeps Pacemaker from stopping and starting a resource. */
-  readonly held: (resource: string) => Held | undefined;
+  readonly held: (resource: string) => OperatorHold | undefined;
   /** The agents of all the cluster's resources, such as "systemd:postfix". */
   readonly agents: readonly string[];
 }
@@ -58,12 +59,12 @@ const downKinds = ["connect", "timeout"];
  * @throws PacemakerError when no host answers, or one that should be there does not.
  */
 export async function lookEverywhere(
-  cluster: Cluster,
+  session: ClusterSession,
   resource: string,
   active: string | undefined,
   request: LookRequest,
 ): Promise<Everywhere> {
-  const { answered: all, lost } = await reachAll(cluster, resource, request);
+  const { answered: all, lost } = await reachAll(session, resource, request);
   // A node may be named by an address in each of its networks: it is worked on once.
   const answered = all.filter(
     ({ looked: { node } }, index) =>
@@ -71,7 +72,7 @@ export async function lookEverywhere(
   );
   if (answered.length === 0)
     throw noMember(
-      cluster.connection.hosts,
+      session.connection.hosts,
       new Map(lost.map(({ address, error }) => [address, error])),
     );
   const refused = lost.find(({ error }) => !downKinds.includes(error.kind));
@@ -118,23 +119,23 @@ export async function lookEverywhere(
 }
 
 /** The status alone does not tell which setting makes a resource unmanaged, so the usual command is named. */
-function heldIn(status: ClusterStatus, id: string): Held | undefined {
-  const [unmanaged] = unmanagedAmong(status, [id]);
+function heldIn(status: ClusterStatus, id: string): OperatorHold | undefined {
+  const [unmanaged] = findUnmanagedResources(status, [id]);
   return (
-    inMaintenance(status, [id]) ??
+    findMaintenanceHold(status, [id]) ??
     (unmanaged && {
       why: `${id} is unmanaged`,
-      wayOut: `pcs resource manage ${id}`,
+      remedy: `pcs resource manage ${id}`,
     })
   );
 }
 
 async function reachAll(
-  cluster: Cluster,
+  session: ClusterSession,
   resource: string,
   request: LookRequest,
 ): Promise<{ answered: Answered[]; lost: Lost[] }> {
-  const { hosts } = cluster.connection;
+  const { hosts } = session.connection;
   const answered: Answered[] = [];
   const lost = new Map<string, Lost>(
     hosts.map((address) => [
@@ -151,8 +152,8 @@ async function reachAll(
   await new Promise<void>((resolve) => {
     const reaching = hosts.map(async (address) => {
       try {
-        const host = await cluster.open(cluster.connection, address);
-        const who = { host, user: userOf(cluster.connection), resource };
+        const host = await session.nodes.open(session.connection, address);
+        const who = { host, user: userOf(session.connection), resource };
         const looked = await lookAt(who, request);
         answered.push({ address, who, looked });
         lost.delete(address);

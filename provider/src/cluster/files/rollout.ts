@@ -1,5 +1,5 @@
 import { PacemakerError } from "../../common/errors";
-import type { Build, WantedFile } from "../../model/files";
+import type { FileBuild, DesiredFile } from "../../model/files";
 import { asPacemakerError } from "../nodes/nodeSet";
 import { indent } from "../../common/reporter";
 import { quoteArgv } from "../../ssh";
@@ -25,10 +25,10 @@ import {
 export interface NodeRollout {
   readonly at: FilesNode;
   /** All files, changed or not: the checks look at them together. */
-  readonly files: readonly WantedFile[];
+  readonly files: readonly DesiredFile[];
   /** The paths to replace. */
   readonly paths: readonly string[];
-  readonly builds: readonly Build[];
+  readonly builds: readonly FileBuild[];
   /** Checks of single files, which run before those of the whole rollout. */
   readonly fileChecks?: readonly (readonly string[])[];
   /** Every path that is ours there: a rollout that was broken off may have left something beside any of them. */
@@ -311,7 +311,8 @@ async function undone(
     }),
   );
   const problems = left.flat();
-  const error = new PacemakerError(
+  const Failure = problems.length > 0 ? HalfAppliedError : PacemakerError;
+  return new Failure(
     cause.kind,
     `${cause.message}\n` +
       (problems.length === 0
@@ -319,16 +320,10 @@ async function undone(
         : `${problems.join("\n")}\nRun this again: it looks at what is there, and does what is missing.`),
     cause.host,
   );
-  if (problems.length > 0) halfDone.add(error);
-  return error;
 }
 
-const halfDone = new WeakSet<PacemakerError>();
-
-/** Whether the error leaves new files on some node that could not be put back. */
-export function isHalfDone(error: unknown): boolean {
-  return error instanceof PacemakerError && halfDone.has(error);
-}
+/** A failed rollout that has left new files on a node, because the old ones could not be restored. */
+export class HalfAppliedError extends PacemakerError {}
 
 export function inWords(failed: readonly Failed[]): string {
   return failed

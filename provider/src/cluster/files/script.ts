@@ -1,7 +1,7 @@
 import { PacemakerError } from "../../common/errors";
-import type { Build, SeenFile, WantedFile } from "../../model/files";
+import type { FileBuild, ObservedFile, DesiredFile } from "../../model/files";
 import { findPython, pythonCommand } from "../../common/python";
-import { shipped } from "../../common/nodeScripts";
+import { readNodeScript } from "../../common/nodeScripts";
 import type { Host } from "../../ssh";
 import { refuseOldPacemaker } from "../nodes/version";
 import { indent } from "../../common/reporter";
@@ -45,7 +45,7 @@ export interface Looked {
   readonly status: string;
   /** What `crm_mon --version` printed. */
   readonly version?: string;
-  readonly files: Readonly<Record<string, SeenFile>>;
+  readonly files: Readonly<Record<string, ObservedFile>>;
   readonly problems: readonly Problem[];
   readonly reports: readonly Report[];
 }
@@ -57,18 +57,18 @@ export interface LookRequest {
   /** Those of the paths whose text is to come along. */
   readonly texts: readonly string[];
   /** Whose owners and groups have to be known there. */
-  readonly owners: readonly Pick<WantedFile, "path" | "owner" | "group">[];
+  readonly owners: readonly Pick<DesiredFile, "path" | "owner" | "group">[];
   /** Commands whose words are to come along. */
   readonly reports: readonly (readonly string[])[];
 }
 
 export interface StageRequest {
-  readonly files: readonly WantedFile[];
+  readonly files: readonly DesiredFile[];
   /** What is to be put beside the files that it will replace. */
   readonly paths: readonly string[];
   /** Folders that are created if they are missing. */
   readonly folders?: readonly string[] | undefined;
-  readonly builds: readonly Build[];
+  readonly builds: readonly FileBuild[];
   readonly checks: readonly (readonly string[])[];
   readonly reports: readonly (readonly string[])[];
   /** The command that tries out the copy once the checks have passed. */
@@ -85,7 +85,7 @@ export interface Staged {
 
 export interface ActivateRequest {
   /** What only some may read of these is hidden in the words of a command that fails. */
-  readonly files: readonly WantedFile[];
+  readonly files: readonly DesiredFile[];
   readonly paths: readonly string[];
   readonly activate: readonly (readonly string[])[];
 }
@@ -108,7 +108,7 @@ ${findPython}
 
 /** The text that is given to Python on a node: what is asked comes first, so that it stands in no arguments. */
 export function scriptFor(request: object): string {
-  const script = shipped(__dirname, "node.py");
+  const script = readNodeScript(__dirname, "node.py");
   const text = Buffer.from(JSON.stringify(request), "utf8").toString("base64");
   return `import base64, json\nrequest = json.loads(base64.b64decode("${text}"))\n${script}`;
 }

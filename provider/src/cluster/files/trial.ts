@@ -1,5 +1,5 @@
 import { PacemakerError } from "../../common/errors";
-import { indent, type Tell } from "../../common/reporter";
+import { indent, type Warn } from "../../common/reporter";
 import type { NodeRollout } from "./rollout";
 import { probeService, type Finding } from "./script";
 
@@ -21,7 +21,7 @@ export interface Trial {
   readonly describe: (finding: Finding) => string;
   /** The sentence that ends a refusal. */
   readonly howToSkip: string;
-  readonly warn: Tell;
+  readonly warn: Warn;
 }
 
 const inWords = (trial: Trial, finding: Finding): string =>

@@ -1,21 +1,22 @@
 /** What `healthCheck` and `reportCrashes` have installed on the nodes. Any login user can ask. */
 import { createHash } from "node:crypto";
-import { agentFiles } from "../../postfix/healthCheck/agentFiles";
-import { reachEach, type Cluster, type Member } from "./nodeSet";
+import { healthCheckAgentFiles } from "../../postfix/healthCheck/agentFiles";
+import { reachEach, type Member } from "./nodeSet";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /** Returns the nodes where a file of the agent is missing or is not that of this version. Nodes that do not answer are left out. */
 export async function nodesWithOtherAgent(
-  cluster: Cluster,
+  session: ClusterSession,
   check: string,
 ): Promise<string[]> {
-  const stdin = Object.entries(agentFiles(check).files)
+  const stdin = Object.entries(healthCheckAgentFiles(check).files)
     .map(([path, { content }]) => {
       const hash = createHash("sha256").update(content).digest("hex");
       return `${hash}  ${path}\n`;
     })
     .join("");
   const found = await Promise.all(
-    reachEach(cluster).map(async (reaching) => {
+    reachEach(session).map(async (reaching) => {
       const reach = await reaching;
       if (!("member" in reach)) return [];
       const { host, node } = reach.member;

@@ -2,19 +2,19 @@ import type { Connection } from "../../common/connection";
 import { PacemakerError, type ErrorKind } from "../../common/errors";
 import {
   parseStatus,
-  whyNoStatus,
+  findCrmMonError,
   type ClusterStatus,
 } from "../../model/status";
 import { XmlDepthError } from "../../model/xml";
 import {
   AllFailedError,
-  firstOf,
-  openHost,
+  firstSuccessful,
   type ExecOptions,
   type Host,
 } from "../../ssh";
 import { refusal, refuseHidden } from "./refusal";
 import { checkPacemakerVersion } from "./version";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /** A cluster node that answers over ssh. */
 export interface Member {
@@ -38,27 +38,36 @@ export type OpenHost = (
   address: string,
 ) => Promise<Host>;
 
-/** The handle on one cluster. It holds nothing of the cluster's state, only who is asked. */
-export interface Cluster {
-  /** The same for every connection to the same nodes. */
+/** The hosts of a connection, and which of them is used for commands. */
+export class NodeSet {
+  /** Equal for all connections to the same nodes. */
   readonly key: string;
-  readonly connection: Connection;
-  readonly open: OpenHost;
-  /** By address: the name of the node behind it. */
-  readonly names: Map<string, Promise<string>>;
-  /** The hosts that were lost while they worked: the others are asked first, as long as this process lives. */
-  readonly setBack: Set<string>;
-  /** By node and name: the real name of a systemd unit, where there is one. */
-  readonly unitNames: Map<string, Promise<string | undefined>>;
-  /** A copy to try things on: nobody changes it but who has made it. */
-  readonly isPaper?: true;
-  /** The names of the cluster's nodes, as the first member told them: no host may lead into another cluster. */
-  nodes?: readonly string[];
+  /** Hosts that were lost during a command. They are tried last for the rest of the run. */
+  readonly setBack = new Set<string>();
+  /** The cluster's node names, as the first host reported them. Every other host must belong to the same cluster. */
+  nodeNames?: readonly string[];
+  /** The node that runs commands, once a choice has been started. */
   chosen?: Promise<Chosen>;
-  /** Whether a host has let us in. */
-  isReached?: boolean;
-  /** The one that was chosen last. */
+  /** The node that was chosen last. */
   member?: Member;
+  /** Whether a login to any host has succeeded. */
+  isReached = false;
+
+  constructor(
+    readonly connection: Connection,
+    readonly open: OpenHost,
+    /** By address: the name of the node behind it. */
+    readonly names = new Map<string, Promise<string>>(),
+    /** By node and name: the real name of a systemd unit, if the unit exists. */
+    readonly unitNames = new Map<string, Promise<string | undefined>>(),
+  ) {
+    this.key = clusterKey(connection);
+  }
+
+  /** Returns the same hosts behind another transport. The names that were looked up are shared. */
+  withTransport(open: OpenHost): NodeSet {
+    return new NodeSet(this.connection, open, this.names, this.unitNames);
+  }
 }
 
 /** The member that does the work, and the status by which it was chosen. */
@@ -79,57 +88,21 @@ const allAsked = 10_000;
 /** How long a member that answered before may take to read, in milliseconds, before another one is asked as well. */
 const patience = 4000;
 
-const clusters = new Map<string, Cluster>();
-
-/**
- * The cluster behind a connection: one handle in a process for each distinct connection.
- *
- * @param open how its hosts are reached. Default: as it was introduced, else over ssh.
- */
-export function clusterOf(connection: Connection, open?: OpenHost): Cluster {
-  const known = clusters.get(identityOf(connection));
-  if (known && (open === undefined || known.open === open)) return known;
-  const cluster: Cluster = {
-    key: JSON.stringify(wayTo(connection)),
-    connection,
-    open: open ?? openHost,
-    names: new Map(),
-    setBack: new Set(),
-    unitNames: new Map(),
-  };
-  introduce(cluster);
-  return cluster;
-}
-
-/** Every handler asks for its cluster many times, by the same object, and that holds keys. */
-const identities = new WeakMap<Connection, string>();
-
-function identityOf(connection: Connection): string {
-  const found = identities.get(connection) ?? JSON.stringify(connection);
-  identities.set(connection, found);
-  return found;
-}
-
 /** Behind another jump host, the same private addresses are other nodes. */
 function wayTo({ hosts, port = 22, proxy }: Connection): unknown[] {
   return [[...hosts].sort(), port, ...(proxy ? [wayTo(proxy)] : [])];
-}
-
-/** Makes a handle the one behind its connection. */
-export function introduce(cluster: Cluster): void {
-  clusters.set(identityOf(cluster.connection), cluster);
 }
 
 /**
  * Reaches every host of the connection at once, and learns its node's name. None of the promises is rejected: each host
  * has its own outcome, as soon as it is known.
  */
-export function reachEach(cluster: Cluster): Promise<Reach>[] {
-  return cluster.connection.hosts.map(async (address): Promise<Reach> => {
+export function reachEach(session: ClusterSession): Promise<Reach>[] {
+  return session.connection.hosts.map(async (address): Promise<Reach> => {
     let host: Host | undefined;
     try {
-      host = await cluster.open(cluster.connection, address);
-      return { address, member: await memberAt(cluster, address, host) };
+      host = await session.nodes.open(session.connection, address);
+      return { address, member: await memberAt(session, address, host) };
     } catch (error) {
       return {
         address,
@@ -146,9 +119,9 @@ export function reachEach(cluster: Cluster): Promise<Reach>[] {
  * @param reached the hosts, where somebody has begun to reach them
  */
 export async function memberOn(
-  cluster: Cluster,
+  session: ClusterSession,
   node: string,
-  reached = reachEach(cluster),
+  reached = reachEach(session),
 ): Promise<Member | undefined> {
   return new Promise((resolve) => {
     const reaching = reached.map(async (one) => {
@@ -167,16 +140,16 @@ export async function memberOn(
  * @param work is given the status as well where that was just read, to choose the member.
  */
 export async function onMember<Result>(
-  cluster: Cluster,
+  session: ClusterSession,
   work: (member: Member, seen?: ClusterStatus) => Promise<Result>,
-  membersLeft = cluster.connection.hosts.length,
+  membersLeft = session.connection.hosts.length,
 ): Promise<Result> {
-  const isNew = cluster.chosen === undefined;
-  const { member, status } = await chosenMember(cluster);
+  const isNew = session.nodes.chosen === undefined;
+  const { member, status } = await chosenMember(session);
   const reading = work(member, isNew ? status : undefined);
   const others = (): Promise<Result> => {
-    loseMember(cluster, member);
-    return onMember(cluster, work, membersLeft - 1);
+    loseMember(session, member);
+    return onMember(session, work, membersLeft - 1);
   };
   if (membersLeft <= 1) return reading;
   if (await endsWithin(reading, patience))
@@ -220,39 +193,39 @@ export function isLost(error: unknown): boolean {
 }
 
 /** The next time, another member is chosen where there is one. */
-export function loseMember(cluster: Cluster, member: Member): void {
-  cluster.setBack.add(member.host.address);
+export function loseMember(session: ClusterSession, member: Member): void {
+  session.nodes.setBack.add(member.host.address);
   // Somebody else may have lost it before, and another one is chosen already.
-  if (cluster.member === member) delete cluster.chosen;
+  if (session.nodes.member === member) delete session.nodes.chosen;
 }
 
-function chosenMember(cluster: Cluster): Promise<Chosen> {
-  if (cluster.chosen) return cluster.chosen;
-  const chosen = chooseMember(cluster);
-  cluster.chosen = chosen;
+function chosenMember(session: ClusterSession): Promise<Chosen> {
+  if (session.nodes.chosen) return session.nodes.chosen;
+  const chosen = chooseMember(session);
+  session.nodes.chosen = chosen;
   chosen.then(
-    ({ member }) => (cluster.member = member),
+    ({ member }) => (session.nodes.member = member),
     () => {
-      if (cluster.chosen === chosen) delete cluster.chosen;
+      if (session.nodes.chosen === chosen) delete session.nodes.chosen;
     },
   );
   return chosen;
 }
 
 /** The first host, in order of preference, that is a member of the quorate partition. A slow one is not waited for. */
-async function chooseMember(cluster: Cluster): Promise<Chosen> {
-  const { setBack } = cluster;
-  const all = cluster.connection.hosts;
+async function chooseMember(session: ClusterSession): Promise<Chosen> {
+  const { setBack } = session.nodes;
+  const all = session.connection.hosts;
   const hosts = [
     ...all.filter((address) => !setBack.has(address)),
     ...all.filter((address) => setBack.has(address)),
   ];
   const headStart = Math.min(longestHeadStart, allAsked / hosts.length);
   try {
-    return await firstOf(
+    return await firstSuccessful(
       hosts,
       headStart,
-      (address) => probe(cluster, address),
+      (address) => probe(session, address),
       () => false,
     );
   } catch (error) {
@@ -267,23 +240,26 @@ async function chooseMember(cluster: Cluster): Promise<Chosen> {
   }
 }
 
-async function probe(cluster: Cluster, address: string): Promise<Chosen> {
-  const host = await cluster.open(cluster.connection, address);
-  cluster.isReached = true;
-  const member = await memberAt(cluster, address, host);
+async function probe(
+  session: ClusterSession,
+  address: string,
+): Promise<Chosen> {
+  const host = await session.nodes.open(session.connection, address);
+  session.nodes.isReached = true;
+  const member = await memberAt(session, address, host);
   const status = await readStatus(member);
-  refuseOtherCluster(cluster, member, status);
+  refuseOtherCluster(session, member, status);
   return { member, status };
 }
 
 /** A host by mistake in the list must not have done to its cluster what is meant for ours. */
 function refuseOtherCluster(
-  cluster: Cluster,
+  session: ClusterSession,
   { host }: Member,
   { nodes }: ClusterStatus,
 ): void {
   const names = nodes.map((node) => node.name);
-  const known = (cluster.nodes ??= names);
+  const known = (session.nodes.nodeNames ??= names);
   if (!names.some((name) => known.includes(name)))
     throw new PacemakerError(
       "configuration",
@@ -294,15 +270,15 @@ function refuseOtherCluster(
 }
 
 async function memberAt(
-  cluster: Cluster,
+  session: ClusterSession,
   address: string,
   host: Host,
 ): Promise<Member> {
-  let name = cluster.names.get(address);
+  let name = session.nodes.names.get(address);
   if (!name) {
     name = nodeName(host);
-    cluster.names.set(address, name);
-    name.catch(() => cluster.names.delete(address));
+    session.nodes.names.set(address, name);
+    name.catch(() => session.nodes.names.delete(address));
   }
   return { host, node: await name };
 }
@@ -384,7 +360,7 @@ async function parseWhole(
 ): Promise<ClusterStatus> {
   const hasController = /<current_dc [^>]*present="true"/.test(text);
   if (!hasController) await refuseHidden(member);
-  const why = whyNoStatus(text);
+  const why = findCrmMonError(text);
   if (why !== undefined)
     throw new PacemakerError(
       "quorum",
@@ -447,3 +423,7 @@ export function asPacemakerError(error: unknown): PacemakerError {
     error instanceof Error ? error.message : String(error),
   );
 }
+
+/** Identifies a cluster by its hosts, without the credentials. */
+export const clusterKey = (connection: Connection): string =>
+  JSON.stringify(wayTo(connection));

@@ -1,7 +1,8 @@
 import { PacemakerError } from "../../common/errors";
 import type { ClusterStatus } from "../../model/status";
-import { reachEach, type Cluster, type Member, type Reach } from "./nodeSet";
-import { warn, type Tell } from "../../common/reporter";
+import { reachEach, type Member, type Reach } from "./nodeSet";
+import type { Warn } from "../../common/reporter";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /**
  * The members that can be worked on. A node that the cluster knows to be offline is left out and named, unless only its
@@ -11,12 +12,12 @@ import { warn, type Tell } from "../../common/reporter";
  * @throws PacemakerError when a host cannot be reached although its node is, or may be, online, or is none of the cluster.
  */
 export async function onlineMembers(
-  cluster: Cluster,
+  session: ClusterSession,
   status: ClusterStatus,
   resource: string,
-  tell: Tell = warn,
+  tell: Warn = session.reporter.warn,
 ): Promise<{ members: Member[]; pendingNodes: string[] }> {
-  const { members, lost } = await reachNodes(cluster, status);
+  const { members, lost } = await reachNodes(session, status);
   for (const { host, node } of members)
     if (!status.nodes.some(({ name }) => name === node))
       throw new PacemakerError(
@@ -76,12 +77,12 @@ interface LostHost {
  * of the connection's hosts, whichever answered first.
  */
 async function reachNodes(
-  cluster: Cluster,
+  session: ClusterSession,
   { nodes }: ClusterStatus,
 ): Promise<{ members: ReachedNode[]; lost: LostHost[] }> {
   const members = new Map<string, ReachedNode>();
   const lost = new Map<string, LostHost>();
-  for (const address of cluster.connection.hosts)
+  for (const address of session.connection.hosts)
     lost.set(address, {
       address,
       error: new PacemakerError("timeout", `${address} has not answered yet.`),
@@ -109,10 +110,10 @@ async function reachNodes(
         // Those that answer quickly as well, such as a node without Pacemaker, are taken along.
         setTimeout(resolve, graceForOthers);
     };
-    void Promise.all(reachEach(cluster).map(settle)).then(() => resolve());
+    void Promise.all(reachEach(session).map(settle)).then(() => resolve());
   });
   return {
-    members: cluster.connection.hosts.flatMap(
+    members: session.connection.hosts.flatMap(
       (address) => members.get(address) ?? [],
     ),
     lost: [...lost.values()],

@@ -1,15 +1,16 @@
 /** Which addresses another machine has already. */
-import { heldAddress } from "../../model/addresses";
+import { managedIpAddress } from "../../model/addresses";
 import {
   parseAddresses,
   sameAddress,
-  showAddresses,
+  showAddressesCommand,
 } from "../../model/network";
 import { runPython } from "../../common/python";
-import { shipped } from "../../common/nodeScripts";
-import type { Cluster, Member } from "../nodes/nodeSet";
+import { readNodeScript } from "../../common/nodeScripts";
+import type { Member } from "../nodes/nodeSet";
 import { observeShared } from "../cibReader";
 import { lookedAt } from "./agents";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /** All at once: it takes a second, however many they are. Where there is neither Python nor ping, none answers. */
 const echoAll =
@@ -22,18 +23,18 @@ const echoAll =
  * @throws PacemakerError where no node can be asked.
  */
 export async function takenElsewhere(
-  cluster: Cluster,
+  session: ClusterSession,
   addresses: readonly string[],
 ): Promise<string[]> {
-  const { member, cib, status } = await observeShared(cluster);
+  const { member, cib, status } = await observeShared(session);
   const held = [...cib.primitives.values()].flatMap(
-    (one) => heldAddress(one) ?? [],
+    (one) => managedIpAddress(one) ?? [],
   );
   const asked = without(addresses, held);
   if (asked.length === 0) return [];
   const { stdout } = await member.host.exec(
     ["/bin/sh", "-c", echoAll, "ping", ...asked],
-    { reads: true, stdin: shipped(__dirname, "echo.py") },
+    { reads: true, stdin: readNodeScript(__dirname, "echo.py") },
   );
   const answering = stdout.split("\n").filter((ip) => asked.includes(ip));
   if (answering.length === 0) return [];
@@ -42,7 +43,7 @@ export async function takenElsewhere(
     ({ online, isRemote }) => online && !isRemote,
   );
   const looked = await lookedAt(
-    cluster,
+    session,
     nodes.map(({ name }) => name),
     addressesOn,
   );
@@ -56,7 +57,11 @@ const without = (all: readonly string[], some: readonly string[]): string[] =>
 
 async function addressesOn({ host }: Member): Promise<string[]> {
   const { stdout } = await host.exec(
-    ["/usr/bin/env", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", ...showAddresses],
+    [
+      "/usr/bin/env",
+      "PATH=/usr/sbin:/usr/bin:/sbin:/bin",
+      ...showAddressesCommand,
+    ],
     { reads: true },
   );
   return parseAddresses(stdout).map(({ ip }) => ip);

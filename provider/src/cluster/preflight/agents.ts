@@ -1,18 +1,17 @@
-import { within } from "../../common/deferred";
+import { withTimeoutFallback } from "../../common/deferred";
 import { PacemakerError } from "../../common/errors";
-import { parseValidation, type Verdict } from "../../model/agent";
+import { parseAgentValidation, type AgentValidation } from "../../model/agent";
 import type { Cib } from "../../model/cib";
-import { chainOf, parsePlacement, type Placement } from "../../model/placement";
 import {
-  isLost,
-  memberOn,
-  reachEach,
-  type Cluster,
-  type Member,
-} from "../nodes/nodeSet";
+  resourceAndAncestors,
+  parsePlacement,
+  type Placement,
+} from "../../model/placement";
+import { isLost, memberOn, reachEach, type Member } from "../nodes/nodeSet";
 import { bannedNodes } from "../../diagnosis/causes/location";
-import { indent, warn } from "../../common/reporter";
+import { indent } from "../../common/reporter";
 import type { Observation } from "../cibReader";
+import type { ClusterSession } from "../../session/clusterSession";
 
 const crmResource = "/usr/sbin/crm_resource";
 
@@ -40,15 +39,15 @@ export interface Configured {
  * @throws PacemakerError (conflict) with what the agent says, by node.
  */
 export async function refuseWhereInvalid(
-  cluster: Cluster,
+  session: ClusterSession,
   observation: Observation,
   configured: Configured,
   wayOut: string,
 ): Promise<void> {
   const { resource, group, provider, type } = configured;
   const { nodes, placement } = nodesInQuestion(observation, resource, group);
-  const looked = await lookedAt(cluster, nodes, (member) =>
-    askOnce(cluster, member, configured),
+  const looked = await lookedAt(session, nodes, (member) =>
+    askOnce(session, member, configured),
   );
   const wrong = [...looked].filter(([, verdict]) => verdict?.isValid === false);
   const unseen = nodes.filter((node) => !looked.has(node));
@@ -64,29 +63,25 @@ export async function refuseWhereInvalid(
         `or keep it from these nodes ("pcs constraint location ${placed(placement, group ?? resource)} avoids NODE"). ` +
         `Nothing was changed.`,
     );
-  warnOfUnseen(resource, unseen);
+  warnOfUnseen(session, resource, unseen);
 }
 
 export function warnOfUnseen(
+  session: ClusterSession,
   resource: string,
   unseen: readonly string[],
 ): void {
   if (unseen.length > 0)
-    warn(
+    session.reporter.warn(
       resource,
       `whether it could start on ${unseen.join(", ")} could not be checked: no answer by ssh. ` +
         `Fix that, or add the node to connection.hosts.`,
     );
 }
 
-/** Many ask of the same configuration, one after the other. */
-const placements = new WeakMap<Cib, Placement>();
+const placementOf = (cib: Cib): Placement => cib.memo(parsePlacementOf, cib);
 
-function placementOf(cib: Cib): Placement {
-  const found = placements.get(cib) ?? parsePlacement(cib.text);
-  placements.set(cib, found);
-  return found;
-}
+const parsePlacementOf = (cib: Cib): Placement => parsePlacement(cib.text);
 
 /** The nodes that are online, and where no location constraint forbids the resource. */
 export function nodesInQuestion(
@@ -96,7 +91,7 @@ export function nodesInQuestion(
 ): { nodes: string[]; placement: Placement } {
   const placement = placementOf(cib);
   const subjects = [resource, ...(group === undefined ? [] : [group])].flatMap(
-    (id) => [id, ...chainOf(placement, id).map((one) => one.id)],
+    (id) => [id, ...resourceAndAncestors(placement, id).map((one) => one.id)],
   );
   const banned = bannedNodes({ placement, now: Date.now() }, subjects);
   const nodes = status.nodes
@@ -111,25 +106,22 @@ export function placed({ objects }: Placement, id: string): string {
   return objects.has(id) ? id : `'regexp%^${id}$'`;
 }
 
-function inWords({ isMissing, reason }: Verdict): string {
+function inWords({ isMissing, reason }: AgentValidation): string {
   if (reason !== "") return reason.replaceAll("\n", "; ");
   return isMissing ? "it is not installed" : "it does not say why";
 }
 
-/** By cluster, node, agent and what the verdict depends on. */
-const known = new WeakMap<Cluster, Map<string, Promise<Verdict | undefined>>>();
-
 /** By node, what those say that answer in time. */
 export async function lookedAt<Answer>(
-  cluster: Cluster,
+  session: ClusterSession,
   nodes: readonly string[],
   asked: (member: Member) => Promise<Answer>,
 ): Promise<ReadonlyMap<string, Answer>> {
-  const reached = reachEach(cluster);
+  const reached = reachEach(session);
   const looking = nodes.map(async (node) => {
-    const member = await within(
+    const member = await withTimeoutFallback(
       patience,
-      memberOn(cluster, node, reached),
+      memberOn(session, node, reached),
       () => undefined,
     );
     if (!member) return [];
@@ -144,18 +136,16 @@ export async function lookedAt<Answer>(
 }
 
 function askOnce(
-  cluster: Cluster,
+  session: ClusterSession,
   member: Member,
   configured: Configured,
-): Promise<Verdict | undefined> {
+): Promise<AgentValidation | undefined> {
   const { provider, type, alike } = configured;
-  const verdicts = known.get(cluster) ?? new Map();
-  known.set(cluster, verdicts);
+
   const key = JSON.stringify([member.node, provider, type, alike]);
-  const asked = verdicts.get(key) ?? ask(member, configured);
-  verdicts.set(key, asked);
-  asked.catch(() => verdicts.delete(key));
-  return asked;
+  return session.nodeCache.agentValidations.get(key, () =>
+    ask(member, configured),
+  );
 }
 
 /** Whatever the agent, crm_resource first has systemd list all its units, which takes a second of each node. */
@@ -166,7 +156,7 @@ const withoutSystemd = {
 async function ask(
   { host }: Member,
   { provider, type, options }: Configured,
-): Promise<Verdict | undefined> {
+): Promise<AgentValidation | undefined> {
   const { stdout } = await host.exec(
     [
       ...[crmResource, "--validate", "--output-as=xml", "--class", "ocf"],
@@ -178,5 +168,5 @@ async function ask(
     ],
     { reads: true, environment: withoutSystemd },
   );
-  return parseValidation(stdout);
+  return parseAgentValidation(stdout);
 }

@@ -1,9 +1,14 @@
 import { PacemakerError } from "../../common/errors";
-import { mistakesIn, parseMetadata, type Metadata } from "../../model/metadata";
-import type { Cluster, Member } from "../nodes/nodeSet";
+import {
+  validateAgentOptions,
+  parseAgentMetadata,
+  type AgentMetadata,
+} from "../../model/metadata";
+import type { Member } from "../nodes/nodeSet";
 import { indent } from "../../common/reporter";
 import type { Observation } from "../cibReader";
 import { lookedAt, nodesInQuestion, placed, warnOfUnseen } from "./agents";
+import type { ClusterSession } from "../../session/clusterSession";
 
 const crmResource = "/usr/sbin/crm_resource";
 
@@ -25,7 +30,7 @@ export interface Described {
  * @throws PacemakerError (conflict) with what is wrong, by node.
  */
 export async function refuseUnlessDescribed(
-  cluster: Cluster,
+  session: ClusterSession,
   observation: Observation,
   { resource, group, agent, options, isMadeAnew }: Described,
 ): Promise<void> {
@@ -33,12 +38,17 @@ export async function refuseUnlessDescribed(
   const found = observation.cib.primitives.get(resource);
   const isKept = found?.agent === agent && isMadeAnew !== true;
   const present = isKept ? found.options : undefined;
-  const looked = await lookedAt(cluster, nodes, (member) =>
-    metadataOn(cluster, member, agent),
+  const looked = await lookedAt(session, nodes, (member) =>
+    metadataOn(session, member, agent),
   );
   const wrong = [...looked].flatMap(([node, metadata]) => {
     const mistakes = metadata
-      ? mistakesIn(metadata, options, agent.startsWith("stonith:"), present)
+      ? validateAgentOptions(
+          metadata,
+          options,
+          agent.startsWith("stonith:"),
+          present,
+        )
       : ["it is not installed"];
     return mistakes.map((mistake) => `${node}: ${mistake}`);
   });
@@ -60,6 +70,7 @@ export async function refuseUnlessDescribed(
     );
   }
   warnOfUnseen(
+    session,
     resource,
     nodes.filter((node) => !looked.has(node)),
   );
@@ -74,33 +85,30 @@ function describe(agent: string): string {
 
 /** The options among these that the agent takes over without a restart, as any node that answers describes it. */
 export async function reloadable(
-  cluster: Cluster,
+  session: ClusterSession,
   { status }: Observation,
   agent: string,
   names: readonly string[],
 ): Promise<string[]> {
   const [node] = status.nodes.filter(({ online }) => online);
   if (!node || names.length === 0) return [];
-  const looked = await lookedAt(cluster, [node.name], (member) =>
-    metadataOn(cluster, member, agent),
+  const looked = await lookedAt(session, [node.name], (member) =>
+    metadataOn(session, member, agent),
   );
   const metadata = looked.get(node.name);
   return names.filter((name) => metadata?.get(name)?.isReloadable === true);
 }
 
-type Asked = Promise<Metadata | undefined>;
+type Asked = Promise<AgentMetadata | undefined>;
 
-/** By cluster, node and agent: asked for once, as long as this process lives. */
-const known = new WeakMap<Cluster, Map<string, Asked>>();
-
-function metadataOn(cluster: Cluster, member: Member, agent: string): Asked {
-  const all = known.get(cluster) ?? new Map<string, Asked>();
-  known.set(cluster, all);
-  const key = `${member.node} ${agent}`;
-  const asked = all.get(key) ?? ask(member, agent);
-  all.set(key, asked);
-  asked.catch(() => all.delete(key));
-  return asked;
+function metadataOn(
+  session: ClusterSession,
+  member: Member,
+  agent: string,
+): Asked {
+  return session.nodeCache.agentMetadata.get(`${member.node} ${agent}`, () =>
+    ask(member, agent),
+  );
 }
 
 async function ask({ host }: Member, agent: string): Asked {
@@ -108,7 +116,7 @@ async function ask({ host }: Member, agent: string): Asked {
     [crmResource, "--show-metadata", agent],
     { reads: true },
   );
-  if (code === 0) return parseMetadata(stdout);
+  if (code === 0) return parseAgentMetadata(stdout);
   // CRM_EX_NOSUCH; whoever may not ask, or is not answered, has not learnt that it lacks.
   if (code === 105) return undefined;
   throw new PacemakerError(

@@ -1,8 +1,8 @@
-import { within } from "../../common/deferred";
+import { withTimeoutFallback } from "../../common/deferred";
 import { PacemakerError, type ErrorKind } from "../../common/errors";
-import { asPacemakerError, type Cluster } from "../nodes/nodeSet";
-import { warn } from "../../common/reporter";
+import { asPacemakerError } from "../nodes/nodeSet";
 import { observeShared } from "../cibReader";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /** These say that nobody could be asked, and not what the cluster holds. */
 const unanswered: readonly ErrorKind[] = [
@@ -42,19 +42,17 @@ export const boundOf = (seconds: number | undefined): Bound =>
     ? ofNodes
     : { ...ofNodes, milliseconds: seconds * 1000 };
 
-const told = new WeakSet<Cluster>();
-
 /**
  * Looks at the cluster, and returns why it forbids what is declared. Where nobody can be asked, a warning says so once, and
  * nothing is returned: the change itself meets the reason.
  */
 export async function whyForbidden(
-  cluster: Cluster,
+  session: ClusterSession,
   examine: () => Promise<void>,
   bound = ofNodes,
 ): Promise<PacemakerError | undefined> {
   const looked = examine().then(() => undefined, asPacemakerError);
-  const answered = observeShared(cluster).catch(() => undefined);
+  const answered = observeShared(session).catch(() => undefined);
   const late = await endOf(
     answered,
     patience.first,
@@ -65,16 +63,16 @@ export async function whyForbidden(
       ),
   );
   const error =
-    late && !cluster.isReached
+    late && !session.nodes.isReached
       ? late
       : await endOf(looked, bound.milliseconds, bound.late);
   if (!error || !isUnanswered(error)) return error;
-  if (!told.has(cluster))
-    warn(
+  if (session.reporter.isFirst("preflight without answer"))
+    session.reporter.warn(
       "cluster",
       `whether it forbids what is declared could not be checked: ${error.message}`,
     );
-  told.add(cluster);
+
   return undefined;
 }
 
@@ -84,7 +82,7 @@ async function endOf(
   milliseconds: number,
   late: (seconds: number) => PacemakerError,
 ): Promise<PacemakerError | undefined> {
-  const found = await within(milliseconds, work, () =>
+  const found = await withTimeoutFallback(milliseconds, work, () =>
     late(milliseconds / 1000),
   );
   return found instanceof PacemakerError ? found : undefined;

@@ -1,13 +1,14 @@
 import { PacemakerError } from "../../common/errors";
 import {
-  optionExpectation,
-  parseOptions,
-  type Metadata,
+  expectedOptionValue,
+  parseClusterOptionMetadata,
+  type AgentMetadata,
 } from "../../model/metadata";
-import { propertySets, valuesOf } from "../../model/settings";
+import { propertySets, unconditionalValues } from "../../model/settings";
 import { sameValue } from "../../model/values";
-import type { Cluster, Member } from "../nodes/nodeSet";
+import type { Member } from "../nodes/nodeSet";
 import type { Observation } from "../cibReader";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /** Pacemaker says it of itself from 2.1.8 on; before, each of its daemons did. */
 const script = [
@@ -18,20 +19,16 @@ const script = [
   "done; done; true",
 ].join(" ");
 
-/** By cluster and node: asked for once, as long as this process lives. */
-const known = new WeakMap<Cluster, Map<string, Promise<Metadata>>>();
-
-function clusterOptions(cluster: Cluster, member: Member): Promise<Metadata> {
-  const all = known.get(cluster) ?? new Map<string, Promise<Metadata>>();
-  known.set(cluster, all);
-  const asked =
-    all.get(member.node) ??
-    member.host
-      .exec(["/bin/sh", "-c", script], { reads: true })
-      .then(({ stdout }) => parseOptions(stdout));
-  all.set(member.node, asked);
-  asked.catch(() => all.delete(member.node));
-  return asked;
+function clusterOptions(
+  session: ClusterSession,
+  member: Member,
+): Promise<AgentMetadata> {
+  return session.nodeCache.clusterOptions.get(member.node, async () => {
+    const { stdout } = await member.host.exec(["/bin/sh", "-c", script], {
+      reads: true,
+    });
+    return parseClusterOptionMetadata(stdout);
+  });
 }
 
 /**
@@ -41,19 +38,19 @@ function clusterOptions(cluster: Cluster, member: Member): Promise<Metadata> {
  * @throws PacemakerError (conflict) that names each one that is unknown, or has a value that it cannot have.
  */
 export async function refuseUnknownProperties(
-  cluster: Cluster,
+  session: ClusterSession,
   { member, cib }: Observation,
   what: string,
   properties: Readonly<Record<string, string>>,
 ): Promise<void> {
-  const options = await clusterOptions(cluster, member);
+  const options = await clusterOptions(session, member);
   if (options.size === 0) return;
-  const present = valuesOf(propertySets(cib));
+  const present = unconditionalValues(propertySets(cib));
   const mistakes = Object.entries(properties).flatMap(([name, value]) => {
     if (sameValue(name, present[name], value)) return [];
     const found = options.get(name);
     if (!found) return [`${name} is no property: check the spelling`];
-    const expected = optionExpectation(name, found, value);
+    const expected = expectedOptionValue(name, found, value);
     return expected === undefined
       ? []
       : [`${name} is ${value}, but must be ${expected}`];

@@ -1,6 +1,6 @@
 import { PacemakerError } from "../../common/errors";
-import { fullName, instancesBehind, type Unit } from "../../model/unit";
-import type { Tell } from "../../common/reporter";
+import { fullUnitName, wrappedInstances, type Unit } from "../../model/unit";
+import type { Warn } from "../../common/reporter";
 import { inspect } from "./inspect";
 import type { Member } from "../nodes/nodeSet";
 
@@ -43,7 +43,7 @@ export const uncounted = /\.(target|slice|scope|device)$/;
  * what a wrapper starts beside its instances does not come back with one of these.
  */
 const isHelperOf = (unit: Unit, { names, startedBy }: Unit): boolean =>
-  instancesBehind(unit).length === 0 &&
+  wrappedInstances(unit).length === 0 &&
   startedBy.length > 0 &&
   startedBy.every((name) => unit.names.includes(name)) &&
   !names.some((name) => name.startsWith(`${unit.name}@`));
@@ -79,8 +79,8 @@ async function strandedBy(
   wrapper: Unit,
   known: ReadonlySet<string>,
 ): Promise<string[]> {
-  const others = instancesBehind(wrapper)
-    .map(fullName)
+  const others = wrappedInstances(wrapper)
+    .map(fullUnitName)
     .filter((name) => !known.has(name));
   const found = await Promise.all(others.map((name) => inspect(member, name)));
   return found
@@ -110,7 +110,7 @@ export function sparing(
   unit: string,
   found: readonly Starters[],
   stopsOn: (node: string) => boolean,
-  tell: Tell,
+  tell: Warn,
   managerOf: (name: string) => string | undefined,
 ): Map<Member, readonly Starter[]> {
   const stranded = on(found, (starter) => starter.name !== unit, "strands");

@@ -1,6 +1,10 @@
 /** What systemd does to other units when the service is started, or disabled so that Pacemaker alone starts it. */
-import { parseInstall, type Install, type Unit } from "../../model/unit";
-import type { Tell } from "../../common/reporter";
+import {
+  parseInstallSection,
+  type InstallSection,
+  type Unit,
+} from "../../model/unit";
+import type { Warn } from "../../common/reporter";
 import { activeAmong, inspect, systemctl } from "./inspect";
 import { uncounted } from "./bootLinks";
 import type { Member } from "../nodes/nodeSet";
@@ -26,7 +30,7 @@ export async function tellCompanions(
   unit: string,
   starting: readonly Starting[],
   { ours, isRun }: { ours: ReadonlySet<string>; isRun: boolean },
-  tell: Tell,
+  tell: Warn,
 ): Promise<void> {
   const stopped: Found = new Map();
   const disabled: Found = new Map();
@@ -90,9 +94,9 @@ const nodesIn = (found: Found): string =>
 export async function installOf(
   member: Member,
   { names: [name = ""] }: Unit,
-): Promise<Install> {
+): Promise<InstallSection> {
   const { stdout } = await member.host.exec([systemctl, "cat", "--", name], {
     reads: true,
   });
-  return parseInstall(stdout);
+  return parseInstallSection(stdout);
 }

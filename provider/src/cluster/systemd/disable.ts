@@ -1,11 +1,12 @@
 import { posix } from "node:path";
 import { PacemakerError } from "../../common/errors";
-import { indent, warn } from "../../common/reporter";
+import { indent } from "../../common/reporter";
 import { inspect, systemctl } from "./inspect";
 import type { Starter } from "./bootLinks";
 import { isLost, type Member } from "../nodes/nodeSet";
 import type { Touched } from "./restore";
 import type { UnitOnNodes } from "./findUnit";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /** How long a unit may take to stop, in seconds: systemd's own default is 90. */
 const stopSeconds = 120;
@@ -69,6 +70,7 @@ const isStray = (
  * @throws PacemakerError when a unit could not be stopped or disabled; nothing more is done to any then.
  */
 export async function disableUnit(
+  session: ClusterSession,
   resource: string,
   { unit, starters }: UnitOnNodes,
   runsOn: ReadonlySet<string>,
@@ -84,7 +86,7 @@ export async function disableUnit(
       const strays = isStray(before, member.node, runsOn);
       const stop = strays && held === undefined && before.staysUp !== true;
       if (strays && held !== undefined)
-        warn(
+        session.reporter.warn(
           resource,
           `${name} runs on ${member.node} without Pacemaker, which would not start it now (${held}); left so. Stop it ` +
             `there before Pacemaker acts on it again.`,
@@ -130,7 +132,7 @@ export async function disableUnit(
       if (file !== undefined) {
         const { code } = await link(member, file);
         if (code !== 0)
-          warn(
+          session.reporter.warn(
             resource,
             `${name} is no longer linked into systemd's folders on ${member.node}, and could not be linked again: run ` +
               `"systemctl link ${file}" there, or Pacemaker cannot start it.`,

@@ -1,23 +1,24 @@
 import { PacemakerError } from "../../common/errors";
 import type { Cib } from "../../model/cib";
-import { isNamedBy, managersIn } from "../../model/managers";
+import { managesAnyUnit, listUnitManagers } from "../../model/managers";
 import type { ClusterStatus } from "../../model/status";
 import {
-  fullName,
-  instancesBehind,
-  shortName,
+  fullUnitName,
+  wrappedInstances,
+  shortUnitName,
   type Unit,
 } from "../../model/unit";
-import { sayNothing, warn, type Tell } from "../../common/reporter";
+import { ignoreWarning, type Warn } from "../../common/reporter";
 import { tellCompanions } from "./companions";
 import { inspect, inspectByAnyName } from "./inspect";
 import { endedBy, sparing, withLosses, type Starter } from "./bootLinks";
 import { unitsOfOthers, type UnitNames } from "./managedUnits";
 import { refuseSecondManager, warnOfLikelyManagers } from "./managers";
-import type { Cluster, Member } from "../nodes/nodeSet";
+import type { Member } from "../nodes/nodeSet";
 import { onlineMembers } from "../nodes/online";
 import { warnOfOutsideStarts } from "./outsideStarts";
 import { tellStoppedWith } from "./stoppedWith";
+import type { ClusterSession } from "../../session/clusterSession";
 
 export interface UnitOnNodes {
   /** The unit that Pacemaker shall run, without ".service". */
@@ -57,15 +58,15 @@ interface Seen {
  *   would go down with it.
  */
 export async function findUnit(
-  cluster: Cluster,
+  session: ClusterSession,
   seen: Seen,
   resource: string,
   declared: string,
   followWrapper: boolean,
-  tell: Tell = warn,
+  tell: Warn = session.reporter.warn,
 ): Promise<UnitOnNodes> {
   const { members, pendingNodes } = await onlineMembers(
-    cluster,
+    session,
     seen.status,
     resource,
     tell,
@@ -73,7 +74,7 @@ export async function findUnit(
   const found = await Promise.all(
     members.map(async (member): Promise<Found> => {
       const first = await inspectByAnyName(member, declared);
-      const instances = followWrapper ? instancesBehind(first) : [];
+      const instances = followWrapper ? wrappedInstances(first) : [];
       const unit =
         instances.length === 1 ? await inspect(member, instances[0]!) : first;
       return { member, first, unit, instances };
@@ -81,7 +82,7 @@ export async function findUnit(
   );
   refuseUnusable(resource, declared, found);
   const { first, unit } = found[0]!;
-  if (first.name !== shortName(declared))
+  if (first.name !== shortUnitName(declared))
     tell(
       resource,
       `its unit "${declared}" is another name of ${first.name}.service, and that is the one that Pacemaker runs. Such a name ` +
@@ -94,7 +95,7 @@ export async function findUnit(
         resource,
         `${unit.name} starts on ${member.node} at every boot, beside the cluster: ${targets.join(", ")} wants it, and it is static, so ` +
           `that "systemctl disable" does not end that. ` +
-          `"ln -s /dev/null /etc/systemd/system/${targets[0]}.wants/${fullName(unit.name)}" there does.`,
+          `"ln -s /dev/null /etc/systemd/system/${targets[0]}.wants/${fullUnitName(unit.name)}" there does.`,
       );
   }
   const starting = await Promise.all(
@@ -103,8 +104,9 @@ export async function findUnit(
       starters: await startersOf(one),
     })),
   );
-  if (tell !== sayNothing) await warnOfOutsideStarts(resource, starting, tell);
-  const { names, managed } = await namesOf(cluster, seen, resource, members, [
+  if (tell !== ignoreWarning)
+    await warnOfOutsideStarts(resource, starting, tell);
+  const { names, managed } = await namesOf(session, seen, resource, members, [
     ...starting.flatMap(({ starters }) => starters),
     ...found.map((one) => one.unit),
   ]);
@@ -123,7 +125,7 @@ export async function findUnit(
       })),
     ),
     // Who only looks asks no node for words that nobody hears.
-    tell === sayNothing
+    tell === ignoreWarning
       ? undefined
       : tellCompanions(
           resource,
@@ -144,8 +146,8 @@ export async function findUnit(
       stopsOn(resource, seen, names),
       tell,
       (name) =>
-        managersIn(seen.cib, resource).find(
-          (one) => one.kind === "unit" && isNamedBy(one, new Set([name])),
+        listUnitManagers(seen.cib, resource).find(
+          (one) => one.kind === "unit" && managesAnyUnit(one, new Set([name])),
         )?.id,
     ),
   };
@@ -196,7 +198,7 @@ function refuseUnusable(
 const isService = (name: string): boolean => name.endsWith(".service");
 
 const isWrapperOf = (wrapper: Unit, { name }: Unit): boolean =>
-  instancesBehind(wrapper).includes(name);
+  wrappedInstances(wrapper).includes(name);
 
 /** The wrappers that start the unit, and the unit. */
 async function startersOf({ member, first, unit }: Found): Promise<Unit[]> {
@@ -214,15 +216,16 @@ async function startersOf({ member, first, unit }: Found): Promise<Unit[]> {
 
 /** The names of what is started and stopped with the units, and of what the cluster's other resources manage. */
 async function namesOf(
-  cluster: Cluster,
+  session: ClusterSession,
   { cib }: Seen,
   resource: string,
   members: readonly Member[],
   units: readonly Unit[],
 ): Promise<{ names: Set<string>; managed: UnitNames }> {
   const names = new Set(units.flatMap((unit) => unit.names));
-  for (const name of instancesBehind(units.at(-1)!)) names.add(fullName(name));
-  return unitsOfOthers(cluster, cib, members, resource, names);
+  for (const name of wrappedInstances(units.at(-1)!))
+    names.add(fullUnitName(name));
+  return unitsOfOthers(session, cib, members, resource, names);
 }
 
 /** Another unit is stopped by Pacemaker where it runs: others must not go down with it. */
@@ -236,7 +239,7 @@ async function refuseToEnd(
   const { agent = "" } = cib.primitives.get(resource) ?? {};
   const [, old] = /^systemd:(.+)$/.exec(agent) ?? [];
   const runsOn = status.resources.get(resource)?.nodes ?? [];
-  if (old === undefined || shortName(old) === unit) return;
+  if (old === undefined || shortUnitName(old) === unit) return;
   const ended = await Promise.all(
     members
       .filter(({ node }) => runsOn.includes(node))
@@ -263,7 +266,7 @@ function isManagedBy(
 ): boolean {
   const { agent = "" } = primitives.get(resource) ?? {};
   const [, unit] = /^systemd:(.+)$/.exec(agent) ?? [];
-  return unit !== undefined && names.has(fullName(unit));
+  return unit !== undefined && names.has(fullUnitName(unit));
 }
 
 /** Whether the unit, or its wrapper, is to be stopped on a node, where it runs: Pacemaker's own is not. */

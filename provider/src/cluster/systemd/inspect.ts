@@ -1,16 +1,17 @@
 import { PacemakerError } from "../../common/errors";
 import {
-  fullName,
-  parseActive,
-  parseIds,
+  fullUnitName,
+  parseActiveUnits,
+  parseUnitIds,
   parseUnit,
   unitProperties,
-  unitWithAlias,
+  findUnitWithAlias,
   type Unit,
 } from "../../model/unit";
 import type { ExecResult } from "../../ssh";
 import { indent } from "../../common/reporter";
-import type { Cluster, Member } from "../nodes/nodeSet";
+import type { Member } from "../nodes/nodeSet";
+import type { ClusterSession } from "../../session/clusterSession";
 
 export const systemctl = "/usr/bin/systemctl";
 
@@ -23,7 +24,7 @@ const unitFolders = [
 
 /** What systemd says of a unit on a node. */
 export async function inspect(member: Member, name: string): Promise<Unit> {
-  const unit = fullName(name);
+  const unit = fullUnitName(name);
   const text = await show(member, unitProperties, [unit]);
   const found = parseUnit(unit, text);
   if (!found.isScript) return found;
@@ -45,7 +46,7 @@ export async function inspectByAnyName(
 ): Promise<Unit> {
   const found = await inspect(member, name);
   if (found.loadState !== "not-found") return found;
-  const real = unitWithAlias(fullName(name), await aliasesOn(member));
+  const real = findUnitWithAlias(fullUnitName(name), await aliasesOn(member));
   return real === undefined ? found : inspect(member, real);
 }
 
@@ -66,22 +67,25 @@ async function aliasesOn(member: Member): Promise<string> {
  * as this process lives: what is an alias does not change under a program.
  */
 export async function realNames(
-  cluster: Cluster,
+  session: ClusterSession,
   member: Member,
   names: readonly string[],
 ): Promise<ReadonlyMap<string, string | undefined>> {
   const key = (name: string): string => `${member.node} ${name}`;
-  const missing = names.filter((name) => !cluster.unitNames.has(key(name)));
+  const missing = names.filter(
+    (name) => !session.nodes.unitNames.has(key(name)),
+  );
   if (missing.length > 0) {
     const asked = askRealNames(member, missing);
     missing.forEach((name, index) => {
       const real = asked.then((all) => all[index]);
-      cluster.unitNames.set(key(name), real);
-      real.catch(() => cluster.unitNames.delete(key(name)));
+      session.nodes.unitNames.set(key(name), real);
+      real.catch(() => session.nodes.unitNames.delete(key(name)));
     });
   }
   const found = names.map(
-    async (name) => [name, await cluster.unitNames.get(key(name))] as const,
+    async (name) =>
+      [name, await session.nodes.unitNames.get(key(name))] as const,
   );
   return new Map(await Promise.all(found));
 }
@@ -92,14 +96,14 @@ export async function activeAmong(
   names: readonly string[],
 ): Promise<string[]> {
   if (names.length === 0) return [];
-  return parseActive(await show(member, ["Id", "ActiveState"], names));
+  return parseActiveUnits(await show(member, ["Id", "ActiveState"], names));
 }
 
 async function askRealNames(
   member: Member,
   names: readonly string[],
 ): Promise<(string | undefined)[]> {
-  const found = parseIds(await show(member, ["Id", "LoadState"], names));
+  const found = parseUnitIds(await show(member, ["Id", "LoadState"], names));
   if (found.length !== names.length)
     throw new PacemakerError(
       "cluster",
@@ -110,7 +114,7 @@ async function askRealNames(
   if (!found.includes(undefined)) return found;
   const aliases = await aliasesOn(member);
   return found.map(
-    (real, index) => real ?? unitWithAlias(names[index]!, aliases),
+    (real, index) => real ?? findUnitWithAlias(names[index]!, aliases),
   );
 }
 

@@ -1,8 +1,9 @@
 /** The units that the cluster's resources manage, with their real names on the nodes. */
 import type { Cib } from "../../model/cib";
-import { managersIn } from "../../model/managers";
+import { listUnitManagers } from "../../model/managers";
 import { realNames } from "./inspect";
-import type { Cluster, Member } from "../nodes/nodeSet";
+import type { Member } from "../nodes/nodeSet";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /** A set of unit names that is not copied for each resource. */
 export interface UnitNames extends Iterable<string> {
@@ -26,7 +27,7 @@ interface UnitIndex {
  *   the configuration that are an alias of one of them
  */
 export async function unitsOfOthers(
-  cluster: Cluster,
+  session: ClusterSession,
   cib: Pick<Cib, "primitives" | "memo">,
   members: readonly Member[],
   resource: string,
@@ -40,7 +41,7 @@ export async function unitsOfOthers(
   const names = new Set(own);
   const reals = new Set<string>();
   if (some(index.managers.keys(), mayBeAlias))
-    for (const [name, real] of await aliasesOn(cluster, members, index)) {
+    for (const [name, real] of await aliasesOn(session, members, index)) {
       if (!mayBeAlias(name)) continue;
       reals.add(real);
       if (names.has(real)) names.add(name);
@@ -67,7 +68,7 @@ function some(
 
 function indexUnits(primitives: Cib["primitives"]): UnitIndex {
   const managers = new Map<string, string[]>();
-  for (const { id, kind, units } of managersIn({ primitives }, ""))
+  for (const { id, kind, units } of listUnitManagers({ primitives }, ""))
     for (const unit of kind === "unit" ? units : [])
       managers.set(unit, [...(managers.get(unit) ?? []), id]);
   return { managers, aliases: new Map() };
@@ -75,15 +76,18 @@ function indexUnits(primitives: Cib["primitives"]): UnitIndex {
 
 /** All resources that are checked against one CIB share the answer. A failure is not kept. */
 function aliasesOn(
-  cluster: Cluster,
+  session: ClusterSession,
   members: readonly Member[],
   { managers, aliases }: UnitIndex,
 ): Promise<Alias[]> {
-  const key = JSON.stringify([cluster.key, members.map(({ node }) => node)]);
+  const key = JSON.stringify([
+    session.nodes.key,
+    members.map(({ node }) => node),
+  ]);
   const known = aliases.get(key);
   if (known) return known;
   const asked = Promise.all(
-    members.map((member) => realNames(cluster, member, [...managers.keys()])),
+    members.map((member) => realNames(session, member, [...managers.keys()])),
   ).then((all) =>
     all
       .flatMap((found) => [...found])

@@ -1,8 +1,8 @@
 import { PacemakerError } from "../../common/errors";
 import type { Cib } from "../../model/cib";
-import type { Tell } from "../../common/reporter";
-import { managersOf } from "../../model/managers";
-import { shortName } from "../../model/unit";
+import type { Warn } from "../../common/reporter";
+import { findManagersOfUnits } from "../../model/managers";
+import { shortUnitName } from "../../model/unit";
 
 /** A unit, and all the names, with their suffix, of what is started and stopped with it. */
 export interface KnownUnit {
@@ -20,7 +20,7 @@ export function refuseSecondManager(
   id: string,
   { unit, names }: KnownUnit,
 ): void {
-  const other = managersOf(cib, names).find(
+  const other = findManagersOfUnits(cib, names).find(
     (manager) => manager.kind !== "perhaps" && manager.id !== id,
   );
   if (!other) return;
@@ -31,7 +31,7 @@ export function refuseSecondManager(
         `To have ${id} run it, remove that one first ("pcs resource delete ${other.id}": the service is down until ${id} ` +
         `starts it). Nothing was changed.`,
     );
-  const named = shortName(other.units[0]!);
+  const named = shortUnitName(other.units[0]!);
   const isSame = named === unit;
   throw new PacemakerError(
     "conflict",
@@ -51,9 +51,9 @@ export function warnOfLikelyManagers(
   cib: Pick<Cib, "primitives" | "memo">,
   id: string,
   { unit, names }: KnownUnit,
-  tell: Tell,
+  tell: Warn,
 ): void {
-  for (const other of managersOf(cib, names))
+  for (const other of findManagersOfUnits(cib, names))
     if (other.kind === "perhaps" && other.id !== id)
       tell(
         id,

@@ -1,13 +1,13 @@
 /** Warns of the units that start a service beside the cluster, although it is stopped and disabled. */
-import { fullName, type Unit } from "../../model/unit";
+import { fullUnitName, type Unit } from "../../model/unit";
 import {
-  describeLink,
+  describeStartLink,
   linksAfterDisable,
-  outsideStart,
-  removalAdvice,
+  findOutsideStart,
+  startLinkRemedy,
   type OutsideStart,
 } from "../../model/unitStarters";
-import type { Tell } from "../../common/reporter";
+import type { Warn } from "../../common/reporter";
 import { installOf, type Starting } from "./companions";
 import { inspect } from "./inspect";
 import type { Member } from "../nodes/nodeSet";
@@ -21,7 +21,7 @@ interface Found {
 export async function warnOfOutsideStarts(
   resource: string,
   starting: readonly Starting[],
-  tell: Tell,
+  tell: Warn,
 ): Promise<void> {
   const byNode = await Promise.all(
     starting.flatMap(({ member, starters }) =>
@@ -43,8 +43,8 @@ export async function warnOfOutsideStarts(
     if (start.disable === undefined)
       tell(
         resource,
-        `systemd can still start its unit on ${where}, beside the cluster: ${describeLink(start, unit)}. ` +
-          removalAdvice(start, unit),
+        `systemd can still start its unit on ${where}, beside the cluster: ${describeStartLink(start, unit)}. ` +
+          startLinkRemedy(start, unit),
       );
     else
       tell(
@@ -79,10 +79,10 @@ async function outsideStartsOf(
         const other =
           known.find(({ names }) => names.includes(link.by)) ??
           (await inspect(member, link.by));
-        return outsideStart(unit, link, other);
+        return findOutsideStart(unit, link, other);
       }),
   );
   return starts.flatMap((start) =>
-    start ? [{ start, unit: fullName(unit.name) }] : [],
+    start ? [{ start, unit: fullUnitName(unit.name) }] : [],
   );
 }

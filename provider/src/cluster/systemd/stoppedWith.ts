@@ -1,6 +1,6 @@
 /** Other units with which systemd stops the service. */
-import { fullName, type Unit } from "../../model/unit";
-import type { Tell } from "../../common/reporter";
+import { fullUnitName, type Unit } from "../../model/unit";
+import type { Warn } from "../../common/reporter";
 import { inspect } from "./inspect";
 import type { UnitNames } from "./managedUnits";
 import type { Member } from "../nodes/nodeSet";
@@ -16,7 +16,7 @@ export async function tellStoppedWith(
   resource: string,
   found: readonly { readonly member: Member; readonly unit: Unit }[],
   { ours, managed }: Record<"ours" | "managed", UnitNames>,
-  tell: Tell,
+  tell: Warn,
 ): Promise<void> {
   const nodesOf = new Map<string, string[]>();
   await Promise.all(
@@ -34,7 +34,7 @@ export async function tellStoppedWith(
         }),
     ),
   );
-  const unit = fullName(found[0]!.unit.name);
+  const unit = fullUnitName(found[0]!.unit.name);
   for (const [name, nodes] of nodesOf)
     tell(
       resource,

@@ -1,43 +1,34 @@
 /** Which of the changes that are at hand travel in one transaction, and what each of them does there. */
 import type { Cib } from "../../model/cib";
 import type { PcsCommand } from "../../pcs/commands";
-import type { Cluster } from "../nodes/nodeSet";
 import { noteMade } from "./replay";
 import { confirm, refuse, type Change } from "./changes";
 import type { Observation } from "../cibReader";
+import type { ClusterSession } from "../../session/clusterSession";
 
 export interface Planned {
   readonly change: Change;
   readonly commands: readonly PcsCommand[];
 }
 
-/** By cluster: the changes that wait for what they need. */
-const waiting = new WeakMap<Cluster, Set<Change>>();
-
-function waitingOn(cluster: Cluster): Set<Change> {
-  const found = waiting.get(cluster) ?? new Set();
-  waiting.set(cluster, found);
-  return found;
-}
-
 /** Has a change wait until what it needs is made by another one: it travels with that one. */
 export function holdBack(change: Change): void {
-  waitingOn(change.cluster).add(change);
+  change.session.transactions.blocked.add(change);
 }
 
 /** The changes that wait for what they need. */
-export function heldBack(cluster: Cluster): Change[] {
-  return [...waitingOn(cluster)];
+export function heldBack(session: ClusterSession): Change[] {
+  return [...session.transactions.blocked];
 }
 
 /** Whether it waits, and is no part of a transaction. */
 export function isHeldBack(change: Change): boolean {
-  return waitingOn(change.cluster).has(change);
+  return change.session.transactions.blocked.has(change);
 }
 
 /** @returns whether it was waiting */
 export function letGo(change: Change): boolean {
-  return waitingOn(change.cluster).delete(change);
+  return change.session.transactions.blocked.delete(change);
 }
 
 /**

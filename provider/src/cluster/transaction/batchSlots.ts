@@ -1,6 +1,6 @@
-import { deferred, within } from "../../common/deferred";
-import type { Cluster } from "../nodes/nodeSet";
+import { deferred, withTimeoutFallback } from "../../common/deferred";
 import { warmUp } from "../cibReader";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /** A change that is sure to come, when what must be done before it is done. */
 export interface Announcement {
@@ -9,16 +9,12 @@ export interface Announcement {
   readonly ended: Promise<void>;
 }
 
-/** By cluster: the announcements that nobody has waited for yet. */
-const announced = new Map<string, Set<Announcement>>();
-
 /** How long changes wait for those that are announced, in milliseconds: about what another transaction would cost. */
 export const patience = 500;
 
 /** Lets the changes that are ready wait a moment for one that is not, so that all travel together. */
-export function announce({ key }: Cluster): Announcement {
-  const all = announced.get(key) ?? new Set();
-  announced.set(key, all);
+export function announce({ queue }: ClusterSession): Announcement {
+  const all = queue.reservedSlots;
   const { promise, resolve } = deferred();
   const announcement: Announcement = {
     ended: promise,
@@ -32,15 +28,15 @@ export function announce({ key }: Cluster): Announcement {
 }
 
 /** Waits for what is announced, once. */
-export async function gather(cluster: Cluster): Promise<void> {
-  const all = announced.get(cluster.key);
-  if (!all?.size) return;
+export async function gather(session: ClusterSession): Promise<void> {
+  const all = session.queue.reservedSlots;
+  if (all.size === 0) return;
   // The time is not lost. Where it cannot be done, staging itself meets and tells what is in its way.
-  await warmUp(cluster).catch(() => undefined);
+  await warmUp(session).catch(() => undefined);
   const coming = [...all];
   // Once is enough: what takes long must not hold up every transaction until then.
   all.clear();
-  await within(
+  await withTimeoutFallback(
     patience,
     Promise.all(coming.map(({ ended }) => ended)),
     () => undefined,

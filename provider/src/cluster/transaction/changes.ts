@@ -1,11 +1,11 @@
-import { within } from "../../common/deferred";
+import { withTimeoutFallback } from "../../common/deferred";
 import { PacemakerError } from "../../common/errors";
 import type { Cib } from "../../model/cib";
 import type { PcsCommand } from "../../pcs/commands";
-import type { Cluster } from "../nodes/nodeSet";
 import { patience, type Announcement } from "./batchSlots";
 import type { Observation } from "../cibReader";
 import { begin, takenBack, type Preparation, type Prepared } from "./preCommit";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /**
  * What to change, given what is there. Pure: it runs again whenever the cluster moved on meanwhile.
@@ -34,7 +34,7 @@ export interface ChangeOptions {
 
 /** A change that waits for its answer. */
 export interface Change extends ChangeOptions {
-  readonly cluster: Cluster;
+  readonly session: ClusterSession;
   /** The change in words, for errors: "delete smtp_ip". */
   readonly what: string;
   readonly plan: Plan;
@@ -49,46 +49,38 @@ export interface Change extends ChangeOptions {
   sentAfter?: Observation;
 }
 
-/** By group: the changes of its members that were refused, for reasons of their own. */
-const refusals = new WeakMap<Cluster, Map<string, Set<string>>>();
-
-/** By group: the members that are being looked at, whether the cluster forbids them. */
-const looks = new WeakMap<Cluster, Map<string, Set<Promise<unknown>>>>();
-
 /**
  * Pulumi makes one resource while it asks about the next: nothing is prepared for a member before those beside it have been
  * looked at, nor where one of them is refused by that.
  *
  * @param looked what forbids the member, if anything
  */
-export function noteLook(
-  cluster: Cluster,
+export function trackMemberCheck(
+  session: ClusterSession,
   { resourceId, group }: { resourceId: string; group?: unknown },
   looked: Promise<unknown>,
 ): void {
   if (typeof group !== "string") return;
-  const groups = looks.get(cluster) ?? new Map<string, Set<Promise<unknown>>>();
-  looks.set(cluster, groups);
+  const groups = session.transactions.memberChecks;
   const open = groups.get(group) ?? new Set();
   groups.set(group, open.add(looked));
-  const refused = refusedIn({ cluster, group });
+  const refused = refusedIn({ session, group });
   void looked.then((error) => {
     open.delete(looked);
     if (error !== undefined) refused.add(resourceId);
   });
 }
 
-async function lookedAt({ cluster, group }: Change): Promise<void> {
-  await Promise.all(looks.get(cluster)?.get(group ?? "") ?? []);
+async function lookedAt({ session, group }: Change): Promise<void> {
+  await Promise.all(session.transactions.memberChecks.get(group ?? "") ?? []);
 }
 
 function refusedIn({
-  cluster,
+  session,
   group,
-}: Pick<Change, "cluster" | "group">): Set<string> {
+}: Pick<Change, "session" | "group">): Set<string> {
   if (group === undefined) return new Set();
-  const groups = refusals.get(cluster) ?? new Map<string, Set<string>>();
-  refusals.set(cluster, groups);
+  const groups = session.transactions.refusedMembers;
   const found = groups.get(group) ?? new Set();
   groups.set(group, found);
   return found;
@@ -202,5 +194,5 @@ async function allOrEnough(
   if (open.length === 0) return;
   const all = Promise.all(open.map(({ preparing }) => preparing));
   const come = arrivals.next();
-  await within(patience, all, () => (holdsUp ? undefined : come));
+  await withTimeoutFallback(patience, all, () => (holdsUp ? undefined : come));
 }

@@ -1,15 +1,19 @@
 import { randomBytes } from "node:crypto";
 import { PacemakerError } from "../../common/errors";
-import { cibadminWord, shown, type PcsCommand } from "../../pcs/commands";
+import {
+  cibadminWord,
+  formatCommand,
+  type PcsCommand,
+} from "../../pcs/commands";
 import type { Foresight } from "../../preview/transitionDiff";
 import { propertyNames } from "../../model/propertyNames";
 import {
-  parseSimulation,
+  parseSimulatedActions,
   type SimulatedAction,
 } from "../../model/simulatedActions";
 import { quoteArgv } from "../../ssh";
 import { indent } from "../../common/reporter";
-import { shipped } from "../../common/nodeScripts";
+import { readNodeScript } from "../../common/nodeScripts";
 import { file, ownFolder, sectionsOf, unable } from "./script";
 import { addedErrors, referenceCib } from "./verifyCib";
 
@@ -166,7 +170,7 @@ function byRunner(
     ...file(
       "runner.py",
       ["alike.py", "runner.py"]
-        .map((name) => shipped(__dirname, name))
+        .map((name) => readNodeScript(__dirname, name))
         .join("\n"),
       boundary,
     ),
@@ -220,7 +224,7 @@ export function readStaged(
       return {
         isUnable: true,
         error: refuse(
-          `${node}: pcs there is started by something else than Python, and would take the options of "${shown(command)}" as ` +
+          `${node}: pcs there is started by something else than Python, and would take the options of "${formatCommand(command)}" as ` +
             `arguments, where everybody on the node may read them. Put the distribution's own /usr/sbin/pcs back in its place.`,
         ),
       };
@@ -231,7 +235,7 @@ export function readStaged(
           ? ({ isUnable: true } as const)
           : { refusedCommand: index }),
         error: refuse(
-          `${node} refused "${shown(command)}" (exit code ${refused.code}):\n${indent(wordsAbout(command, refused.output))}`,
+          `${node} refused "${formatCommand(command)}" (exit code ${refused.code}):\n${indent(wordsAbout(command, refused.output))}`,
         ),
       };
   }
@@ -285,7 +289,7 @@ export function readStaged(
       throw refuse(
         `crm_simulate on ${node} failed (exit code ${simulation.code}):\n${indent(simulation.output)}`,
       );
-    return simulation && parseSimulation(xmlOf(simulation.output));
+    return simulation && parseSimulatedActions(xmlOf(simulation.output));
   };
   const [without, withChange] = [foresight("old"), foresight("new")];
   return {

@@ -1,8 +1,9 @@
 import { PacemakerError } from "../../common/errors";
 import type { PcsCommand } from "../../pcs/commands";
-import { isLost, loseMember, type Cluster } from "../nodes/nodeSet";
+import { isLost, loseMember } from "../nodes/nodeSet";
 import { observe, stage, type Observation } from "../cibReader";
 import type { Staged } from "./stage";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /** What was staged, and what it was staged on. */
 export interface StagedOn {
@@ -19,28 +20,28 @@ export interface StagedOn {
  * @throws PacemakerError when no node can do it; nothing was changed then.
  */
 export async function stageAnywhere(
-  cluster: Cluster,
-  look: (cluster: Cluster) => Promise<Observation>,
+  session: ClusterSession,
+  look: (session: ClusterSession) => Promise<Observation>,
   commandsOf: (observation: Observation) => readonly PcsCommand[],
 ): Promise<StagedOn | undefined> {
   const failures: PacemakerError[] = [];
-  let observation = await look(cluster);
+  let observation = await look(session);
   for (;;) {
     const commands = commandsOf(observation);
     if (commands.length === 0) return undefined;
     try {
-      const staged = await stage(observation, commands);
+      const staged = await stage(session, observation, commands);
       if (!("isUnable" in staged)) return { observation, staged };
       failures.push(staged.error);
     } catch (error) {
       if (!isLost(error)) throw error;
       failures.push(error as PacemakerError);
     }
-    if (failures.length >= cluster.connection.hosts.length)
+    if (failures.length >= session.connection.hosts.length)
       throw onAll(failures);
     // Staging works on a copy: whatever became of it, another member can do it from the start.
-    loseMember(cluster, observation.member);
-    observation = await observe(cluster);
+    loseMember(session, observation.member);
+    observation = await observe(session);
   }
 }
 

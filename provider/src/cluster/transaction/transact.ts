@@ -7,10 +7,9 @@ import {
   push,
   sameConfiguration,
 } from "../cibReader";
-import { loseMember, type Cluster } from "../nodes/nodeSet";
-import { objectsIn } from "../../model/cib";
+import { loseMember } from "../nodes/nodeSet";
+import { sectionsRelevantToDiff } from "../../model/cib";
 import { keptOn } from "../await/activeNode";
-import { warn } from "../../common/reporter";
 import { noteMade, takenAway, tellTakenAway } from "./replay";
 import { gather } from "./batchSlots";
 import { stageAnywhere, type StagedOn } from "./stageOnAnyNode";
@@ -35,25 +34,14 @@ import {
   planTogether,
   type Planned,
 } from "./batchPlan";
+import type { ClusterSession } from "../../session/clusterSession";
+import type { TransactionQueue } from "./queue";
 
 /** How often a change is planned anew because somebody else changed the configuration at the same time. */
 const plans = 10;
 
 /** How often a staged change is offered again because only what it is not about had moved. */
 const offers = 50;
-
-/** By cluster: the changes that wait for the one under way. */
-const queues = new Map<string, Change[]>();
-
-/** By cluster: those who want to know that another change has come. */
-const bells = new Map<string, (() => void)[]>();
-
-const begun = new WeakSet<Cluster>();
-
-/** Whether this process has begun to change the cluster: then this is no preview. */
-export function hasBegun(cluster: Cluster): boolean {
-  return begun.has(cluster);
-}
 
 /**
  * Brings the cluster to what the plan says: observe, stage on a copy, verify, compare-and-swap. Changes that arrive while
@@ -65,26 +53,26 @@ export function hasBegun(cluster: Cluster): boolean {
  * @throws PacemakerError (conflict) when others kept changing the configuration, or what the plan throws.
  */
 export function transact(
-  cluster: Cluster,
+  session: ClusterSession,
   what: string,
   plan: Plan,
   options: ChangeOptions = {},
 ): Promise<Observation> {
-  const { change, made } = begin(cluster, what, plan, options);
+  const { change, made } = begin(session, what, plan, options);
   enqueue(change);
   return made;
 }
 
 function begin(
-  cluster: Cluster,
+  session: ClusterSession,
   what: string,
   plan: Plan,
   options: ChangeOptions,
 ): { readonly change: Change; readonly made: Promise<Observation> } {
-  begun.add(cluster);
+  session.transactions.hasBegun = true;
   options.announcement?.end();
   const { promise: made, ...answer } = deferred<Observation>();
-  return { change: { ...options, cluster, what, plan, ...answer }, made };
+  return { change: { ...options, session, what, plan, ...answer }, made };
 }
 
 /** A change that waits for what it needs. */
@@ -101,12 +89,12 @@ export interface Waiting {
 
 /** The same for a change that needs what is not there yet: it travels with what makes that, where this process does. */
 export function transactWith(
-  cluster: Cluster,
+  session: ClusterSession,
   what: string,
   plan: Plan,
   options: ChangeOptions & Required<Pick<ChangeOptions, "needs">>,
 ): Waiting {
-  const { change, made } = begin(cluster, what, plan, options);
+  const { change, made } = begin(session, what, plan, options);
   holdBack(change);
   return {
     made,
@@ -129,11 +117,11 @@ export function transactWith(
  * @throws PacemakerError when the plan or the tools refuse it, or no node can stage.
  */
 export async function rehearse(
-  cluster: Cluster,
+  session: ClusterSession,
   plan: Plan,
   alone = true,
 ): Promise<void> {
-  const found = await stageAnywhere(cluster, observeRecent, (observation) =>
+  const found = await stageAnywhere(session, observeRecent, (observation) =>
     plan(observation, new Set()),
   );
   if (!found || !("error" in found.staged)) return;
@@ -146,61 +134,61 @@ export async function rehearse(
  * @returns whether any of what is missing was that
  */
 export async function madeAgain(
-  cluster: Cluster,
+  session: ClusterSession,
   missing: readonly string[],
 ): Promise<boolean> {
-  const changes = takenAway(cluster, missing);
+  const changes = takenAway(session, missing);
   await Promise.all(
     changes.map(async ({ what, plan, group, makes }) => {
       // By now, somebody may have put it back.
       const ifMissing: Plan = (observation, coming) =>
         observation.cib.ids.has(makes) ? [] : plan(observation, coming);
       const options = { group, makes };
-      const { cib } = await transact(cluster, what, ifMissing, options);
-      if (!cib.ids.has(makes)) tellTakenAway(makes);
+      const { cib } = await transact(session, what, ifMissing, options);
+      if (!cib.ids.has(makes)) tellTakenAway(session, makes);
     }),
   );
   return changes.length > 0;
 }
 
 function enqueue(change: Change): void {
-  const { key } = change.cluster;
-  const waiting = queues.get(key);
-  if (waiting) {
-    waiting.push(change);
-    for (const ring of bells.get(key) ?? []) ring();
-    bells.delete(key);
+  const { queue } = change.session;
+  if (queue.pending) {
+    queue.pending.push(change);
+    for (const notify of queue.arrivalWaiters.splice(0)) notify();
   } else {
-    const queue = [change];
-    queues.set(key, queue);
-    void drain(key, queue);
+    queue.pending = [change];
+    void drain(queue, queue.pending);
   }
 }
 
-function arrivalsOf(key: string): Arrivals {
+function arrivalsOf(queue: TransactionQueue): Arrivals {
   return {
     add: enqueue,
     next: () =>
       new Promise((resolve) => {
-        if (queues.get(key)?.length) resolve();
-        else bells.set(key, [...(bells.get(key) ?? []), resolve]);
+        if (queue.pending?.length) resolve();
+        else queue.arrivalWaiters.push(resolve);
       }),
   };
 }
 
-async function drain(key: string, queue: Change[]): Promise<void> {
-  while (queue.length > 0) {
-    const [first] = queue;
-    await Promise.all([untilBegun(first!.cluster), gather(first!.cluster)]);
-    const together = queue.filter(({ cluster }) => cluster === first!.cluster);
-    queue.splice(
+async function drain(
+  queue: TransactionQueue,
+  pending: Change[],
+): Promise<void> {
+  while (pending.length > 0) {
+    const { session } = pending[0]!;
+    await Promise.all([untilBegun(session), gather(session)]);
+    const together = pending.filter((change) => change.session === session);
+    pending.splice(
       0,
-      queue.length,
-      ...queue.filter((change) => !together.includes(change)),
+      pending.length,
+      ...pending.filter((change) => !together.includes(change)),
     );
-    await commit(first!.cluster, together);
+    await commit(session, together);
   }
-  queues.delete(key);
+  delete queue.pending;
 }
 
 /**
@@ -209,13 +197,13 @@ async function drain(key: string, queue: Change[]): Promise<void> {
  * @param isAlone whether those that wait go on waiting
  */
 async function commit(
-  cluster: Cluster,
+  session: ClusterSession,
   changes: readonly Change[],
   isAlone = false,
 ): Promise<void> {
   const travelling = new Set(changes);
   try {
-    await attempt(cluster, changes, travelling, isAlone);
+    await attempt(session, changes, travelling, isAlone);
   } catch (error) {
     // Those that have their answer already are not changed by a second one.
     await refuseAll([...travelling], error);
@@ -224,7 +212,7 @@ async function commit(
 
 /** @param travelling those that wait for this one's answer: of what waited for one of the changes, some join them */
 async function attempt(
-  cluster: Cluster,
+  session: ClusterSession,
   changes: readonly Change[],
   travelling: Set<Change>,
   isAlone: boolean,
@@ -238,14 +226,14 @@ async function attempt(
     let planned: Planned[] = [];
     let found: StagedOn | undefined;
     try {
-      found = await stageAnywhere(cluster, look, (observation) => {
+      found = await stageAnywhere(session, look, (observation) => {
         planned = planTogether(
           isAlone
             ? remaining
-            : [...new Set([...remaining, ...heldBack(cluster)])],
+            : [...new Set([...remaining, ...heldBack(session)])],
           observation,
         );
-        if (planned.length > 0) nameOfflineNodes(cluster, observation);
+        if (planned.length > 0) nameOfflineNodes(session, observation);
         remaining = planned.map(({ change }) => change);
         travelling.clear();
         for (const change of remaining) travelling.add(change);
@@ -270,19 +258,19 @@ async function attempt(
           [refused],
           waiting,
         ])
-          await commit(cluster, batch, true);
+          await commit(session, batch, true);
       } else {
         // Which of them it is shows when each travels alone.
         for (const change of [...remaining].sort(preparedLast))
-          await commit(cluster, [change], true);
+          await commit(session, [change], true);
       }
       return;
     }
-    const ready = await prepareAll(remaining, arrivalsOf(cluster.key));
-    if (ready.length < remaining.length) return commit(cluster, ready, isAlone);
+    const ready = await prepareAll(remaining, arrivalsOf(session.queue));
+    if (ready.length < remaining.length) return commit(session, ready, isAlone);
     tries += 1;
     try {
-      const pushed = await offer(cluster, observation, staged.diff);
+      const pushed = await offer(session, observation, staged.diff);
       if (pushed) {
         for (const change of remaining) {
           noteMade(change, observation.cib);
@@ -296,9 +284,9 @@ async function attempt(
       if (
         error instanceof PacemakerError &&
         error.kind === "connect" &&
-        (unsent += 1) < cluster.connection.hosts.length
+        (unsent += 1) < session.connection.hosts.length
       ) {
-        loseMember(cluster, observation.member);
+        loseMember(session, observation.member);
         continue;
       }
       // The patch fits one version only, so a second one cannot repeat what a lost one did: look again, and where
@@ -308,7 +296,7 @@ async function attempt(
       if (lost) for (const change of remaining) change.sentAfter = observation;
       if (!lost || uncertain) throw error;
       uncertain = error;
-      loseMember(cluster, observation.member);
+      loseMember(session, observation.member);
     }
   }
   throw new PacemakerError(
@@ -333,39 +321,40 @@ function stillUncertain(lost: PacemakerError, error: unknown): PacemakerError {
  * the new version: staging it again takes so long that somebody who writes steadily would always be there first.
  */
 async function offer(
-  cluster: Cluster,
+  session: ClusterSession,
   planned: Observation,
   diff: string,
 ): Promise<Observation | undefined> {
   let observation = planned;
   for (let attempt = 0; attempt < offers; attempt += 1) {
-    if (await push(cluster, observation, diff)) return observation;
+    if (await push(session, observation, diff)) return observation;
     observation =
       (await sameConfiguration(observation).catch(() => undefined)) ??
       // Where the member is lost, another one is looked for.
-      (await observe(cluster));
+      (await observe(session));
     const [now, then] = [observation.cib, planned.cib];
     // A higher admin_epoch says that an administrator replaced the whole configuration.
     if (
       now.version.adminEpoch !== then.version.adminEpoch ||
-      objectsIn(now, diff) !== objectsIn(then, diff)
+      sectionsRelevantToDiff(now, diff) !== sectionsRelevantToDiff(then, diff)
     )
       return undefined;
   }
   return undefined;
 }
 
-const named = new WeakMap<Cluster, string>();
-
 /** Once in an operation: what is changed now reaches an offline node only when it comes back. */
-function nameOfflineNodes(cluster: Cluster, { status }: Observation): void {
+function nameOfflineNodes(
+  session: ClusterSession,
+  { status }: Observation,
+): void {
   const nodes = status.nodes
     .filter((node) => !node.online)
     .map((node) => node.name);
   const offline = nodes.join(", ");
-  if (offline !== "" && named.get(cluster) !== offline) {
-    const stale = keptOn(cluster, nodes);
-    warn(
+  if (offline !== "" && session.transactions.offlineNodes !== offline) {
+    const stale = keptOn(session, nodes);
+    session.reporter.warn(
       "cluster",
       `offline: ${offline}. The others do the work.` +
         (stale.length > 0
@@ -373,5 +362,5 @@ function nameOfflineNodes(cluster: Cluster, { status }: Observation): void {
           : ""),
     );
   }
-  named.set(cluster, offline);
+  session.transactions.offlineNodes = offline;
 }

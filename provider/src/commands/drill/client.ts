@@ -3,7 +3,7 @@
  * messages.
  */
 import { connect, type Socket } from "node:net";
-import type { Probe } from "./outage";
+import type { ClientProbe } from "./outage";
 
 /** The time between two connection attempts. */
 const probeIntervalMs = 20;
@@ -27,7 +27,7 @@ export interface SentMail {
   readonly outcome: "accepted" | "refused" | "unanswered";
 }
 
-export interface ClientOptions {
+export interface DrillClientOptions {
   readonly ip: string;
   readonly port: number;
   /** Whether an attempt succeeds only on an SMTP greeting. If false, a TCP connection is enough. */
@@ -41,8 +41,8 @@ export interface ClientOptions {
   };
 }
 
-export interface Client {
-  readonly probes: readonly Probe[];
+export interface DrillClient {
+  readonly probes: readonly ClientProbe[];
   readonly mails: readonly SentMail[];
   /** Returns how many held sessions were broken off or went silent. */
   resets(): number;
@@ -54,8 +54,11 @@ export interface Client {
 /**
  * Starts the client, which runs until `stop` is called. `drillId` makes the Message-IDs of the test messages unique.
  */
-export function startClient(options: ClientOptions, drillId: string): Client {
-  const probes: Probe[] = [];
+export function startDrillClient(
+  options: DrillClientOptions,
+  drillId: string,
+): DrillClient {
+  const probes: ClientProbe[] = [];
   const mails: SentMail[] = [];
   let resets = 0;
   let isStopped = false;
@@ -147,7 +150,7 @@ export function startClient(options: ClientOptions, drillId: string): Client {
 }
 
 async function sendTestMessages(
-  options: ClientOptions,
+  options: DrillClientOptions,
   drillId: string,
   mails: SentMail[],
   isStopped: () => boolean,
@@ -162,7 +165,7 @@ async function sendTestMessages(
 
 /** Sends one test message in its own SMTP session, without retrying, and returns the outcome. */
 function sendTestMessage(
-  options: ClientOptions,
+  options: DrillClientOptions,
   messageId: string,
 ): Promise<SentMail> {
   const mail = options.mail!;

@@ -1,9 +1,13 @@
-import { drill, type DrillOptions } from "./run";
-import { clusterOf } from "../../cluster/nodes/nodeSet";
+import { performDrill, type DrillOptions } from "./run";
 import type { Connection } from "../../common/connection";
-import { asJson, asText, kinds, type Kind } from "./report";
-import { asSvg } from "./svg";
-import { command, wholeNumber, type Output } from "../command";
+import {
+  drillReportToJson,
+  formatDrillReport,
+  drillKinds,
+  type DrillKind,
+} from "./report";
+import { formatDrillSvg } from "./svg";
+import { command, wholeNumber, type Output, type Cli } from "../command";
 import { connectionOptions, withConnection } from "../connection";
 import { writeText } from "../files";
 import { untilInterrupted } from "../interrupt";
@@ -52,11 +56,11 @@ It is refused where Pacemaker's simulation says that the stack would not survive
     seconds: { type: "string" },
     svg: { type: "string" },
   },
-  run: (values, output) => {
+  run: ({ values, output, cli }) => {
     const { kind = "standby", json = false, group, svg } = values;
-    if (!(kinds as readonly string[]).includes(kind))
+    if (!(drillKinds as readonly string[]).includes(kind))
       throw new WrongUsage(
-        `--kind ${kind}: must be one of ${kinds.join(", ")}`,
+        `--kind ${kind}: must be one of ${drillKinds.join(", ")}`,
       );
     const greets = values["no-greeting"] !== true;
     if (kind === "hang" && !greets)
@@ -82,11 +86,12 @@ It is refused where Pacemaker's simulation says that the stack would not survive
       65_535,
     );
     const seconds = wholeNumber("seconds", values.seconds ?? "120", 10, 3600);
-    return withConnection(values, (connection) =>
+    return withConnection(cli, values, (connection) =>
       runDrill(
+        cli,
         connection,
         {
-          ...{ kind: kind as Kind, group, port, seconds, json, svg, mail },
+          ...{ kind: kind as DrillKind, group, port, seconds, json, svg, mail },
           greets,
           allowsUncheckedHang: values.seconds !== undefined,
         },
@@ -98,21 +103,24 @@ It is refused where Pacemaker's simulation says that the stack would not survive
 
 /** Runs a drill; the exit code is 0 when the stack was served again. */
 async function runDrill(
+  cli: Cli,
   connection: Connection,
   { json, svg, ...options }: DrillArguments,
   { out, err }: Output,
 ): Promise<number> {
   const { report, probes } = await untilInterrupted(err, (signal) =>
-    drill(clusterOf(connection), {
+    performDrill(cli.deployment.session(connection), {
       ...options,
       tell: (text) => err(`${text}\n`),
       signal,
     }),
   );
   out(
-    json ? `${JSON.stringify(asJson(report), undefined, 2)}\n` : asText(report),
+    json
+      ? `${JSON.stringify(drillReportToJson(report), undefined, 2)}\n`
+      : formatDrillReport(report),
   );
   // Last: a failover is not to be made again for a folder that is not there.
-  if (svg !== undefined) writeText(svg, asSvg(report, probes));
+  if (svg !== undefined) writeText(svg, formatDrillSvg(report, probes));
   return report.noFailoverWithinMs === undefined ? 0 : 1;
 }

@@ -1,11 +1,11 @@
 /** The shell scripts that inject and revert the faults of a drill on a node. */
 import {
-  instanceFunctions,
-  noNetworks,
-  usualInstance,
+  instanceShellFunctions,
+  emptyMynetworksOption,
+  defaultPostfixInstance,
 } from "../../postfix/instance";
 import { quoteArgv } from "../../ssh/quote";
-import { isServiceFault, type Kind } from "./report";
+import { isServiceFault, type DrillKind } from "./report";
 
 const prelude = `set -eu
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
@@ -49,7 +49,10 @@ interface FaultTarget {
 }
 
 /** Returns the shell command that reverts a fault on the affected node. It is harmless if the fault is not present. */
-export function takeBack(kind: Kind, target: FaultTarget): string {
+export function revertFaultCommand(
+  kind: DrillKind,
+  target: FaultTarget,
+): string {
   const { node, unit, healthCheck } = target;
   switch (kind) {
     case "standby":
@@ -120,13 +123,13 @@ function signalUnitCommand(signal: string, unit: string | undefined): string {
  * @param drillId The unique id of this drill.
  * @param revertAfterSeconds The delay of the timer.
  */
-export function makeFault(
-  kind: Kind,
+export function injectFaultScript(
+  kind: DrillKind,
   target: FaultTarget,
   drillId: string,
   revertAfterSeconds: number,
 ): string {
-  const revertCommand = takeBack(kind, target);
+  const revertCommand = revertFaultCommand(kind, target);
   const startRevertTimer = quoteArgv([
     ...["systemd-run", "--quiet", "--collect", `--unit=${drillName}`],
     `--description=Takes the drill "${kind}" back (pulumi-pacemaker)`,
@@ -143,7 +146,7 @@ ${faultCommand(kind, target)}`);
 }
 
 /** Returns shell code that exits before any fault is injected if the node lacks a required tool. */
-function prerequisiteCheck(kind: Kind): string {
+function prerequisiteCheck(kind: DrillKind): string {
   return kind === "cut"
     ? `command -v nft >/dev/null || { echo "there is no nft: apt-get install nftables" >&2; exit 5; }`
     : "";
@@ -151,7 +154,7 @@ function prerequisiteCheck(kind: Kind): string {
 
 /** Returns the shell code that causes the fault itself. */
 function faultCommand(
-  kind: Kind,
+  kind: DrillKind,
   { node, unit, instance }: FaultTarget,
 ): string {
   switch (kind) {
@@ -178,7 +181,7 @@ END`;
     case "kill":
       return instance === undefined
         ? signalUnitCommand("KILL", unit)
-        : `${instanceFunctions}\nkill -KILL $(masterIn "$(queueOf ${instance})")`;
+        : `${instanceShellFunctions}\nkill -KILL $(masterIn "$(queueOf ${instance})")`;
     case "hang":
       return signalUnitCommand("STOP", unit);
   }
@@ -191,14 +194,14 @@ systemctl reset-failed ${drillName}.service 2>/dev/null || :`;
  * Returns the script that marks the drill as ended and reverts the fault. It cancels the node's timer only if the
  * revert succeeds.
  */
-export function endFault(
-  kind: Kind,
+export function endFaultScript(
+  kind: DrillKind,
   target: FaultTarget,
   drillId: string,
 ): string {
   return withDrillLock(`echo ${drillId} >&9
 ${kind === "stop-node" ? `systemctl stop ${drillName}-stop.service 2>/dev/null || :` : ""}
-${takeBack(kind, target)} || exit
+${revertFaultCommand(kind, target)} || exit
 ${cancelRevertTimer}`);
 }
 
@@ -207,10 +210,13 @@ ${cancelRevertTimer}`);
  *
  * @param since The time of the earliest entry, in seconds since the epoch.
  */
-export function readLog(since: number, instance = usualInstance): string {
+export function readFailoverLogScript(
+  since: number,
+  instance = defaultPostfixInstance,
+): string {
   return `${prelude}
-${instanceFunctions}
-name=$(postconf -c "$(configOf ${instance})" ${noNetworks} -hx syslog_name 2>/dev/null || echo postfix)
+${instanceShellFunctions}
+name=$(postconf -c "$(configOf ${instance})" ${emptyMynetworksOption} -hx syslog_name 2>/dev/null || echo postfix)
 journalctl --quiet --output=short-unix --since=@${Math.floor(since)} --identifier=pacemaker-controld --identifier="$name/master" |
   grep -E 'Requesting local execution|Result of|daemon started' || :
 `;

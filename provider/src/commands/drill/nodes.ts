@@ -1,23 +1,24 @@
 /** Runs the scripts and queries of a drill on the nodes. */
-import type { Kind, MailReport } from "./report";
+import type { DrillKind, MailReport } from "./report";
 import { PacemakerError } from "../../common/errors";
-import { instancesBehind, parseUnit, unitProperties } from "../../model/unit";
-import { instanceFunctions } from "../../postfix/instance";
+import { wrappedInstances, parseUnit, unitProperties } from "../../model/unit";
+import { instanceShellFunctions } from "../../postfix/instance";
 import { quoteArgv } from "../../ssh/quote";
 import { dropInPath } from "../../cluster/crashReport/dropIn";
-import type { Cluster, Member } from "../../cluster/nodes/nodeSet";
+import type { Member } from "../../cluster/nodes/nodeSet";
 import { findNode } from "../../postfix/remote/queues";
 import { indent } from "../../common/reporter";
-import type { Client } from "./client";
-import { readLog } from "./fault";
-import type { Target } from "./target";
+import type { DrillClient } from "./client";
+import { readFailoverLogScript } from "./fault";
+import type { DrillTarget } from "./target";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /**
  * Runs a shell script as root on a node, and throws a PacemakerError if it fails.
  *
  * @param action What the script does, worded to follow "the drill could not".
  */
-export async function shell(
+export async function runDrillScript(
   node: Member,
   action: string,
   script: string,
@@ -41,13 +42,13 @@ export async function shell(
  * Throws if the target's unit is only a wrapper around other units. A wrapper has no process that could hang, and stays
  * active when the real service dies, so Pacemaker would never restart it.
  */
-export async function refuseWrapper(
-  kind: Kind,
+export async function assertUnitIsNotWrapper(
+  kind: DrillKind,
   node: Member,
-  { id, service, unit }: Target,
+  { id, service, unit }: DrillTarget,
 ): Promise<void> {
   if (unit === undefined) return;
-  const { stdout } = await shell(
+  const { stdout } = await runDrillScript(
     node,
     "ask systemd for the unit",
     quoteArgv([
@@ -57,7 +58,7 @@ export async function refuseWrapper(
   );
   const unitInfo = parseUnit(unit, stdout);
   if (!unitInfo.isWrapper) return;
-  const realUnits = instancesBehind(unitInfo).join(" or ") || "the real unit";
+  const realUnits = wrappedInstances(unitInfo).join(" or ") || "the real unit";
   if (kind === "hang")
     throw new PacemakerError(
       "conflict",
@@ -77,10 +78,10 @@ export async function refuseWrapper(
  */
 export async function hasMainProcess(
   node: Member,
-  { unit }: Target,
+  { unit }: DrillTarget,
 ): Promise<boolean | undefined> {
   if (unit === undefined) return undefined;
-  const { stdout } = await shell(
+  const { stdout } = await runDrillScript(
     node,
     "ask systemd for the main process",
     quoteArgv([
@@ -93,12 +94,12 @@ export async function hasMainProcess(
 
 /** Whether systemd on the active node has loaded the drop-in of `reportCrashes`, which `healthCheck` turns on. */
 export async function hasCrashReport(
-  cluster: Cluster,
-  { node, service, unit }: Target,
+  session: ClusterSession,
+  { node, service, unit }: DrillTarget,
 ): Promise<boolean> {
   if (service === undefined || unit === undefined) return false;
-  const { stdout } = await shell(
-    await findNode(cluster, node),
+  const { stdout } = await runDrillScript(
+    await findNode(session, node),
     "ask systemd for the unit's drop-ins",
     quoteArgv([
       ...["systemctl", "show", "--property=DropInPaths", "--value"],
@@ -112,21 +113,21 @@ export async function hasCrashReport(
  * Returns a node's log entries about the failover, with timestamps converted to the local clock. Returns an empty
  * string if the node cannot be queried.
  */
-export async function logOf(
-  cluster: Cluster,
+export async function readFailoverLog(
+  session: ClusterSession,
   address: string,
   since: number,
   instance: string | undefined,
 ): Promise<string> {
   try {
-    const node = await findNode(cluster, address);
+    const node = await findNode(session, address);
     const queriedAt = Date.now() / 1000;
-    const clock = await shell(node, "read the clock", "date +%s.%N");
+    const clock = await runDrillScript(node, "read the clock", "date +%s.%N");
     const nodeTime = Number(clock.stdout);
     const clocksAgree = nodeTime >= queriedAt && nodeTime <= Date.now() / 1000;
     const clockOffset = clocksAgree ? 0 : nodeTime - queriedAt;
-    const logScript = readLog(since + clockOffset, instance);
-    const { stdout } = await shell(node, "read the log", logScript);
+    const logScript = readFailoverLogScript(since + clockOffset, instance);
+    const { stdout } = await runDrillScript(node, "read the log", logScript);
     return stdout.replace(/^\d+\.\d+/gm, (timestamp) =>
       (Number(timestamp) - clockOffset).toFixed(6),
     );
@@ -136,22 +137,22 @@ export async function logOf(
 }
 
 /** Counts the test messages by outcome, and searches each node's queue for the accepted ones. */
-export async function whereMailIs(
-  cluster: Cluster,
-  { instance }: Target,
-  { mails }: Client,
+export async function collectMailReport(
+  session: ClusterSession,
+  { instance }: DrillTarget,
+  { mails }: DrillClient,
 ): Promise<MailReport> {
   const queued: Record<string, number> = {};
   const unread: string[] = [];
   const ids = new Set(mails.flatMap(({ queueId }) => queueId ?? []));
   if (instance !== undefined)
-    for (const address of cluster.connection.hosts)
+    for (const address of session.connection.hosts)
       try {
-        const node = await findNode(cluster, address);
-        const { stdout } = await shell(
+        const node = await findNode(session, address);
+        const { stdout } = await runDrillScript(
           node,
           "list the queue",
-          `${instanceFunctions}\ncd "$(queueOf ${instance})" && find incoming maildrop active deferred hold -type f -printf '%f\\n' || :`,
+          `${instanceShellFunctions}\ncd "$(queueOf ${instance})" && find incoming maildrop active deferred hold -type f -printf '%f\\n' || :`,
         );
         const queuedCount = stdout
           .split("\n")

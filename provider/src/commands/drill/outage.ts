@@ -1,7 +1,7 @@
 /** Computes outages from the connection attempts of the drill's client. */
 
 /** One connection attempt of the drill's client. It is unrelated to Pacemaker's probe operation. */
-export interface Probe {
+export interface ClientProbe {
   /** When the attempt began, in milliseconds since the epoch. */
   readonly began: number;
   /** When the attempt was answered or failed, in milliseconds since the epoch. */
@@ -20,8 +20,8 @@ export interface Outage {
  * Returns the longest gap between two consecutive answers, among the gaps that end at or after `since`. Returns
  * undefined if there is no such gap.
  */
-export function longestPause(
-  probes: readonly Probe[],
+export function findLongestOutage(
+  probes: readonly ClientProbe[],
   since: number,
 ): Outage | undefined {
   const answerTimes = probes
@@ -44,8 +44,8 @@ export function longestPause(
  * Returns the intervals in which the client was served, for the timeline. Answers at most `maxGapMs` apart form one
  * interval.
  */
-export function servedPieces(
-  probes: readonly Probe[],
+export function findServedIntervals(
+  probes: readonly ClientProbe[],
   maxGapMs: number,
 ): Outage[] {
   const answerTimes = probes

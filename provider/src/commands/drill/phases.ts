@@ -1,7 +1,7 @@
 /** Splits a failover into timed phases, using the logs of Pacemaker and Postfix. */
 
 /** A log entry of pacemaker-controld about a resource operation. */
-export interface Operation {
+export interface LoggedOperation {
   /** The time of the entry, in seconds since the epoch. */
   readonly at: number;
   readonly node: string;
@@ -12,8 +12,8 @@ export interface Operation {
   readonly stage: "asked" | "done";
 }
 
-export interface History {
-  readonly operations: readonly Operation[];
+export interface FailoverLog {
+  readonly operations: readonly LoggedOperation[];
   /** The time and node of each "daemon started" entry of a Postfix master process. */
   readonly daemons: readonly { readonly at: number; readonly node: string }[];
 }
@@ -23,8 +23,8 @@ export interface History {
  * the same wording: "Requesting local execution of stop operation for X on N" and "Result of stop operation for X on N:
  * ok".
  */
-export function parseJournal(text: string): History {
-  const operations: Operation[] = [];
+export function parseFailoverLog(text: string): FailoverLog {
+  const operations: LoggedOperation[] = [];
   const daemons: { at: number; node: string }[] = [];
   for (const line of text.split("\n")) {
     const [, time = "", node = "", message = ""] =
@@ -75,7 +75,7 @@ export interface Failover {
   readonly service?: string | undefined;
   /** The ids of all resources that move with the address. */
   readonly members?: readonly string[];
-  readonly history: History;
+  readonly history: FailoverLog;
 }
 
 /**
@@ -88,7 +88,7 @@ export interface Failover {
  * - `start` ends when the service's process is running.
  * - `banner` ends when a client is greeted.
  */
-export function phasesOf(failover: Failover): Phase[] {
+export function computeFailoverPhases(failover: Failover): Phase[] {
   const { fault, served, address, service, members = [], history } = failover;
   const operations = history.operations.filter(
     ({ at, resource, task }) =>

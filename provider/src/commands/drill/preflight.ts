@@ -1,21 +1,21 @@
 /** The preflight checks that decide whether a drill is safe to run. */
-import { hangDetectionMs, isServiceFault, type Kind } from "./report";
+import { hangDetectionMs, isServiceFault, type DrillKind } from "./report";
 import { PacemakerError } from "../../common/errors";
-import { isFencing, type Cib } from "../../model/cib";
+import { isFencingDevice, type Cib } from "../../model/cib";
 import { isTrue, parsePlacement } from "../../model/placement";
-import { configurationOf, readSet } from "../../model/settings";
-import { parseOutcome } from "../../model/simulatedStatus";
+import { configurationOf, parseSettingSet } from "../../model/settings";
+import { parseSimulatedOutcome } from "../../model/simulatedStatus";
 import type { ClusterStatus } from "../../model/status";
-import { noQuorumWithout, type Votes } from "../../model/votes";
+import { explainQuorumLoss, type Votes } from "../../model/votes";
 import { child, children } from "../../model/xml";
 import { parse, read } from "../../cluster/nodes/nodeSet";
 import { votesOf } from "../../cluster/nodes/votes";
-import { heldByOperator } from "../../diagnosis/explain";
+import { findOperatorHold } from "../../diagnosis/explain";
 import type { Observation } from "../../cluster/cibReader";
-import type { Target } from "./target";
+import type { DrillTarget } from "./target";
 
 interface DrillRequest {
-  readonly kind: Kind;
+  readonly kind: DrillKind;
   /** How long the failover may take until clients are served again. */
   readonly seconds: number;
   readonly allowsUncheckedHang?: boolean;
@@ -31,7 +31,7 @@ const minStopTimeoutMs = 10_000;
 
 /** Returns the reason to refuse a `kill` drill if Pacemaker would not notice the killed service in time. */
 function findKillRefusal(
-  target: Target,
+  target: DrillTarget,
   { seconds, reportsCrashes }: DrillRequest,
 ): string | undefined {
   const { service, monitorIntervalMs: intervalMs } = target;
@@ -48,7 +48,7 @@ function findKillRefusal(
  * would time out.
  */
 function findHangRefusal(
-  target: Target,
+  target: DrillTarget,
   request: DrillRequest,
 ): string | undefined {
   const { service, node, healthCheck, stopTimeoutMs = Infinity } = target;
@@ -82,8 +82,8 @@ function findHangRefusal(
  *
  * @throws PacemakerError (conflict) with the reason.
  */
-export async function refuseDrill(
-  target: Target,
+export async function assertDrillIsSafe(
+  target: DrillTarget,
   observation: Observation,
   request: DrillRequest,
 ): Promise<void> {
@@ -95,9 +95,9 @@ export async function refuseDrill(
       `${target.id}: no drill "${kind}": ${reason}. Nothing was done.`,
     );
   };
-  const operatorHold = heldByOperator(status, cib, target.members);
+  const operatorHold = findOperatorHold(status, cib, target.members);
   if (operatorHold)
-    refuse(`${operatorHold.why} ("${operatorHold.wayOut}" ends it)`);
+    refuse(`${operatorHold.why} ("${operatorHold.remedy}" ends it)`);
   const unavailableNodes = status.nodes.filter(
     ({ online, pending, standby, maintenance }) =>
       !online || pending || standby || maintenance,
@@ -138,7 +138,7 @@ export async function refuseDrill(
     );
   if (kind === "stop-node" || kind === "cut") {
     const votes = await votesOf(member);
-    const reason = noQuorumWithout(votes, [target.node]);
+    const reason = explainQuorumLoss(votes, [target.node]);
     if (reason !== undefined) refuse(reason);
     if (kind === "cut" && keepsRunningWhenIsolated(status, votes, target.node))
       refuse(
@@ -152,7 +152,12 @@ export async function refuseDrill(
 CIB_file="$file" /usr/sbin/crm_attribute --node ${target.node} --name standby --update on &&
 /usr/sbin/crm_simulate --xml-file "$file" --simulate --output-as=xml`;
   const simulated = await read(member, ["/bin/sh", "-c", script]);
-  const outcome = parse(member, "crm_simulate", simulated, parseOutcome);
+  const outcome = parse(
+    member,
+    "crm_simulate",
+    simulated,
+    parseSimulatedOutcome,
+  );
   const unplacedMembers = target.members.filter(
     (id) =>
       !(outcome.get(id) ?? []).some(
@@ -175,7 +180,7 @@ CIB_file="$file" /usr/sbin/crm_attribute --node ${target.node} --name standby --
       !orphaned &&
       nodes.includes(target.node) &&
       !target.members.includes(id) &&
-      !isFencing(cib.primitives.get(id)) &&
+      !isFencingDevice(cib.primitives.get(id)) &&
       !(outcome.get(id) ?? []).some((placement) => placement.nodes.length > 0),
   );
   if (unplacedOthers.length > 0)
@@ -192,7 +197,7 @@ function defaultOnFail(cib: Cib): string | undefined {
   const onFailValues = children(
     child(configurationOf(cib), "op_defaults"),
     "meta_attributes",
-  ).map((set) => readSet(set).values["on-fail"]);
+  ).map((set) => parseSettingSet(set).values["on-fail"]);
   return onFailValues.includes("fence") ? "fence" : undefined;
 }
 
@@ -207,8 +212,8 @@ function keepsRunningWhenIsolated(
 ): boolean {
   if (["ignore", "freeze"].includes(quorumPolicy)) return true;
   if (votes === undefined) return false;
-  const nodeVotes = votes.of.get(node) ?? 1;
-  const deviceVotes = votes.of.get("Qdevice") ?? 0;
+  const nodeVotes = votes.byNode.get(node) ?? 1;
+  const deviceVotes = votes.byNode.get("Qdevice") ?? 0;
   // The cut separates only the nodes, so the quorum device stays reachable. It votes for one partition, and may choose
   // either of two equal ones.
   const mayGetDeviceVotes = 2 * nodeVotes >= votes.total - deviceVotes;

@@ -1,19 +1,25 @@
 /** Defines the report of a drill and formats it as text and JSON. */
-import { table } from "../format/table";
+import { formatTable } from "../format/table";
 import type { Outage } from "./outage";
 import type { Phase } from "./phases";
 
 /** The faults that a drill can inject: the values of `--kind`. */
-export const kinds = ["standby", "kill", "hang", "stop-node", "cut"] as const;
-export type Kind = (typeof kinds)[number];
+export const drillKinds = [
+  "standby",
+  "kill",
+  "hang",
+  "stop-node",
+  "cut",
+] as const;
+export type DrillKind = (typeof drillKinds)[number];
 
 /** Whether the fault affects only the service. The other faults take the whole node out of service. */
-export function isServiceFault(kind: Kind): boolean {
+export function isServiceFault(kind: DrillKind): boolean {
   return kind === "kill" || kind === "hang";
 }
 
 /** The settings of a stack's `healthCheck`. */
-export interface CheckSettings {
+export interface HangDetectionSettings {
   readonly intervalMs: number;
   readonly timeoutMs: number;
   readonly failures: number;
@@ -24,7 +30,7 @@ export interface CheckSettings {
  * Returns the longest time until the health check acts on a hang: one monitor interval plus the timeout of each
  * attempt. In hot standby it also waits, from the end of the first attempt, for the next monitor on another node.
  */
-export function hangDetectionMs(check: CheckSettings): number {
+export function hangDetectionMs(check: HangDetectionSettings): number {
   const { intervalMs, timeoutMs, failures, isHot } = check;
   const laterAttemptsMs = (failures - 1) * timeoutMs;
   return (
@@ -49,7 +55,7 @@ export interface MailReport {
 }
 
 export interface DrillReport {
-  readonly kind: Kind;
+  readonly kind: DrillKind;
   readonly target: string;
   readonly address: string;
   readonly port: number;
@@ -82,22 +88,22 @@ export interface DrillReport {
     /** Whether systemd notifies Pacemaker when the main process exits. */
     readonly reportsCrashes?: boolean | undefined;
     /** The settings of the health check, if one runs on the node. */
-    readonly healthCheck?: CheckSettings | undefined;
+    readonly healthCheck?: HangDetectionSettings | undefined;
   };
 }
 
-export const milliseconds = (outage: Outage | undefined): number =>
+export const outageDurationMs = (outage: Outage | undefined): number =>
   outage ? Math.round(outage.to - outage.from) : 0;
 
 /** Returns the report for `--json`. Durations are in milliseconds, and `outageBeganMs` is relative to the fault. */
-export function asJson(report: DrillReport): object {
+export function drillReportToJson(report: DrillReport): object {
   const { fault, outage, onReturn, phases, ...others } = report;
   return {
     ...others,
     fault: new Date(fault).toISOString(),
-    outageMs: milliseconds(outage),
+    outageMs: outageDurationMs(outage),
     ...(outage && { outageBeganMs: Math.round(outage.from - fault) }),
-    onReturnMs: milliseconds(onReturn),
+    onReturnMs: outageDurationMs(onReturn),
     phases: Object.fromEntries(
       phases.map(({ name, from, to }) => [
         name,
@@ -111,7 +117,7 @@ const formatSeconds = (durationMs: number): string =>
   `${(durationMs / 1000).toFixed(2)} s`;
 
 /** Describes between which nodes the stack moved, or that it did not fail over, for the title of a report. */
-export function describeMove(report: DrillReport): string {
+export function describeFailover(report: DrillReport): string {
   const { from, to, noFailoverWithinMs } = report;
   return noFailoverWithinMs === undefined
     ? `from ${from} to ${to}`
@@ -119,22 +125,25 @@ export function describeMove(report: DrillReport): string {
 }
 
 /** Formats the report as a title and a table for the terminal. */
-export function asText(report: DrillReport): string {
+export function formatDrillReport(report: DrillReport): string {
   const { kind, target, address, port, mail } = report;
   const rows = [
-    ["outage, as a client saw it", formatSeconds(milliseconds(report.outage))],
+    [
+      "outage, as a client saw it",
+      formatSeconds(outageDurationMs(report.outage)),
+    ],
     ...report.phases.map(({ name, from: begin, to: end }) => [
       `  ${name}`,
       formatSeconds((end - begin) * 1000),
     ]),
-    ["after it was put back", formatSeconds(milliseconds(report.onReturn))],
+    ["after it was put back", formatSeconds(outageDurationMs(report.onReturn))],
     ["sessions reset", String(report.sessionsReset)],
     ...(mail ? mailRows(mail) : []),
     ...detectionRows(report),
   ];
   return (
-    `${kind}: ${target} (${address}:${port}) ${describeMove(report)}\n` +
-    table(["", ""], rows).split("\n").slice(1).join("\n")
+    `${kind}: ${target} (${address}:${port}) ${describeFailover(report)}\n` +
+    formatTable(["", ""], rows).split("\n").slice(1).join("\n")
   );
 }
 
@@ -191,7 +200,7 @@ function detectionRows({ kind, bounds }: DrillReport): string[][] {
   return [["detected", "at once: the cluster itself is told"]];
 }
 
-function hangDetectionRow(check: CheckSettings | undefined): string[] {
+function hangDetectionRow(check: HangDetectionSettings | undefined): string[] {
   if (!check)
     return [
       "detected",

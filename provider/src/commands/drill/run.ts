@@ -1,28 +1,42 @@
 /** Runs a failover drill from the preflight checks to the report. */
 import { randomBytes } from "node:crypto";
-import { longestPause, type Probe } from "./outage";
-import { parseJournal, phasesOf, type History } from "./phases";
-import { isServiceFault, type DrillReport, type Kind } from "./report";
+import { findLongestOutage, type ClientProbe } from "./outage";
+import {
+  parseFailoverLog,
+  computeFailoverPhases,
+  type FailoverLog,
+} from "./phases";
+import { isServiceFault, type DrillReport, type DrillKind } from "./report";
 import { PacemakerError } from "../../common/errors";
-import { loseMember, type Cluster } from "../../cluster/nodes/nodeSet";
+import { loseMember } from "../../cluster/nodes/nodeSet";
 import { findNode } from "../../postfix/remote/queues";
 import { cleanUp } from "../../cluster/cibReader";
-import { startClient, type ClientOptions } from "./client";
-import { endFault, makeFault } from "./fault";
+import { startDrillClient, type DrillClientOptions } from "./client";
+import { endFaultScript, injectFaultScript } from "./fault";
 import {
   hasCrashReport,
   hasMainProcess,
-  logOf,
-  refuseWrapper,
-  shell,
-  whereMailIs,
+  readFailoverLog,
+  assertUnitIsNotWrapper,
+  runDrillScript,
+  collectMailReport,
 } from "./nodes";
-import { refuseDrill } from "./preflight";
-import { findTarget, parseToken, type Target } from "./target";
-import { atRest, enough, servedAgain, until } from "./wait";
+import { assertDrillIsSafe } from "./preflight";
+import {
+  findDrillTarget,
+  parseCorosyncTimeouts,
+  type DrillTarget,
+} from "./target";
+import {
+  waitForDrillRecovery,
+  requiredAnswerCount,
+  waitForFailover,
+  pollDrillCondition,
+} from "./wait";
+import type { ClusterSession } from "../../session/clusterSession";
 
 export interface DrillOptions {
-  readonly kind: Kind;
+  readonly kind: DrillKind;
   /** The id of the group or address resource. May be omitted if the cluster has only one. */
   readonly group?: string | undefined;
   readonly port: number;
@@ -37,7 +51,7 @@ export interface DrillOptions {
    * `seconds`.
    */
   readonly allowsUncheckedHang?: boolean;
-  readonly mail?: ClientOptions["mail"];
+  readonly mail?: DrillClientOptions["mail"];
   /** Receives progress messages. */
   readonly tell: (text: string) => void;
   readonly signal: AbortSignal;
@@ -51,22 +65,28 @@ export interface DrillOptions {
  * @throws PacemakerError (timeout) after reverting the fault, if clients were not served again in time. For a hang
  *   without a health check, the report states this instead.
  */
-export async function drill(
-  cluster: Cluster,
+export async function performDrill(
+  session: ClusterSession,
   options: DrillOptions,
-): Promise<{ report: DrillReport; probes: readonly Probe[] }> {
+): Promise<{ report: DrillReport; probes: readonly ClientProbe[] }> {
   const { kind, port, greets, seconds, tell, signal } = options;
-  const { target, observation } = await findTarget(cluster, options.group);
+  const { target, observation } = await findDrillTarget(session, options.group);
   const reportsCrashes =
-    kind === "kill" ? await hasCrashReport(cluster, target) : undefined;
-  await refuseDrill(target, observation, { ...options, reportsCrashes });
-  const faultNode = await findNode(cluster, target.node);
-  if (isServiceFault(kind)) await refuseWrapper(kind, faultNode, target);
+    kind === "kill" ? await hasCrashReport(session, target) : undefined;
+  await assertDrillIsSafe(target, observation, { ...options, reportsCrashes });
+  const faultNode = await findNode(session, target.node);
+  if (isServiceFault(kind))
+    await assertUnitIsNotWrapper(kind, faultNode, target);
   const bounds = {
     monitorIntervalMs: target.monitorIntervalMs,
-    ...parseToken(
-      (await shell(faultNode, "read corosync's settings", "corosync-cmapctl"))
-        .stdout,
+    ...parseCorosyncTimeouts(
+      (
+        await runDrillScript(
+          faultNode,
+          "read corosync's settings",
+          "corosync-cmapctl",
+        )
+      ).stdout,
     ),
     hasMainProcess: await hasMainProcess(faultNode, target),
     reportsCrashes,
@@ -76,7 +96,7 @@ export async function drill(
   };
   const drillId = `drill-${randomBytes(6).toString("hex")}`;
   const startedAt = Date.now();
-  const client = startClient(
+  const client = startDrillClient(
     {
       ip: target.ip,
       port,
@@ -86,7 +106,13 @@ export async function drill(
     drillId,
   );
   try {
-    if (!(await until(10, signal, () => client.served(startedAt) >= enough)))
+    if (
+      !(await pollDrillCondition(
+        10,
+        signal,
+        () => client.served(startedAt) >= requiredAnswerCount,
+      ))
+    )
       throw new PacemakerError(
         "connect",
         `${target.ip}:${port} does not answer this machine: ${client.probes.length} attempts, ${client.served(0)} answers. Run the ` +
@@ -101,10 +127,10 @@ export async function drill(
     let drillError: unknown;
     let servingNode: string | undefined;
     try {
-      const injection = await shell(
+      const injection = await runDrillScript(
         faultNode,
         `make the fault "${kind}"`,
-        makeFault(kind, faultTarget, drillId, 2 * seconds + 30),
+        injectFaultScript(kind, faultTarget, drillId, 2 * seconds + 30),
       );
       // The script prints the exact time of the fault. Use it if it is plausible by the local clock.
       const reportedFaultAt =
@@ -112,10 +138,10 @@ export async function drill(
       if (reportedFaultAt >= faultAt && reportedFaultAt <= Date.now())
         faultAt = reportedFaultAt;
       // The faulty node may be leaving the cluster, so send further queries to another node.
-      if (cluster.member?.node === target.node)
-        loseMember(cluster, cluster.member);
-      servingNode = await servedAgain(
-        cluster,
+      if (session.nodes.member?.node === target.node)
+        loseMember(session, session.nodes.member);
+      servingNode = await waitForFailover(
+        session,
         target,
         client,
         faultAt,
@@ -127,23 +153,23 @@ export async function drill(
     const revertedAt = Date.now();
     tell("taking it back");
     const revertFault = () =>
-      shell(
+      runDrillScript(
         faultNode,
         "take the fault back",
-        endFault(kind, faultTarget, drillId),
+        endFaultScript(kind, faultTarget, drillId),
       );
     const killedService = kind === "kill" ? target.service : undefined;
     // Reverting a kill only means cleaning up the failure. Any node can do that, even if the target node is
     // unreachable.
     if (killedService === undefined) await revertFault();
     else
-      await cleanUp(cluster, killedService, target.node).catch(() => undefined);
+      await cleanUp(session, killedService, target.node).catch(() => undefined);
     try {
-      await atRest(cluster, target, client, seconds);
+      await waitForDrillRecovery(session, target, client, seconds);
     } finally {
       // If the wait for the failover ended early, Pacemaker or the health check may only now have recorded the failure.
       if (killedService !== undefined)
-        await cleanUp(cluster, killedService, target.node);
+        await cleanUp(session, killedService, target.node);
       if (isServiceFault(kind)) await revertFault();
     }
     if (drillError) throw drillError;
@@ -151,19 +177,19 @@ export async function drill(
     await client.stop();
     // Without a failover, the outage lasted until after the fault was reverted, so the later probes count too.
     const noFailover = servingNode === undefined;
-    const outage = longestPause(
+    const outage = findLongestOutage(
       client.probes.filter(({ began: at }) => noFailover || at <= revertedAt),
       faultAt,
     );
     const recoveryFrom = Math.max(revertedAt, (outage?.to ?? 0) + 1);
     const logs = await Promise.all(
-      cluster.connection.hosts.map((address) =>
-        logOf(cluster, address, faultAt / 1000 - 1, target.instance),
+      session.connection.hosts.map((address) =>
+        readFailoverLog(session, address, faultAt / 1000 - 1, target.instance),
       ),
     );
-    const loggedHistory = parseJournal(logs.join("\n"));
+    const loggedHistory = parseFailoverLog(logs.join("\n"));
     // If the target is not Postfix, ignore Postfix starts in the log: they belong to another stack that moved too.
-    const history: History =
+    const history: FailoverLog =
       target.instance === undefined
         ? { ...loggedHistory, daemons: [] }
         : loggedHistory;
@@ -179,10 +205,10 @@ export async function drill(
           bounds,
         },
         ...(noFailover && { noFailoverWithinMs: seconds * 1000 }),
-        onReturn: longestPause(client.probes, recoveryFrom),
+        onReturn: findLongestOutage(client.probes, recoveryFrom),
         phases:
           outage && !noFailover
-            ? phasesOf({
+            ? computeFailoverPhases({
                 ...{ fault: faultAt / 1000, served: outage.to / 1000, history },
                 ...{ address: target.addressId, service: target.service },
                 members: target.members,
@@ -192,7 +218,7 @@ export async function drill(
         failedProbes: client.probes.filter(({ ok }) => !ok).length,
         sessionsReset: client.resets(),
         ...(options.mail && {
-          mail: await whereMailIs(cluster, target, client),
+          mail: await collectMailReport(session, target, client),
         }),
       },
     };
@@ -201,7 +227,7 @@ export async function drill(
   }
 }
 
-function interruptedError({ id }: Target): PacemakerError {
+function interruptedError({ id }: DrillTarget): PacemakerError {
   return new PacemakerError(
     "timeout",
     `${id}: the drill was interrupted. What it had done is taken back.`,

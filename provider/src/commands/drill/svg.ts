@@ -1,7 +1,7 @@
 /** Draws a drill as an SVG timeline: when the client was served, and the phases of the failover. */
-import { box, picture, shortened, text } from "../format/svg";
-import { servedPieces, type Probe } from "./outage";
-import { describeMove, milliseconds, type DrillReport } from "./report";
+import { svgRect, svgDocument, truncateToWidth, svgText } from "../format/svg";
+import { findServedIntervals, type ClientProbe } from "./outage";
+import { describeFailover, outageDurationMs, type DrillReport } from "./report";
 
 const width = 900;
 const leftMargin = 90;
@@ -17,7 +17,10 @@ const phaseColours: Readonly<Record<string, string>> = {
  *
  * @param probes All connection attempts of the client during the drill.
  */
-export function asSvg(report: DrillReport, probes: readonly Probe[]): string {
+export function formatDrillSvg(
+  report: DrillReport,
+  probes: readonly ClientProbe[],
+): string {
   const { fault, outage, phases, kind, target } = report;
   const begin = Math.min(fault, outage?.from ?? fault) - 1000;
   const end =
@@ -37,7 +40,7 @@ export function asSvg(report: DrillReport, probes: readonly Probe[]): string {
     fill: string,
     title: string,
   ) =>
-    box(
+    svgRect(
       {
         x: timeToX(fromMs),
         y,
@@ -59,33 +62,33 @@ export function asSvg(report: DrillReport, probes: readonly Probe[]): string {
     const tickX = timeToX(fault + second * 1000);
     ticks.push(
       `<line x1="${tickX.toFixed(1)}" y1="44" x2="${tickX.toFixed(1)}" y2="132" stroke="#ddd"/>`,
-      text(tickX, 148, `${Number(second.toFixed(1))} s`),
+      svgText(tickX, 148, `${Number(second.toFixed(1))} s`),
     );
   }
   // Gaps up to this length are drawn as served. Keep it below the reported outage, so that a short outage stays
   // visible.
   const maxGapMs = Math.min(
     250,
-    Math.max(50, (milliseconds(outage) || 250) - 1),
+    Math.max(50, (outageDurationMs(outage) || 250) - 1),
   );
-  const served = servedPieces(probes, maxGapMs).filter(
+  const served = findServedIntervals(probes, maxGapMs).filter(
     (interval) => interval.to > begin && interval.from < end,
   );
-  return picture(width, 160, [
-    text(
+  return svgDocument(width, 160, [
+    svgText(
       leftMargin,
       16,
-      `${shortened(`${kind}: ${target} ${describeMove(report)}`, width - leftMargin - 200)}, ` +
-        `${(milliseconds(outage) / 1000).toFixed(2)} s without an answer`,
+      `${truncateToWidth(`${kind}: ${target} ${describeFailover(report)}`, width - leftMargin - 200)}, ` +
+        `${(outageDurationMs(outage) / 1000).toFixed(2)} s without an answer`,
       "start",
     ),
     ...ticks,
-    text(leftMargin - 10, 69, "client", "end"),
+    svgText(leftMargin - 10, 69, "client", "end"),
     bar(begin, end, 52, "#e9b4ab", "not served"),
     ...served.map((interval) =>
       bar(interval.from, interval.to, 52, "#9cc48a", "served"),
     ),
-    text(leftMargin - 10, 109, "cluster", "end"),
+    svgText(leftMargin - 10, 109, "cluster", "end"),
     ...phases.flatMap(({ name, from: fromSeconds, to: toSeconds }) => {
       const title = `${name}: ${(toSeconds - fromSeconds).toFixed(2)} s`;
       const middle =
@@ -101,11 +104,11 @@ export function asSvg(report: DrillReport, probes: readonly Probe[]): string {
           title,
         ),
         ...(fitsLabel
-          ? [text(middle, 108, name, "middle", { fill: "white" })]
+          ? [svgText(middle, 108, name, "middle", { fill: "white" })]
           : []),
       ];
     }),
     `<line x1="${timeToX(fault).toFixed(1)}" y1="36" x2="${timeToX(fault).toFixed(1)}" y2="132" stroke="#a6402f" stroke-width="2"/>`,
-    text(timeToX(fault), 34, kind),
+    svgText(timeToX(fault), 34, kind),
   ]);
 }

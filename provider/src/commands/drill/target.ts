@@ -1,18 +1,19 @@
 /** Finds the target of a drill in the CIB: the address, its service and health check, and the node that runs them. */
 import { PacemakerError } from "../../common/errors";
-import type { CheckSettings } from "./report";
+import type { HangDetectionSettings } from "./report";
 import type { Primitive } from "../../model/cib";
 import { parseDuration } from "../../model/duration";
 import { healthCheckDefaults, healthCheckOf } from "../../model/healthCheck";
 import { isFalse } from "../../model/placement";
-import { standbyOf } from "../../model/hotStandby";
-import { monitorOf, operationOf } from "../../plan/operations";
-import { instanceOf } from "../../postfix/instance";
-import type { Cluster } from "../../cluster/nodes/nodeSet";
+import { findHotStandby } from "../../model/hotStandby";
+import { findOperation } from "../../plan/operations";
+import { postfixInstanceOfUnit } from "../../postfix/instance";
 import { unitIn } from "../../postfix/remote/strandedMail";
 import { observe, type Observation } from "../../cluster/cibReader";
+import type { ClusterSession } from "../../session/clusterSession";
+import { findMonitor } from "../../plan/monitors";
 
-export interface Target {
+export interface DrillTarget {
   /** The id of the group, or of the address resource if it is in no group. */
   readonly id: string;
   /** The ids of the group's members, or only the address resource if it is in no group. */
@@ -35,7 +36,7 @@ interface HealthCheck {
   readonly id: string;
   /** Whether the health check is started on the active node and has an enabled monitor. */
   readonly isRunning: boolean;
-  readonly settings: CheckSettings;
+  readonly settings: HangDetectionSettings;
 }
 
 const isAddressResource = (primitive: Primitive | undefined): boolean =>
@@ -48,11 +49,11 @@ const isAddressResource = (primitive: Primitive | undefined): boolean =>
  *
  * @throws PacemakerError (conflict) if there is no such target, or its members are not all started on one node.
  */
-export async function findTarget(
-  cluster: Cluster,
+export async function findDrillTarget(
+  session: ClusterSession,
   id: string | undefined,
-): Promise<{ target: Target; observation: Observation }> {
-  const observation = await observe(cluster);
+): Promise<{ target: DrillTarget; observation: Observation }> {
+  const observation = await observe(session);
   const { cib, status } = observation;
   const groups = [...cib.groups.values()].filter(({ members }) =>
     members.some((member) => isAddressResource(cib.primitives.get(member))),
@@ -104,7 +105,8 @@ export async function findTarget(
   const service =
     // Prefer Postfix to the group's last service, which may be a milter.
     services.find(
-      (serviceId) => instanceOf(unitIn(cib, serviceId)!) !== undefined,
+      (serviceId) =>
+        postfixInstanceOfUnit(unitIn(cib, serviceId)!) !== undefined,
     ) ??
     services.at(-1) ??
     findHotStandbyService(observation, members, node);
@@ -133,12 +135,12 @@ function findHotStandbyService(
   if (others.length > 0) return undefined;
   const postfixIds = [...cib.primitives.keys()].filter(
     (id) =>
-      instanceOf(unitIn(cib, id) ?? "") !== undefined &&
+      postfixInstanceOfUnit(unitIn(cib, id) ?? "") !== undefined &&
       (status.resources.get(id)?.nodes ?? []).includes(node),
   );
   // The node may also run another instance for another address, so prefer the one that this address follows.
   const followedId = postfixIds.find((id) =>
-    standbyOf(cib, id)?.addresses.includes(address),
+    findHotStandby(cib, id)?.addresses.includes(address),
   );
   return followedId ?? (postfixIds.length === 1 ? postfixIds[0] : undefined);
 }
@@ -148,13 +150,13 @@ function readServiceDetails(
   observation: Observation,
   service: string,
   node: string,
-): Partial<Target> {
+): Partial<DrillTarget> {
   const { cib } = observation;
   const unit = unitIn(cib, service)!;
-  const instance = instanceOf(unit);
+  const instance = postfixInstanceOfUnit(unit);
   const primitive = cib.primitives.get(service)!;
   const monitorIntervalMs = monitorIntervalOf(primitive);
-  const stopTimeout = operationOf(primitive, "stop")?.attributes.timeout;
+  const stopTimeout = findOperation(primitive, "stop")?.attributes.timeout;
   const healthCheck = readHealthCheck(observation, service, node);
   return {
     ...{ service, unit, healthCheck },
@@ -166,7 +168,7 @@ function readServiceDetails(
 
 /** Returns the monitor interval in milliseconds, or undefined if the primitive has no enabled monitor. */
 function monitorIntervalOf(primitive: Primitive): number | undefined {
-  const monitor = monitorOf(primitive);
+  const monitor = findMonitor(primitive);
   return monitor && !isFalse(monitor.attributes.enabled)
     ? parseDuration(monitor.interval)
     : undefined;
@@ -192,7 +194,7 @@ function readHealthCheck(
       intervalMs: intervalMs ?? 0,
       timeoutMs: parseDuration(timeout) ?? 0,
       failures: Number(failures),
-      isHot: standbyOf(cib, service) !== undefined,
+      isHot: findHotStandby(cib, service) !== undefined,
     },
   };
 }
@@ -201,7 +203,7 @@ function readHealthCheck(
  * Parses corosync's token and consensus timeouts from the output of `corosync-cmapctl`. Together they limit how long a
  * silent node still counts as part of the cluster.
  */
-export function parseToken(text: string): {
+export function parseCorosyncTimeouts(text: string): {
   tokenMs?: number;
   consensusMs?: number;
 } {

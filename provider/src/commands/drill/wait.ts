@@ -1,24 +1,24 @@
 /** The two waits of a drill: for the failover, and for the cluster to become stable after the fault is reverted. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { isServiceFault, type Kind } from "./report";
+import { isServiceFault, type DrillKind } from "./report";
 import { PacemakerError } from "../../common/errors";
 import type { ClusterStatus } from "../../model/status";
-import type { Cluster } from "../../cluster/nodes/nodeSet";
 import { observe, observePlans } from "../../cluster/cibReader";
-import type { Client } from "./client";
-import type { Target } from "./target";
+import type { DrillClient } from "./client";
+import type { DrillTarget } from "./target";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /** How many of the client's connection attempts must succeed before the drill takes its next step. */
-export const enough = 25;
+export const requiredAnswerCount = 25;
 
 interface WaitOptions {
-  readonly kind: Kind;
+  readonly kind: DrillKind;
   readonly seconds: number;
   readonly signal: AbortSignal;
 }
 
 /** Polls until the condition holds or the signal aborts, and returns true in both cases. Returns false on timeout. */
-export async function until(
+export async function pollDrillCondition(
   seconds: number,
   signal: AbortSignal | undefined,
   condition: () => boolean | Promise<boolean>,
@@ -34,10 +34,10 @@ export async function until(
 
 /** Returns the cluster status, or undefined if the query fails, as it can on a node that is leaving or joining. */
 async function tryReadStatus(
-  cluster: Cluster,
+  session: ClusterSession,
 ): Promise<ClusterStatus | undefined> {
   try {
-    return (await observe(cluster)).status;
+    return (await observe(session)).status;
   } catch {
     return undefined;
   }
@@ -49,10 +49,10 @@ async function tryReadStatus(
  *
  * @throws PacemakerError (timeout) in all other cases in which the time limit is reached.
  */
-export async function servedAgain(
-  cluster: Cluster,
-  target: Target,
-  client: Client,
+export async function waitForFailover(
+  session: ClusterSession,
+  target: DrillTarget,
+  client: DrillClient,
   faultAt: number,
   { kind, seconds, signal }: WaitOptions,
 ): Promise<string | undefined> {
@@ -61,15 +61,15 @@ export async function servedAgain(
       .filter(({ ok, began }) => !ok && began >= faultAt)
       .map(({ ended }) => ended);
   const isServed = (): boolean =>
-    client.served(failureTimes().at(-1) ?? faultAt) >= enough;
+    client.served(failureTimes().at(-1) ?? faultAt) >= requiredAnswerCount;
   let servingNode = target.node;
-  const isInTime = await until(seconds, signal, async () => {
+  const isInTime = await pollDrillCondition(seconds, signal, async () => {
     // Pacemaker reports a killed or hung service as Started until it detects the fault, so wait for a client failure
     // first.
     if (isServiceFault(kind) && failureTimes().length === 0) return false;
     // Read the status only after the client is served. An earlier status could still name the old node.
     if (!isServed()) return false;
-    const node = findActiveNode(target, await tryReadStatus(cluster));
+    const node = findActiveNode(target, await tryReadStatus(session));
     if (node === undefined) return false;
     if (!isServiceFault(kind) && node === target.node) return false;
     servingNode = node;
@@ -92,7 +92,7 @@ export async function servedAgain(
 
 /** Returns the node on which all of the target's members are started, or undefined if there is no such node. */
 function findActiveNode(
-  { members }: Target,
+  { members }: DrillTarget,
   status: ClusterStatus | undefined,
 ): string | undefined {
   const nodes = new Set(
@@ -110,10 +110,10 @@ function findActiveNode(
  *
  * @throws PacemakerError (timeout) if that takes longer than `seconds`.
  */
-export async function atRest(
-  cluster: Cluster,
-  target: Target,
-  client: Client,
+export async function waitForDrillRecovery(
+  session: ClusterSession,
+  target: DrillTarget,
+  client: DrillClient,
   seconds: number,
 ): Promise<void> {
   // In hot standby the service is not among `members`. Wait for it and its health check too, because the next failover
@@ -123,9 +123,9 @@ export async function atRest(
     target.service,
     target.healthCheck?.id,
   ];
-  const isInTime = await until(seconds, undefined, async () => {
+  const isInTime = await pollDrillCondition(seconds, undefined, async () => {
     const since = Date.now();
-    const status = await tryReadStatus(cluster);
+    const status = await tryReadStatus(session);
     if (!status) return false;
     const areNodesOnline = status.nodes.every(
       ({ online, pending, standby }) => online && !pending && !standby,
@@ -136,7 +136,7 @@ export async function atRest(
     });
     if (!areNodesOnline || !areMembersStarted) return false;
     // The scheduler may be about to move the target back to its original node.
-    const transition = await observePlans(cluster, status).catch(
+    const transition = await observePlans(session, status).catch(
       () => undefined,
     );
     const hasScheduledActions = transition?.actions.some(
@@ -144,7 +144,7 @@ export async function atRest(
     );
     if (!transition || hasScheduledActions) return false;
     await sleep(1000);
-    return client.served(since) >= enough;
+    return client.served(since) >= requiredAnswerCount;
   });
   if (!isInTime)
     throw new PacemakerError(

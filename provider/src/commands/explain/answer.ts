@@ -1,21 +1,27 @@
 /** Builds the result of `explain`: the state of each resource and the causes, as data. */
-import { failureDiagnostic, findingsOf } from "../../diagnosis/explain";
+import { failureDiagnostic, collectFindings } from "../../diagnosis/explain";
 import type { SmtpProbe } from "../../postfix/remote/greetings";
-import { failureCauses } from "../../diagnosis/causes/capacity";
+import { failCountCauses } from "../../diagnosis/causes/capacity";
 import {
-  listed,
-  partsOf,
-  pcsFor,
-  subjectsOf,
+  joinWithAnd,
+  runnablePartsOf,
+  pcsCommandFor,
+  placementSubjectsOf,
   usableNodes,
 } from "../../diagnosis/causes/evidence";
-import { preferencesFor } from "../../diagnosis/causes/location";
-import { whyIdle, whyNotOn } from "../../diagnosis/causes/otherNodes";
+import { findPreferences } from "../../diagnosis/causes/location";
+import {
+  diagnoseIdleNode,
+  diagnoseOtherNodes,
+} from "../../diagnosis/causes/otherNodes";
 import { lacksPromotion } from "../../diagnosis/causes/promotion";
-import type { Situation } from "../../diagnosis/inspectCluster";
-import { isClone } from "../../model/inherited";
-import { chainOf, resolve } from "../../model/placement";
-import { isUnderWay } from "../../model/status";
+import type { ClusterInspection } from "../../diagnosis/inspectCluster";
+import { isCloneOrBundle } from "../../model/inherited";
+import {
+  resourceAndAncestors,
+  resolveResourceIds,
+} from "../../model/placement";
+import { hasOperationInProgress } from "../../model/status";
 import {
   commandRemedy,
   diagnosticToJson,
@@ -31,16 +37,20 @@ import {
   listedFailuresOf,
   pastOperationsOf,
 } from "../../diagnosis/operationHistory";
-import { missingOn } from "../../diagnosis/missingAgent";
-import { isUp, lostWith, placesOf } from "../../diagnosis/locations";
+import { diagnoseNotInstalled } from "../../diagnosis/missingAgent";
 import {
-  healthRemarks,
-  healthVerdictsIn,
-  smtpFault,
-  smtpRemarks,
+  isRunningCorrectly,
+  diagnoseOnOfflineNode,
+  onlineLocationsOf,
+} from "../../diagnosis/locations";
+import {
+  diagnoseHealthChecks,
+  readHealthVerdicts,
+  diagnoseSmtpFault,
+  collectSmtpRemarks,
   type HealthVerdict,
 } from "../../diagnosis/smtp";
-import { atTime } from "../format/time";
+import { formatTimestamp } from "../format/time";
 
 /** The state of one resource, and the causes of that state. */
 export interface Answer<Cause = Diagnostic> {
@@ -100,7 +110,7 @@ function answersToJson(result: Answers<Diagnostic>): Answers {
 }
 
 /** Returns the IDs that `explain` accepts: all primitives, groups, clones, bundles and tags. */
-export function askable({ evidence }: Situation): string[] {
+export function listExplainableIds({ evidence }: ClusterInspection): string[] {
   const { objects, tags } = evidence.placement;
   return [...objects.keys(), ...tags.keys()];
 }
@@ -109,24 +119,24 @@ export function askable({ evidence }: Situation): string[] {
  * Resolves the requested IDs, which may be tags, to resource IDs. Returns all top-level resources if none is requested.
  */
 function resolveRequestedIds(
-  { evidence: { placement } }: Situation,
+  { evidence: { placement } }: ClusterInspection,
   requested: readonly string[],
 ): string[] {
   return requested.length > 0
-    ? [...new Set(requested.flatMap((id) => resolve(placement, id)))]
+    ? [...new Set(requested.flatMap((id) => resolveResourceIds(placement, id)))]
     : [...placement.objects.values()]
         .filter(({ parent }) => parent === undefined)
         .map(({ id }) => id);
 }
 
 /** Returns the primitives in the requested resources, or in all resources if none is requested. */
-export function primitivesAsked(
-  inspection: Situation,
+export function requestedPrimitives(
+  inspection: ClusterInspection,
   requested: readonly string[],
 ): Set<string> {
   return new Set(
     resolveRequestedIds(inspection, requested).flatMap((id) =>
-      partsOf(inspection.evidence, id),
+      runnablePartsOf(inspection.evidence, id),
     ),
   );
 }
@@ -137,16 +147,16 @@ export function primitivesAsked(
  * @param requested Resource or tag IDs. If empty, all top-level resources are explained.
  * @param smtp The SMTP probes of the Postfix stacks among these resources.
  */
-export function answersTo(
-  inspection: Situation,
+export function explainResources(
+  inspection: ClusterInspection,
   requested: readonly string[] = [],
   smtp: readonly SmtpProbe[] = [],
 ): Explanation {
   const answers = resolveRequestedIds(inspection, requested).map((id) =>
-    answerTo(inspection, id, requested.length > 0),
+    explainResource(inspection, id, requested.length > 0),
   );
-  const primitives = primitivesAsked(inspection, requested);
-  const healthChecks = healthVerdictsIn(inspection).filter(
+  const primitives = requestedPrimitives(inspection, requested);
+  const healthChecks = readHealthVerdicts(inspection).filter(
     ({ check, service }) =>
       [
         check,
@@ -159,11 +169,11 @@ export function answersTo(
   );
   const running = answers
     .filter(({ state }) => state === "runs")
-    .flatMap(({ id }) => partsOf(inspection.evidence, id));
+    .flatMap(({ id }) => runnablePartsOf(inspection.evidence, id));
   const remarks = [
     ...clusterRemarks(inspection, running),
-    ...healthRemarks(inspection, healthChecks),
-    ...smtp.flatMap(smtpRemarks),
+    ...diagnoseHealthChecks(inspection, healthChecks),
+    ...smtp.flatMap(collectSmtpRemarks),
     ...(requested.length > 0
       ? []
       : [
@@ -189,16 +199,16 @@ export function answersTo(
  * reports them as running.
  */
 export function withSmtpFaults(
-  inspection: Situation,
+  inspection: ClusterInspection,
   answer: Answer,
   smtp: readonly SmtpProbe[],
 ): Answer {
-  const parts = partsOf(inspection.evidence, answer.id);
+  const parts = runnablePartsOf(inspection.evidence, answer.id);
   const faults = smtp.flatMap((probe) => {
     const ids = [probe.addressId, probe.service].filter((id) =>
       parts.includes(id),
     );
-    const cause = ids.length > 0 && smtpFault(inspection, probe);
+    const cause = ids.length > 0 && diagnoseSmtpFault(inspection, probe);
     return cause ? [{ ids, cause }] : [];
   });
   if (faults.length === 0) return answer;
@@ -213,16 +223,16 @@ export function withSmtpFaults(
 
 /** Returns the remarks that affect the running resources as a whole, such as maintenance mode or missing fencing. */
 function clusterRemarks(
-  { status, cib, evidence }: Situation,
+  { status, cib, evidence }: ClusterInspection,
   running: readonly string[],
 ): Diagnostic[] {
-  const { holds, cluster } = findingsOf(status, cib, running, evidence);
+  const { holds, cluster } = collectFindings(status, cib, running, evidence);
   return [...holds, ...cluster];
 }
 
-function idleNodeRemarks({ evidence }: Situation): Diagnostic[] {
+function idleNodeRemarks({ evidence }: ClusterInspection): Diagnostic[] {
   return evidence.simulated.nodes.flatMap(({ name }) =>
-    whyIdle(evidence, name),
+    diagnoseIdleNode(evidence, name),
   );
 }
 
@@ -231,22 +241,22 @@ function idleNodeRemarks({ evidence }: Situation): Diagnostic[] {
  * clone an instance, and any other resource a failover target.
  */
 function leftoverBanRemarks(
-  { evidence }: Situation,
+  { evidence }: ClusterInspection,
   answers: readonly Answer[],
 ): Diagnostic[] {
   const isCloned = (id: string): boolean =>
-    isClone(evidence.placement.objects.get(id)!);
+    isCloneOrBundle(evidence.placement.objects.get(id)!);
   return answers
     .filter(({ state }) => state === "runs")
     .flatMap(({ id }) =>
-      whyNotOn(evidence, id).flatMap(({ node, why }) => {
-        const subjects = subjectsOf(
+      diagnoseOtherNodes(evidence, id).flatMap(({ node, why }) => {
+        const subjects = placementSubjectsOf(
           evidence,
-          partsOf(evidence, id).at(-1) ?? id,
+          runnablePartsOf(evidence, id).at(-1) ?? id,
         );
         const [preference] = isCloned(id)
           ? []
-          : preferencesFor(evidence, subjects, node);
+          : findPreferences(evidence, subjects, node);
         return why
           .filter(({ constraint }) => constraint?.startsWith("cli-ban-"))
           .map((ban) => {
@@ -267,13 +277,13 @@ function leftoverBanRemarks(
  * Reports resources that are still active although they were removed from the configuration, because their stop failed
  * or an operator has told Pacemaker to leave them running.
  */
-function orphanRemarks({ status, evidence }: Situation): Diagnostic[] {
+function orphanRemarks({ status, evidence }: ClusterInspection): Diagnostic[] {
   return [...status.resources.values()]
     .filter(
       (resource) =>
         resource.orphaned &&
         resource.active &&
-        !isUnderWay(resource) &&
+        !hasOperationInProgress(resource) &&
         !evidence.placement.objects.has(resource.id),
     )
     .map(({ id, nodes }) => ({
@@ -281,7 +291,7 @@ function orphanRemarks({ status, evidence }: Situation): Diagnostic[] {
       nodes,
       ...subjectIs(
         id,
-        `no longer in the configuration, and still active on ${listed(nodes)}: stop it there by hand, and then ` +
+        `no longer in the configuration, and still active on ${joinWithAnd(nodes)}: stop it there by hand, and then ` +
           `Pacemaker has to forget it`,
       ),
       remedy: commandRemedy(`pcs resource refresh ${id}`, ""),
@@ -292,7 +302,7 @@ function orphanRemarks({ status, evidence }: Situation): Diagnostic[] {
  * Reports the recorded failures of resources that run again. Until a cleanup, a failure may keep a resource off a node.
  */
 function pastFailureRemarks(
-  inspection: Situation,
+  inspection: ClusterInspection,
   running: readonly string[],
 ): Diagnostic[] {
   const { status, cib, evidence } = inspection;
@@ -300,8 +310,9 @@ function pastFailureRemarks(
     const { resource, node } = failure;
     // On another node, a clone does not replace the instance that failed.
     const runsAgain = (node: string): boolean =>
-      !chainOf(evidence.placement, resource).some(isClone) ||
-      status.resources.get(resource)!.nodes.includes(node);
+      !resourceAndAncestors(evidence.placement, resource).some(
+        isCloneOrBundle,
+      ) || status.resources.get(resource)!.nodes.includes(node);
     const operation = pastOperationsOf(inspection, [resource]).findLast(
       (candidate) => candidate.isFailure && candidate.node === node,
     );
@@ -309,18 +320,22 @@ function pastFailureRemarks(
     const isKeptOff =
       usableNodes(evidence).includes(node) &&
       !status.resources.get(resource)!.nodes.includes(node) &&
-      failureCauses(evidence, [resource]).some(({ nodes }) =>
+      failCountCauses(evidence, [resource]).some(({ nodes }) =>
         nodes.includes(node),
       );
     const [preference] =
       isKeptOff && runsAgain(node)
-        ? preferencesFor(evidence, subjectsOf(evidence, resource), node)
+        ? findPreferences(
+            evidence,
+            placementSubjectsOf(evidence, resource),
+            node,
+          )
         : [];
     const failbackWarning = preference
       ? `, and may move back to ${node} at once when that is forgotten (${preference.id} prefers it)`
       : "";
     const time = operation
-      ? `at ${atTime(operation.began, evidence.now)} `
+      ? `at ${formatTimestamp(operation.began, evidence.now)} `
       : "";
     const diagnostic = failureDiagnostic(failure, cib);
     return {
@@ -328,7 +343,7 @@ function pastFailureRemarks(
       code: "past-failure",
       text: `${time}${formatDiagnostic(diagnostic)}; ${runsAgain(node) ? `it runs again${failbackWarning}` : "it does not run there now"}`,
       remedy: commandRemedy(
-        `${pcsFor(evidence.placement, resource)} cleanup ${resource}`,
+        `${pcsCommandFor(evidence.placement, resource)} cleanup ${resource}`,
         "",
       ),
     };
@@ -340,25 +355,29 @@ function pastFailureRemarks(
  *
  * @param isRequested Whether the user named the resource. If so, the answer also covers the other nodes.
  */
-export function answerTo(
-  inspection: Situation,
+export function explainResource(
+  inspection: ClusterInspection,
   id: string,
   isRequested: boolean,
 ): Answer {
   const { evidence, status } = inspection;
   const { placement } = evidence;
-  const primitives = partsOf(evidence, id);
-  const wrong = primitives.filter((primitive) => !isUp(inspection, primitive));
+  const primitives = runnablePartsOf(evidence, id);
+  const wrong = primitives.filter(
+    (primitive) => !isRunningCorrectly(inspection, primitive),
+  );
   const state = classifyState(inspection, id, wrong);
   const common = {
     ...{ id, kind: placement.objects.get(id)!.kind, state, wrong },
     nodes: [
       ...new Set(
-        primitives.flatMap((primitive) => placesOf(inspection, primitive)),
+        primitives.flatMap((primitive) =>
+          onlineLocationsOf(inspection, primitive),
+        ),
       ),
     ].sort(),
     isUnderWay: primitives.some((primitive) =>
-      isUnderWay(status.resources.get(primitive)),
+      hasOperationInProgress(status.resources.get(primitive)),
     ),
   };
   if (state === "runs")
@@ -367,13 +386,13 @@ export function answerTo(
       ...{ causes: [], evidence: [] },
       elsewhere: !isRequested
         ? []
-        : whyNotOn(evidence, id).map(({ node, why }) => ({
+        : diagnoseOtherNodes(evidence, id).map(({ node, why }) => ({
             node,
             why: why.map((cause) =>
               cause.code === "unknown-reason"
                 ? (primitives
                     .map((primitive) =>
-                      missingOn(inspection, primitive, [node]),
+                      diagnoseNotInstalled(inspection, primitive, [node]),
                     )
                     .find((missing) => missing !== undefined) ?? cause)
                 : cause,
@@ -381,7 +400,7 @@ export function answerTo(
           })),
     };
   const affected = state === "not promoted" ? primitives : wrong;
-  const findings = findingsOf(status, inspection.cib, affected, evidence);
+  const findings = collectFindings(status, inspection.cib, affected, evidence);
   const { causes, observations } =
     state === "not promoted"
       ? rankPromotionCauses(inspection, id, affected, findings)
@@ -398,7 +417,7 @@ export function answerTo(
 }
 
 function classifyState(
-  inspection: Situation,
+  inspection: ClusterInspection,
   id: string,
   unhealthy: readonly string[],
 ): Answer["state"] {
@@ -406,10 +425,10 @@ function classifyState(
   const stopped = unhealthy.filter(
     (primitive) =>
       !status.resources.get(primitive)?.active ||
-      lostWith(inspection, primitive) !== undefined,
+      diagnoseOnOfflineNode(inspection, primitive) !== undefined,
   );
   if (stopped.length > 0)
-    return stopped.length < partsOf(evidence, id).length
+    return stopped.length < runnablePartsOf(evidence, id).length
       ? "partly stopped"
       : "stopped";
   if (unhealthy.length > 0) return "failed";
@@ -423,7 +442,7 @@ const maxEventsShown = 3;
  * Describes the latest failures of each resource from the operation history, or its latest stops if it has no failures.
  */
 function describeRecentEvents(
-  inspection: Situation,
+  inspection: ClusterInspection,
   resources: readonly string[],
 ): string[] {
   const { evidence } = inspection;
@@ -439,7 +458,7 @@ function describeRecentEvents(
       .slice(-maxEventsShown)
       .map(({ isFailure, task, node, began }) => {
         const verb = isFailure ? `failed to ${task}` : "was stopped";
-        return `${id} ${verb} on ${node} at ${atTime(began, evidence.now)}`;
+        return `${id} ${verb} on ${node} at ${formatTimestamp(began, evidence.now)}`;
       });
   });
 }

@@ -1,10 +1,13 @@
-import { clusterOf } from "../../cluster/nodes/nodeSet";
 import { probeSmtp, smtpTargetsIn } from "../../postfix/remote/greetings";
-import { lookAround } from "../../diagnosis/inspectCluster";
+import { inspectCluster } from "../../diagnosis/inspectCluster";
 import type { Connection } from "../../common/connection";
-import { answersTo, askable, primitivesAsked } from "./answer";
-import { answersAsText } from "./text";
-import { command, type Output } from "../command";
+import {
+  explainResources,
+  listExplainableIds,
+  requestedPrimitives,
+} from "./answer";
+import { formatExplanation } from "./text";
+import { command, type Output, type Cli } from "../command";
 import { connectionOptions, withConnection } from "../connection";
 import { WrongUsage } from "../usage";
 
@@ -19,34 +22,35 @@ connects to the address of each Postfix stack, from a node.
 `,
   options: { ...connectionOptions, json: { type: "boolean" } },
   takesWords: true,
-  run: (values, output, ids) =>
-    withConnection(values, (connection) =>
-      explain(connection, { ids, json: values.json === true }, output),
+  run: ({ values, output, words: ids, cli }) =>
+    withConnection(cli, values, (connection) =>
+      explain(cli, connection, { ids, json: values.json === true }, output),
     ),
 });
 
 /** Explains what runs and what does not; the exit code is 1 where something does not. */
 async function explain(
+  cli: Cli,
   connection: Connection,
   { ids, json }: { readonly ids: readonly string[]; readonly json: boolean },
   { out }: Output,
 ): Promise<number> {
-  const cluster = clusterOf(connection);
-  const situation = await lookAround(cluster);
-  const known = askable(situation);
+  const session = cli.deployment.session(connection);
+  const situation = await inspectCluster(session);
+  const known = listExplainableIds(situation);
   const unknown = ids.find((id) => !known.includes(id));
   if (unknown !== undefined)
     throw new WrongUsage(
       `the cluster has no resource "${unknown}"; it has ${known.join(", ") || "none"}`,
     );
-  const asked = primitivesAsked(situation, ids);
+  const asked = requestedPrimitives(situation, ids);
   const targets = smtpTargetsIn(situation).filter(
     ({ service, addressId }) => asked.has(service) || asked.has(addressId),
   );
-  const answers = answersTo(
+  const answers = explainResources(
     situation,
     ids,
-    await probeSmtp(cluster, situation, targets),
+    await probeSmtp(session, situation, targets),
   );
   if (ids.length > 0 && answers.answers.length === 0)
     throw new WrongUsage(
@@ -55,7 +59,7 @@ async function explain(
   out(
     json
       ? `${JSON.stringify(answers, undefined, 2)}\n`
-      : answersAsText(answers, ids.length > 0),
+      : formatExplanation(answers, ids.length > 0),
   );
   return answers.answers.some(({ state }) => state !== "runs") ? 1 : 0;
 }

@@ -1,18 +1,18 @@
 /** Reconstructs the recent failovers of each resource from the operation history in the CIB. */
-import { nodesOf } from "../../diagnosis/causes/evidence";
-import { preferencesFor } from "../../diagnosis/causes/location";
-import { whyIdle } from "../../diagnosis/causes/otherNodes";
-import type { Situation } from "../../diagnosis/inspectCluster";
+import { activeNodesOf } from "../../diagnosis/causes/evidence";
+import { findPreferences } from "../../diagnosis/causes/location";
+import { diagnoseIdleNode } from "../../diagnosis/causes/otherNodes";
+import type { ClusterInspection } from "../../diagnosis/inspectCluster";
 import type { PastOperation } from "../../model/history";
-import { isClone } from "../../model/inherited";
-import { chainOf, primitivesIn } from "../../model/placement";
+import { isCloneOrBundle } from "../../model/inherited";
+import { resourceAndAncestors, primitivesIn } from "../../model/placement";
 import { formatSummary } from "../../diagnosis/diagnostic";
 import {
   listedFailuresOf,
   pastOperationsOf,
 } from "../../diagnosis/operationHistory";
-import { lostBefore, reaction } from "../../diagnosis/lostNodes";
-import { healthVerdictsIn } from "../../diagnosis/smtp";
+import { findLostNode, reactionWindowMs } from "../../diagnosis/lostNodes";
+import { readHealthVerdicts } from "../../diagnosis/smtp";
 
 export interface Failover {
   /** The ID of the group or top-level primitive. */
@@ -37,21 +37,21 @@ export interface Failover {
  * Returns all failovers that the history shows, the latest first. A node keeps one stop of each resource, until the
  * resource starts there again.
  */
-export function failoversIn(inspection: Situation): Failover[] {
+export function findFailovers(inspection: ClusterInspection): Failover[] {
   const { placement } = inspection.evidence;
   return [...placement.objects.values()]
     .filter(
       ({ id, parent, kind }) =>
         parent === undefined &&
         kind !== "clone" &&
-        !chainOf(placement, id).some(isClone),
+        !resourceAndAncestors(placement, id).some(isCloneOrBundle),
     )
     .flatMap(({ id }) => failoversOf(inspection, id))
     .sort((a, b) => b.at - a.at);
 }
 
 /** Returns the failovers of one group or top-level primitive, the oldest first. */
-function failoversOf(inspection: Situation, id: string): Failover[] {
+function failoversOf(inspection: ClusterInspection, id: string): Failover[] {
   const { evidence } = inspection;
   const members = primitivesIn(evidence.placement, id);
   const operations = pastOperationsOf(inspection, members);
@@ -71,14 +71,16 @@ function failoversOf(inspection: Situation, id: string): Failover[] {
     (operation) => operation.task === "stop" && hasRun(operation),
   );
   // Use the first active member, because a group has moved even if one of its members is stopped.
-  const [currentNode] = members.flatMap((member) => nodesOf(evidence, member));
+  const [currentNode] = members.flatMap((member) =>
+    activeNodesOf(evidence, member),
+  );
   const startsAndStops = succeeded.filter(
     (operation) => operation.task === "start" || stops.includes(operation),
   );
   const lost =
     currentNode === undefined
       ? undefined
-      : lostBefore(inspection, operations, startsAndStops, currentNode);
+      : findLostNode(inspection, operations, startsAndStops, currentNode);
   // The members stop one after another, so the first stop on each node marks the departure from that node.
   const departures = [
     ...stops.filter(
@@ -100,7 +102,7 @@ function failoversOf(inspection: Situation, id: string): Failover[] {
         operation.isFailure &&
         operation.node === departure.node &&
         operation.began <= departure.began + 1000 &&
-        operation.began >= departure.began - reaction,
+        operation.began >= departure.began - reactionWindowMs,
     );
     const began = Math.min(departure.began, failure?.began ?? departure.began);
     const starts = succeeded.filter(
@@ -140,7 +142,7 @@ function moveDurationMs(
 ): number | undefined {
   let lastEnded = Math.max(began, ...stops.map(({ ended }) => ended));
   for (const start of starts) {
-    if (start.began - lastEnded > reaction) return undefined;
+    if (start.began - lastEnded > reactionWindowMs) return undefined;
     lastEnded = Math.max(lastEnded, start.ended);
   }
   const end = starts.at(-1)?.ended;
@@ -149,7 +151,7 @@ function moveDurationMs(
 
 /** Describes the failed operation that caused a failover, in a few words. */
 function describeFailedOperation(
-  inspection: Situation,
+  inspection: ClusterInspection,
   { resource, node, task, exitCode, exitReason }: PastOperation,
 ): string {
   const listedFailure = listedFailuresOf(inspection, [resource]).find(
@@ -169,7 +171,7 @@ function describeFailedOperation(
  * constraint prefers the new node.
  */
 function inferCauseFromState(
-  inspection: Situation,
+  inspection: ClusterInspection,
   id: string,
   from: string,
   to: string,
@@ -179,17 +181,17 @@ function inferCauseFromState(
   const isIdle =
     oldNode && (!oldNode.online || oldNode.standby || oldNode.maintenance);
   if (isIdle)
-    return whyIdle(evidence, from).map((diagnostic) =>
+    return diagnoseIdleNode(evidence, from).map((diagnostic) =>
       formatSummary(diagnostic),
     )[0];
   const members = primitivesIn(evidence.placement, id);
   const ban = inspection.cib
-    .memo(healthVerdictsIn, inspection)
+    .memo(readHealthVerdicts, inspection)
     .find(
       ({ service, node, result }) =>
         result === "banned" && node === from && members.includes(service),
     );
   if (ban) return `${ban.check}: no answer`;
-  const [preference] = preferencesFor(evidence, [id], to);
+  const [preference] = findPreferences(evidence, [id], to);
   return preference && `${preference.id} prefers ${to}`;
 }

@@ -1,12 +1,12 @@
 /** Formats the result of `explain` for a terminal. */
-import { listed } from "../../diagnosis/causes/evidence";
+import { joinWithAnd } from "../../diagnosis/causes/evidence";
 import type { Answer, Explanation } from "./answer";
 import {
   diagnosticKey,
   uniqueDiagnostics,
   type Diagnostic,
 } from "../../diagnosis/diagnostic";
-import { wrapDiagnostic, wrap } from "../format/wrap";
+import { wrapDiagnostic, wrapText } from "../format/wrap";
 
 /**
  * Formats the result of `explain`: first the resources that are not running, with their causes and commands, then the
@@ -15,13 +15,15 @@ import { wrapDiagnostic, wrap } from "../format/wrap";
  * @param isRequested Whether the user named resources. If so, each running resource explains why it is not on other
  *   nodes.
  */
-export function answersAsText(
+export function formatExplanation(
   { answers, remarks }: Pick<Explanation, "answers" | "remarks">,
   isRequested: boolean,
 ): string {
   const notRunning = answers.filter(({ state }) => state !== "runs");
   const running = answers.filter(({ state }) => state === "runs");
-  const locations = running.map(({ id, nodes }) => `${id} on ${listed(nodes)}`);
+  const locations = running.map(
+    ({ id, nodes }) => `${id} on ${joinWithAnd(nodes)}`,
+  );
   const summary =
     notRunning.length > 0
       ? "All other resources run"
@@ -36,8 +38,8 @@ export function answersAsText(
     commonKeys.has(diagnosticKey(cause));
   return [
     ...common.flatMap(({ ids, causes, areStopped }) => [
-      ...wrap(
-        `${listed(ids)} do not run${areStopped ? "" : " as they should"}:`,
+      ...wrapText(
+        `${joinWithAnd(ids)} do not run${areStopped ? "" : " as they should"}:`,
         "",
         "  ",
       ),
@@ -58,7 +60,7 @@ export function answersAsText(
           "",
         ])
       : locations.length > 0
-        ? [...wrap(`${summary}: ${locations.join("; ")}.`, "", "  "), ""]
+        ? [...wrapText(`${summary}: ${locations.join("; ")}.`, "", "  "), ""]
         : notRunning.length > 0
           ? []
           : ["The cluster has no resources.", ""]),
@@ -82,8 +84,8 @@ function formatUnexplained(notRunning: readonly Answer[]): string[] {
     .map(({ id }) => id);
   return ids.length > 0
     ? [
-        ...wrap(
-          `${listed(ids)} ${ids.length > 1 ? "do" : "does"} not run as ${ids.length > 1 ? "they" : "it"} should, and nothing was found ` +
+        ...wrapText(
+          `${joinWithAnd(ids)} ${ids.length > 1 ? "do" : "does"} not run as ${ids.length > 1 ? "they" : "it"} should, and nothing was found ` +
             `that forbids it: the cluster may be about to act, look again`,
           "",
           "  ",
@@ -131,14 +133,14 @@ function groupSharedCauses(notRunning: readonly Answer[]): SharedCauses[] {
 function formatProblem(answer: Answer): string[] {
   const { causes, evidence } = answer;
   return [
-    ...wrap(
+    ...wrapText(
       `${formatHeadline(answer)}${causes.length > 0 ? ":" : "."}`,
       "",
       "  ",
     ),
     ...causes.flatMap((cause) => wrapDiagnostic(cause, "  - ")),
     ...(evidence.length > 0
-      ? wrap(`${evidence.join("; ")}.`, "  Seen: ", "        ")
+      ? wrapText(`${evidence.join("; ")}.`, "  Seen: ", "        ")
       : []),
   ];
 }
@@ -154,9 +156,9 @@ function formatHeadline({
   const progress = isUnderWay ? "; the cluster is at work on it" : "";
   switch (state) {
     case "not promoted":
-      return `${id} runs on ${listed(nodes)}, and is promoted nowhere${progress}`;
+      return `${id} runs on ${joinWithAnd(nodes)}, and is promoted nowhere${progress}`;
     case "partly stopped":
-      return `${id} does not run as a whole, without ${listed(wrong)}${progress}`;
+      return `${id} does not run as a whole, without ${joinWithAnd(wrong)}${progress}`;
     case "failed":
       return `${id} does not run as it should${progress}`;
     default:
@@ -171,7 +173,7 @@ function formatPlacement(
 ): string[] {
   const suffix = isAllWell && elsewhere.length === 0 ? ": all is well" : "";
   return [
-    `${id} runs on ${listed(nodes)}${suffix}.`,
+    `${id} runs on ${joinWithAnd(nodes)}${suffix}.`,
     ...elsewhere.flatMap(({ node, why }) =>
       why.flatMap((cause) =>
         wrapDiagnostic(cause, `  Not on ${node}: `, "    "),

@@ -7,7 +7,7 @@ type Anchor = "start" | "middle" | "end";
 type Attributes = Readonly<Record<string, string | number>>;
 
 /** Returns a `<text>` element. The content is escaped. */
-export function text(
+export function svgText(
   x: number,
   y: number,
   content: string,
@@ -18,7 +18,7 @@ export function text(
 }
 
 /** Returns a `<text>` element with a name that is truncated to `maxWidth` pixels. Its tooltip shows the full name. */
-export function label(
+export function svgLabel(
   x: number,
   y: number,
   name: string,
@@ -27,7 +27,7 @@ export function label(
 ): string {
   return (
     `<text x="${round(x)}" y="${round(y)}" text-anchor="${anchor}"><title>${escapeXml(name)}</title>` +
-    `${escapeXml(shortened(name, maxWidth))}</text>`
+    `${escapeXml(truncateToWidth(name, maxWidth))}</text>`
   );
 }
 
@@ -36,18 +36,21 @@ const characterWidths = { 12: 7.2, 10: 5.7 } as const;
 type FontSize = keyof typeof characterWidths;
 
 /** Estimates the rendered width of a text in pixels. Capitals and other wide characters count a quarter more. */
-export function widthOf(content: string, size: FontSize = 12): number {
+export function estimateTextWidth(
+  content: string,
+  size: FontSize = 12,
+): number {
   const wideCount = content.match(/[A-Zmw@%]/g)?.length ?? 0;
   return (content.length + wideCount / 4) * characterWidths[size];
 }
 
 /** Truncates a text with an ellipsis, so that it fits into `maxWidth` pixels. */
-export function shortened(
+export function truncateToWidth(
   content: string,
   maxWidth: number,
   size: FontSize = 12,
 ): string {
-  const width = widthOf(content, size);
+  const width = estimateTextWidth(content, size);
   if (width <= maxWidth) return content;
   const fitting = Math.floor((content.length * maxWidth) / width);
   return `${content.slice(0, Math.max(1, fitting - 1))}…`;
@@ -61,7 +64,7 @@ export interface Box {
 }
 
 /** Returns a `<rect>` element with a tooltip. */
-export function box(
+export function svgRect(
   { x, y, width, height }: Box,
   fill: string,
   tooltip: string,
@@ -74,7 +77,7 @@ export function box(
 }
 
 /** Returns a complete SVG document with a white background. */
-export function picture(
+export function svgDocument(
   width: number,
   height: number,
   elements: readonly string[],

@@ -1,5 +1,5 @@
 /** Formats a header and rows as aligned columns of text. Numeric columns are aligned to the right. */
-export function table(
+export function formatTable(
   header: readonly string[],
   rows: readonly (readonly string[])[],
 ): string {

@@ -3,7 +3,7 @@
  *
  * @param now When the cluster was read, in epoch milliseconds.
  */
-export function atTime(timestamp: number, now: number): string {
+export function formatTimestamp(timestamp: number, now: number): string {
   const date = new Date(timestamp);
   const twoDigits = (value: number): string => String(value).padStart(2, "0");
   const clock = [date.getHours(), date.getMinutes(), date.getSeconds()]

@@ -1,7 +1,7 @@
 /** Wraps text for a terminal of 80 columns. */
 import { formatSummary, type Diagnostic } from "../../diagnosis/diagnostic";
 
-export const columns = 80;
+export const terminalColumns = 80;
 
 /**
  * Wraps text into lines. A word that is longer than a line is not split, so that it can be copied.
@@ -9,7 +9,7 @@ export const columns = 80;
  * @param prefix The beginning of the first line.
  * @param indent The beginning of every other line.
  */
-export function wrap(
+export function wrapText(
   text: string,
   prefix: string,
   indent = " ".repeat(prefix.length),
@@ -18,7 +18,7 @@ export function wrap(
   let line = prefix;
   let isEmpty = true;
   for (const word of text.split(" ")) {
-    if (!isEmpty && line.length + 1 + word.length > columns) {
+    if (!isEmpty && line.length + 1 + word.length > terminalColumns) {
       lines.push(line);
       line = indent;
       isEmpty = true;
@@ -40,7 +40,7 @@ export function wrapDiagnostic(
   const { remedy } = diagnostic;
   const commands = remedy && !remedy.isInline ? remedy.commands : [];
   return [
-    ...wrap(formatSummary(diagnostic), prefix, indent),
+    ...wrapText(formatSummary(diagnostic), prefix, indent),
     ...commands.map((command) => `${indent}    ${command}`),
   ];
 }

@@ -1,8 +1,7 @@
-import { clusterOf } from "../../cluster/nodes/nodeSet";
-import { lookAround } from "../../diagnosis/inspectCluster";
+import { inspectCluster } from "../../diagnosis/inspectCluster";
 import type { Connection } from "../../common/connection";
-import { graphOf } from "./svg";
-import { command, type Output } from "../command";
+import { renderClusterGraph } from "./svg";
+import { command, type Output, type Cli } from "../command";
 import { connectionOptions, withConnection } from "../connection";
 import { writeText } from "../files";
 
@@ -14,18 +13,21 @@ order it and keep it together or apart.
   --svg FILE           where the picture goes (the standard output)
 `,
   options: { ...connectionOptions, svg: { type: "string" } },
-  run: (values, output) =>
-    withConnection(values, (connection) =>
-      graph(connection, values.svg, output),
+  run: ({ values, output, cli }) =>
+    withConnection(cli, values, (connection) =>
+      graph(cli, connection, values.svg, output),
     ),
 });
 
 async function graph(
+  cli: Cli,
   connection: Connection,
   svg: string | undefined,
   { out }: Output,
 ): Promise<number> {
-  const drawn = graphOf(await lookAround(clusterOf(connection)));
+  const drawn = renderClusterGraph(
+    await inspectCluster(cli.deployment.session(connection)),
+  );
   if (svg === undefined) out(drawn);
   else writeText(svg, drawn);
   return 0;

@@ -1,13 +1,17 @@
 /** Computes the positions of the columns and boxes in the SVG of `graph`. All lengths are in pixels. */
-import { widthOf, type Box } from "../format/svg";
-import { nodesOf, partsOf, usableNodes } from "../../diagnosis/causes/evidence";
-import type { Situation } from "../../diagnosis/inspectCluster";
-import { isClone } from "../../model/inherited";
-import { answersTo, type Answer } from "../explain/answer";
-import { placesOf } from "../../diagnosis/locations";
+import { estimateTextWidth, type Box } from "../format/svg";
+import {
+  activeNodesOf,
+  runnablePartsOf,
+  usableNodes,
+} from "../../diagnosis/causes/evidence";
+import type { ClusterInspection } from "../../diagnosis/inspectCluster";
+import { isCloneOrBundle } from "../../model/inherited";
+import { explainResources, type Answer } from "../explain/answer";
+import { onlineLocationsOf } from "../../diagnosis/locations";
 import { formatSummary } from "../../diagnosis/diagnostic";
 
-export interface Column extends Pick<Box, "x" | "width"> {
+export interface NodeColumn extends Pick<Box, "x" | "width"> {
   /** The name of the node. Undefined for the column of resources that run nowhere. */
   readonly node: string | undefined;
   readonly label: string;
@@ -16,29 +20,29 @@ export interface Column extends Pick<Box, "x" | "width"> {
 }
 
 /** The row of one primitive within a resource's box. */
-export interface Line extends Box {
+export interface PrimitiveRow extends Box {
   readonly id: string;
   readonly label: string;
   readonly runs: boolean;
 }
 
 /** The box of a top-level primitive, a group or a clone instance on one node. */
-export interface Unit extends Box {
+export interface ResourceBox extends Box {
   readonly id: string;
   readonly column: number;
   /** The heading of the box. Set for a group, a clone or a bundle. */
   readonly title?: string;
-  readonly lines: readonly Line[];
+  readonly lines: readonly PrimitiveRow[];
   readonly state: Answer["state"];
   /** Why the resource is not running. It is drawn below the rows. */
   readonly why?: string;
 }
 
-export interface Layout {
+export interface GraphLayout {
   readonly width: number;
   readonly height: number;
-  readonly columns: readonly Column[];
-  readonly units: readonly Unit[];
+  readonly columns: readonly NodeColumn[];
+  readonly boxes: readonly ResourceBox[];
 }
 
 const margin = 20;
@@ -46,7 +50,7 @@ const firstBoxY = 56;
 const rowHeight = 22;
 const boxGap = 18;
 /** The gap between two columns, which leaves room for the arrows. */
-export const gutter = 70;
+export const columnGap = 70;
 /** The total horizontal padding around the text in a box. */
 const padding = 24;
 
@@ -54,8 +58,8 @@ const padding = 24;
 export const stoppedMark = "  ✗";
 
 /** Lays out one column for each node, and stacks the boxes of the node's resources in it. */
-export function layoutOf(inspection: Situation): Layout {
-  const { answers } = answersTo(inspection);
+export function computeLayout(inspection: ClusterInspection): GraphLayout {
+  const { answers } = explainResources(inspection);
   const contents = answers.flatMap((answer) =>
     boxContentsOf(inspection, answer),
   );
@@ -74,7 +78,7 @@ export function layoutOf(inspection: Situation): Layout {
     ]),
   ];
   const widest = labels.reduce(
-    (max, label) => Math.max(max, widthOf(label)),
+    (max, label) => Math.max(max, estimateTextWidth(label)),
     0,
   );
   const width = Math.min(340, Math.max(190, widest + padding));
@@ -86,11 +90,11 @@ export function layoutOf(inspection: Situation): Layout {
       : []),
   ].map((column, index) => ({
     ...column,
-    x: margin + index * (width + gutter),
+    x: margin + index * (width + columnGap),
     width,
   }));
   const nextY = columns.map(() => firstBoxY);
-  const units = contents.map(({ node, title, lines, ...rest }): Unit => {
+  const units = contents.map(({ node, title, lines, ...rest }): ResourceBox => {
     const column = columns.findIndex((candidate) => candidate.node === node);
     const { x } = columns[column]!;
     const y = nextY[column]!;
@@ -114,35 +118,37 @@ export function layoutOf(inspection: Situation): Layout {
     };
   });
   return {
-    width: 2 * margin + columns.length * (width + gutter) - gutter / 2,
+    width: 2 * margin + columns.length * (width + columnGap) - columnGap / 2,
     height:
       nextY.reduce((max, y) => Math.max(max, y), firstBoxY + rowHeight) + 30,
     columns,
-    units,
+    boxes: units,
   };
 }
 
 /** The content of a resource's box, before it has a position. */
-type BoxContent = Omit<Unit, keyof Box | "column" | "lines"> & {
+type BoxContent = Omit<ResourceBox, keyof Box | "column" | "lines"> & {
   readonly node: string | undefined;
-  readonly lines: readonly Omit<Line, keyof Box>[];
+  readonly lines: readonly Omit<PrimitiveRow, keyof Box>[];
 };
 
 /** Returns one box for each node that runs a part of the resource, or one box without a node if it runs nowhere. */
 function boxContentsOf(
-  inspection: Situation,
+  inspection: ClusterInspection,
   { id, kind, state, nodes, causes }: Answer,
 ): BoxContent[] {
   const { evidence, status, cib } = inspection;
-  const parts = partsOf(evidence, id);
+  const parts = runnablePartsOf(evidence, id);
   // A bundle's container is drawn only on its own node. A stopped container is drawn on the bundle's first node.
   const isDrawn = (part: string, node: string | undefined): boolean => {
     if (cib.primitives.has(part) || node === undefined) return true;
-    const places = placesOf(inspection, part);
+    const places = onlineLocationsOf(inspection, part);
     return places.length > 0 ? places.includes(node) : node === nodes[0];
   };
   const resource = evidence.placement.objects.get(id)!;
-  const promoted = isClone(resource) ? nodesOf(evidence, id, "Promoted") : [];
+  const promoted = isCloneOrBundle(resource)
+    ? activeNodesOf(evidence, id, "Promoted")
+    : [];
   const contentOn = (node: string | undefined): BoxContent => ({
     ...{ id, node, state },
     ...(kind === "primitive" ? {} : { title: id }),
@@ -162,7 +168,7 @@ function boxContentsOf(
           label: [part, ...notes].join("  "),
           runs:
             node !== undefined &&
-            placesOf(inspection, part).includes(node) &&
+            onlineLocationsOf(inspection, part).includes(node) &&
             !status.resources.get(part)?.failed,
         };
       }),

@@ -1,18 +1,27 @@
 /** Draws a cluster as SVG: nodes as columns, resources as boxes in them, and constraints as arrows. */
-import { box, picture, shortened, text, type Box } from "../format/svg";
-import { colocations, orders } from "../../diagnosis/causes/dependencies";
-import type { Situation } from "../../diagnosis/inspectCluster";
+import {
+  svgRect,
+  svgDocument,
+  truncateToWidth,
+  svgText,
+  type Box,
+} from "../format/svg";
+import {
+  listColocations,
+  listMandatoryOrders,
+} from "../../diagnosis/causes/dependencies";
+import type { ClusterInspection } from "../../diagnosis/inspectCluster";
 import { indexById, type Lookup } from "../../model/lookup";
-import { resolve } from "../../model/placement";
+import { resolveResourceIds } from "../../model/placement";
 import { escapeXml } from "../../model/xml";
 import {
-  gutter,
-  layoutOf,
+  columnGap,
+  computeLayout,
   stoppedMark,
-  type Layout,
-  type Unit,
+  type GraphLayout,
+  type ResourceBox,
 } from "./layout";
-import { atTime } from "../format/time";
+import { formatTimestamp } from "../format/time";
 
 const colours = {
   runs: "#9cc48a",
@@ -38,8 +47,8 @@ interface Arrow {
 }
 
 /** Returns the SVG document of `graph`. */
-export function graphOf(inspection: Situation): string {
-  const layout = layoutOf(inspection);
+export function renderClusterGraph(inspection: ClusterInspection): string {
+  const layout = computeLayout(inspection);
   const { status, evidence } = inspection;
   const arrows = constraintArrows(inspection);
   const boxes = indexBoxes(layout);
@@ -48,16 +57,16 @@ export function graphOf(inspection: Situation): string {
     arrows.some((arrow) => arrow.kind === kind),
   );
   const width = Math.max(layout.width, 20 + usedKinds.length * legendWidth);
-  return picture(width, layout.height, [
+  return svgDocument(width, layout.height, [
     `<defs>${kinds.map(arrowheadMarker).join("")}</defs>`,
-    text(
+    svgText(
       20,
       20,
-      `${atTime(evidence.now, evidence.now)}${status.quorate ? "" : "  NO QUORUM"}`,
+      `${formatTimestamp(evidence.now, evidence.now)}${status.quorate ? "" : "  NO QUORUM"}`,
       "start",
     ),
     ...layout.columns.flatMap(({ x, width, label, isReady, node }) => [
-      box(
+      svgRect(
         { x: x - 8, y: 30, width: width + 16, height: layout.height - 60 },
         "none",
         node ?? label,
@@ -67,11 +76,11 @@ export function graphOf(inspection: Situation): string {
           rx: 6,
         },
       ),
-      text(x + width / 2, 47, shortened(label, width), "middle", {
+      svgText(x + width / 2, 47, truncateToWidth(label, width), "middle", {
         "font-weight": "bold",
       }),
     ]),
-    ...layout.units.flatMap(drawResourceBox),
+    ...layout.boxes.flatMap(drawResourceBox),
     ...arrows.flatMap((arrow, index) => drawArrow(boxes, arrow, index)),
     ...usedKinds.flatMap((kind, index) =>
       drawLegendEntry(kind, 20 + index * legendWidth, layout.height - 12),
@@ -86,27 +95,27 @@ function drawResourceBox({
   state,
   why,
   ...frame
-}: Unit): string[] {
+}: ResourceBox): string[] {
   const isUp = state === "runs";
   const tooltip = `${frame.id}: ${why ?? state}`;
   return [
     ...(title === undefined
       ? []
       : [
-          box(frame, isUp ? colours.frame : colours.stoppedFrame, tooltip, {
+          svgRect(frame, isUp ? colours.frame : colours.stoppedFrame, tooltip, {
             stroke: isUp ? colours.edge : colours.stoppedEdge,
             rx: 4,
           }),
-          text(
+          svgText(
             frame.x + 8,
             frame.y + 15,
-            shortened(title, frame.width - 16),
+            truncateToWidth(title, frame.width - 16),
             "start",
             { "font-style": "italic" },
           ),
         ]),
     ...lines.flatMap((row) => [
-      box(
+      svgRect(
         row,
         row.runs ? colours.runs : colours.stopped,
         row.runs ? `${row.id} runs` : tooltip,
@@ -117,22 +126,22 @@ function drawResourceBox({
             : { stroke: colours.stoppedEdge, "stroke-dasharray": "3 3" }),
         },
       ),
-      text(
+      svgText(
         row.x + 8,
         row.y + 14,
         row.runs
-          ? shortened(row.label, row.width - 12)
-          : shortened(row.label, row.width - 32) + stoppedMark,
+          ? truncateToWidth(row.label, row.width - 12)
+          : truncateToWidth(row.label, row.width - 32) + stoppedMark,
         "start",
       ),
     ]),
     ...(why === undefined
       ? []
       : [
-          text(
+          svgText(
             frame.x + 8,
             frame.y + frame.height - 5,
-            shortened(why, frame.width - 12, 10),
+            truncateToWidth(why, frame.width - 12, 10),
             "start",
             { "font-size": 10, fill: colours.stoppedEdge },
           ),
@@ -143,23 +152,25 @@ function drawResourceBox({
 /**
  * Returns an arrow for each pair of resources in a mandatory order or a colocation, with tags and templates resolved.
  */
-function constraintArrows({ evidence: { placement } }: Situation): Arrow[] {
+function constraintArrows({
+  evidence: { placement },
+}: ClusterInspection): Arrow[] {
   const expandPairs = (
     kind: Arrow["kind"],
     constraint: string,
     from: string,
     to: string,
   ): Arrow[] =>
-    resolve(placement, from).flatMap((fromId) =>
-      resolve(placement, to).map((toId) => ({
+    resolveResourceIds(placement, from).flatMap((fromId) =>
+      resolveResourceIds(placement, to).map((toId) => ({
         ...{ kind, constraint, from: fromId, to: toId },
       })),
     );
   return [
-    ...orders(placement).flatMap(({ id, first, then }) =>
+    ...listMandatoryOrders(placement).flatMap(({ id, first, then }) =>
       expandPairs("order", id, first, then),
     ),
-    ...colocations(placement).flatMap(({ id, dependent, primary, score }) =>
+    ...listColocations(placement).flatMap(({ id, dependent, primary, score }) =>
       expandPairs(score < 0 ? "apart" : "with", id, dependent, primary),
     ),
   ];
@@ -168,7 +179,7 @@ function constraintArrows({ evidence: { placement } }: Situation): Arrow[] {
 type PlacedBox = Box & { readonly id: string; readonly column: number };
 
 /** Indexes the boxes and rows by resource ID. A clone has one box in each column in which it runs. */
-function indexBoxes({ units }: Layout): Lookup<PlacedBox> {
+function indexBoxes({ boxes: units }: GraphLayout): Lookup<PlacedBox> {
   return indexById(
     units.flatMap((resourceBox): PlacedBox[] => [
       resourceBox,
@@ -206,7 +217,7 @@ function drawArrow(
     left ? target.x : target.x + target.width;
   const from = sideX(start, isLeft);
   const to = sideX(end, !isLeft && end.column !== start.column);
-  const bend = gutter * (0.5 + (index % 4) * 0.12);
+  const bend = columnGap * (0.5 + (index % 4) * 0.12);
   const startControlX = from + (isLeft ? -bend : bend);
   const endControlX =
     end.column === start.column ? to + bend : to + (isLeft ? bend : -bend);
@@ -242,6 +253,6 @@ function drawLegendEntry(
   const dashes = kind === "order" ? "" : ` stroke-dasharray="5 3"`;
   return [
     `<line x1="${x}" y1="${y - 4}" x2="${x + 34}" y2="${y - 4}" stroke="${colour}" stroke-width="1.5"${dashes} marker-end="url(#${kind})"/>`,
-    text(x + 42, y, caption, "start"),
+    svgText(x + 42, y, caption, "start"),
   ];
 }

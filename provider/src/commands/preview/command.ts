@@ -1,8 +1,5 @@
 /** `pulumi-pacemaker preview`: the whole effect of what Pulumi is going to do. */
-import "../../provider";
-import { expectQuestions } from "../../preview/warmUp";
 import type { Connection } from "../../common/connection";
-import { forCommand } from "../../pulumi/engine";
 import { disruptions, isBeyond, type Disruption } from "../../preview/effects";
 import {
   declaredToSurvive,
@@ -16,17 +13,18 @@ import {
 } from "../../preview/dryRun";
 import { beyondGate } from "../../preview/disruption/error";
 import { excessesOf } from "../../preview/disruption/violations";
-import { asMarkdown, failureAsMarkdown } from "./markdown";
-import { asTable } from "./table";
-import { asPicture } from "./svg";
-import { lossesTitled, reportOf } from "./report";
-import { command, wholeNumber, type Output } from "../command";
+import { formatPreviewMarkdown, formatFailureMarkdown } from "./markdown";
+import { formatPreviewTable } from "./table";
+import { formatPreviewSvg } from "./svg";
+import { harmfulLosses, buildPreviewReport } from "./report";
+import { command, wholeNumber, type Output, type Cli } from "../command";
 import { connectionOptions, withConnection } from "../connection";
 import { readText, writeText } from "../files";
 import { readPreview, type ResourceState } from "./steps";
 import { pulumi, type StackChoice } from "../pulumiCli";
 import { statesOf } from "../stackState";
 import { WrongUsage } from "../usage";
+import { cliPreviewVariable } from "../../pulumi/host";
 
 interface PreviewOptions extends StackChoice {
   /** A file with what `pulumi preview --json` printed, "-" for the standard input. Default: it is run. */
@@ -65,7 +63,7 @@ not touched.
     "max-disruption": { type: "string" },
     survives: { type: "string" },
   },
-  run: (values, output) => {
+  run: ({ values, output, cli }) => {
     const { json, markdown, plan, svg, stack, cwd } = values;
     if (json && markdown)
       throw new WrongUsage("give one of --json and --markdown");
@@ -77,8 +75,9 @@ not touched.
       isPrinted = true;
       output.out(text);
     };
-    return withConnection(values, (connection) =>
+    return withConnection(cli, values, (connection) =>
       runPreview(
+        cli,
         connection,
         { ...{ format, plan, svg, most, survives, stack, cwd } },
         { ...output, out },
@@ -96,7 +95,7 @@ function tellFailure(
   errors: readonly string[],
   { out }: Output,
 ): void {
-  if (format === "markdown") out(failureAsMarkdown(errors));
+  if (format === "markdown") out(formatFailureMarkdown(errors));
   if (format === "json") out(`${JSON.stringify({ errors }, undefined, 2)}\n`);
 }
 
@@ -104,6 +103,7 @@ function tellFailure(
 const exitBeyondGate = 3;
 
 async function runPreview(
+  cli: Cli,
   connection: Connection,
   options: PreviewOptions,
   output: Output,
@@ -122,13 +122,16 @@ async function runPreview(
   const { operations } = shown.lacksSames
     ? stepsIn(text, options.plan, await knownStates(options, output))
     : shown;
-  expectQuestions();
-  const rehearsal = await rehearseProgram(connection, operations);
+  cli.pool.readInSessions();
+  const rehearsal = await rehearseProgram(
+    cli.deployment.session(connection),
+    operations,
+  );
   const mostLost = Math.max(
     options.survives,
     declaredToSurvive(connection, operations),
   );
-  const report = reportOf(
+  const report = buildPreviewReport(
     connection.hosts,
     rehearsal,
     await effectsToTell(rehearsal.paper),
@@ -150,10 +153,11 @@ async function runPreview(
     options.format === "json"
       ? `${JSON.stringify({ ...report, maxDisruption: options.most, beyond }, undefined, 2)}\n`
       : options.format === "markdown"
-        ? asMarkdown(report)
-        : asTable(report),
+        ? formatPreviewMarkdown(report)
+        : formatPreviewTable(report),
   );
-  if (options.svg !== undefined) writeText(options.svg, asPicture(report));
+  if (options.svg !== undefined)
+    writeText(options.svg, formatPreviewSvg(report));
   tellElsewhere(rehearsal.results, output);
   const unseen = rehearsal.results.filter(
     ({ unseen = "none" }) =>
@@ -176,7 +180,7 @@ async function runPreview(
   const excesses = await excessesOf(
     operations.filter(({ inputs }) => !isElsewhere(connection, inputs)),
     effectsIn(rehearsal.paper),
-    (some) => effectsOfProgram(connection, some),
+    (some) => effectsOfProgram(cli.deployment.session(connection), some),
   );
   if (excesses.length > 0) {
     output.err(`${beyondGate(excesses).message}\n`);
@@ -196,7 +200,7 @@ async function runPreview(
   const losses = (report.losses ?? []).filter(
     ({ lost }) => lost.length <= options.survives,
   );
-  const fatal = lossesTitled({ ...report, losses });
+  const fatal = harmfulLosses({ ...report, losses });
   if (fatal.length > 0) {
     output.err(
       `beyond --survives ${options.survives}: after ${fatal.length} of ${losses.length} losses something that is declared would run nowhere\n`,
@@ -257,7 +261,7 @@ async function previewText(options: PreviewOptions): Promise<string> {
     PACEMAKER_MAX_DISRUPTION: "stop",
     // With it, Pulumi prints engine events, which lack the dependencies.
     PULUMI_ENABLE_STREAMING_JSON_PREVIEW: "false",
-    [forCommand]: "1",
+    [cliPreviewVariable]: "1",
   });
   // A preview that found errors has printed them, and fails.
   if (problem === undefined || text.trim().startsWith("{")) return text;

@@ -1,27 +1,30 @@
 /** Formats the preview report as Markdown, for a comment on a pull request. */
 import { indent } from "../../common/reporter";
 import {
-  lossesTitled,
-  resultsToTell,
-  summaryOf,
-  survivesAll,
-  wordsAbout,
-  type Report,
+  harmfulLosses,
+  notableResults,
+  summarizeReport,
+  survivalMessage,
+  describeEffectsOn,
+  type DryRunReport,
 } from "./report";
 
-export function asMarkdown(report: Report): string {
+export function formatPreviewMarkdown(report: DryRunReport): string {
   const { hosts, effects, pending, units, stopped } = report;
-  const rows = resultsToTell(report).map((result) => {
+  const rows = notableResults(report).map((result) => {
     const { resourceId, kind, outcome, why } = result;
-    const details = [...wordsAbout(report, result), ...(why ? [why] : [])];
+    const details = [
+      ...describeEffectsOn(report, result),
+      ...(why ? [why] : []),
+    ];
     return `| \`${resourceId}\` | ${kind} | ${outcome} | ${escapeInline(details.join("; "))} |`;
   });
   const undeclaredEffects = effects.filter(
     ({ declared, isUnit }) => !declared && !isUnit,
   );
-  const survives = survivesAll(report);
+  const survives = survivalMessage(report);
   return [
-    `### What the cluster will do: ${summaryOf(report)}`,
+    `### What the cluster will do: ${summarizeReport(report)}`,
     "",
     `Cluster of ${hosts.map((host) => `\`${host}\``).join(", ")}.`,
     "",
@@ -47,7 +50,7 @@ export function asMarkdown(report: Report): string {
       "Declared, and would not run afterwards:",
       formatStopReasons(stopped),
     ),
-    ...lossesTitled(report).flatMap((loss) =>
+    ...harmfulLosses(report).flatMap((loss) =>
       formatList(loss.title, formatStopReasons(loss.stopped)),
     ),
     ...(survives === undefined ? [] : [survives, ""]),
@@ -61,7 +64,7 @@ export function asMarkdown(report: Report): string {
 }
 
 /** Formats the pull request comment for a preview that failed with these errors. */
-export function failureAsMarkdown(errors: readonly string[]): string {
+export function formatFailureMarkdown(errors: readonly string[]): string {
   return [
     "### The preview failed",
     "",
@@ -70,7 +73,7 @@ export function failureAsMarkdown(errors: readonly string[]): string {
   ].join("\n");
 }
 
-function formatStopReasons(stopped: Report["stopped"]): string[] {
+function formatStopReasons(stopped: DryRunReport["stopped"]): string[] {
   return Object.entries(stopped).map(
     ([id, reasons]) => `\`${id}\`: ${reasons.join("; ")}`,
   );

@@ -7,7 +7,6 @@ import {
   type Effect,
 } from "../../preview/effects";
 import { asidesInWords } from "../../preview/shadow/systemd";
-import { proviso } from "../../preview/messages";
 import {
   isElsewhere,
   type Operation,
@@ -18,7 +17,7 @@ import {
 import { describeForesight } from "../../preview/transitionDiff";
 
 /** The outcome of the dry run for one Pulumi resource. */
-export interface Result {
+export interface ResourceResult {
   readonly urn: string;
   readonly name: string;
   readonly resourceId: string;
@@ -33,10 +32,10 @@ export interface Result {
 }
 
 /** The report for one cluster. `preview --json` prints it, so its field names are public. */
-export interface Report {
+export interface DryRunReport {
   readonly hosts: readonly string[];
   readonly nodes: readonly string[];
-  readonly results: readonly Result[];
+  readonly results: readonly ResourceResult[];
   readonly effects: readonly (Effect & {
     readonly disruption: Disruption;
     /** The effect as text for the user. */
@@ -71,12 +70,12 @@ export interface Report {
  * @param clusterEffects The starts, stops and moves that the dry run caused.
  * @param survival The results of the simulated node losses, if any were requested.
  */
-export function reportOf(
+export function buildPreviewReport(
   hosts: readonly string[],
   { paper: shadow, results, stopped }: Rehearsal,
   clusterEffects: readonly Effect[],
   survival?: readonly Survival[],
-): Report {
+): DryRunReport {
   const {
     first: initialState,
     pending,
@@ -85,7 +84,7 @@ export function reportOf(
   } = shadow;
   const finalState = shadow.now();
   const isInOtherCluster = ({ inputs }: Operation): boolean =>
-    isElsewhere(shadow.connection, inputs);
+    isElsewhere(shadow.session.connection, inputs);
   const declaredIds = new Set(
     results
       .filter(({ operation }) => !isInOtherCluster(operation))
@@ -111,7 +110,7 @@ export function reportOf(
         urn: operation.urn,
         name: operation.name,
         resourceId: String(operation.inputs.resourceId),
-        kind: operation.kind,
+        kind: operation.type.name,
         verb: operation.verb,
         outcome,
         ...(why === undefined ? {} : { why }),
@@ -137,7 +136,10 @@ export function reportOf(
 }
 
 /** Returns the descriptions of the effects on one resource. */
-export function wordsAbout({ effects }: Report, result: Result): string[] {
+export function describeEffectsOn(
+  { effects }: DryRunReport,
+  result: ResourceResult,
+): string[] {
   return result.isElsewhere
     ? []
     : effects
@@ -146,10 +148,11 @@ export function wordsAbout({ effects }: Report, result: Result): string[] {
 }
 
 /** Returns the results worth listing: all except unchanged resources that nothing happens to. */
-export const resultsToTell = (report: Report): Result[] =>
+export const notableResults = (report: DryRunReport): ResourceResult[] =>
   report.results.filter(
     (result) =>
-      result.outcome !== "unchanged" || wordsAbout(report, result).length > 0,
+      result.outcome !== "unchanged" ||
+      describeEffectsOn(report, result).length > 0,
   );
 
 /** Returns the assumption under which a resource would be created as previewed, if there is one. */
@@ -157,12 +160,14 @@ const creationAssumption = (
   operation: Operation,
   outcome: Outcome,
 ): string | undefined =>
-  outcome === "created" ? proviso(operation) : undefined;
+  outcome === "created"
+    ? operation.type.previewProviso?.(operation.inputs)
+    : undefined;
 
 /** Returns a heading and the stopped resources for each simulated node loss that would stop something. */
-export function lossesTitled({
+export function harmfulLosses({
   losses = [],
-}: Report): { title: string; stopped: Report["stopped"] }[] {
+}: DryRunReport): { title: string; stopped: DryRunReport["stopped"] }[] {
   return losses
     .filter(({ stopped }) => Object.keys(stopped).length > 0)
     .map(({ lost, noQuorum, stopped }) => ({
@@ -174,7 +179,10 @@ export function lossesTitled({
 /**
  * Returns the sentence that says that no node loss stops anything, or undefined if that is false or was not simulated.
  */
-export function survivesAll({ losses, stopped }: Report): string | undefined {
+export function survivalMessage({
+  losses,
+  stopped,
+}: DryRunReport): string | undefined {
   // Do not claim survival if a declared resource would be stopped even without a node loss.
   if (!losses || Object.keys(stopped).length > 0) return undefined;
   if (losses.some(({ stopped }) => Object.keys(stopped).length > 0))
@@ -199,7 +207,7 @@ function nodesByResource({
 }
 
 /** Returns a one-line summary, such as "2 start, 1 restarts, 3 move" or "nothing stops, moves or starts". */
-export function summaryOf({ effects, results }: Report): string {
+export function summarizeReport({ effects, results }: DryRunReport): string {
   const counts = counted(effects.filter(({ isUnit }) => !isUnit));
   // Units that stop on the same nodes are reported together.
   const unitsByNodes = new Map<string, string[]>();

@@ -2,8 +2,8 @@
 import { z } from "zod";
 import { changedIn, isHiding, withChanged } from "../../preview/secrets";
 import type { Operation } from "../../preview/dryRun";
-import type { ProviderName } from "../../sdk/providerText";
 import { withMonitorsInOperations } from "../../lifecycle/storedMonitors";
+import { resourceTypes } from "../../resources/registry";
 
 const properties = z.record(z.string(), z.unknown()).default({});
 
@@ -162,7 +162,7 @@ export function readPreview(
       .map(({ urn }) => urn.split("::").at(-1)!),
     operations: read.map(
       ({ op, urn, verb, kind, inputs, oldState, newState }) => ({
-        ...{ urn, verb, kind, inputs },
+        ...{ urn, verb, type: resourceTypes.get(kind)!, inputs },
         name: urn.split("::").at(-1)!,
         ...(oldState && verb !== "delete" && op !== "create-replacement"
           ? { previous: withOutputs(oldState)! }
@@ -222,10 +222,10 @@ function stackOf(urn: string): string {
 const types = /^(?:pulumi-nodejs:dynamic\/pacemaker|pacemaker:index):(\w+)$/;
 
 /** The kind of a resource, by its type. Undefined where it is none of the cluster's: a component is nothing there. */
-export function kindOf(type: string): ProviderName | undefined {
+export function kindOf(type: string): string | undefined {
   const [, name] = types.exec(type) ?? [];
   if (name === undefined || name === "SmtpStack") return undefined;
-  return `${name.charAt(0).toLowerCase()}${name.slice(1)}` as ProviderName;
+  return `${name.charAt(0).toLowerCase()}${name.slice(1)}`;
 }
 
 /** Converts what the plugin has stored to the form that the handlers take. */

@@ -1,6 +1,12 @@
 /** Draws the preview report as an SVG grid of resources (rows) and nodes (columns), before and after the changes. */
-import { box, label, picture, text, widthOf } from "../format/svg";
-import { summaryOf, type Report } from "./report";
+import {
+  svgRect,
+  svgLabel,
+  svgDocument,
+  svgText,
+  estimateTextWidth,
+} from "../format/svg";
+import { summarizeReport, type DryRunReport } from "./report";
 
 const rowHeight = 22;
 const headerHeight = 64;
@@ -17,11 +23,11 @@ const colours = {
 
 /** Returns the width of a column that fits these names, up to 340 pixels. Longer names are shortened when drawn. */
 function columnWidth(names: readonly string[], minWidth: number): number {
-  const widest = Math.max(0, ...names.map((name) => widthOf(name)));
+  const widest = Math.max(0, ...names.map((name) => estimateTextWidth(name)));
   return Math.ceil(Math.min(340, Math.max(minWidth, widest + padding)));
 }
 
-export function asPicture(report: Report): string {
+export function formatPreviewSvg(report: DryRunReport): string {
   const { nodes, before, after, effects } = report;
   const ids = [...new Set([...Object.keys(before), ...Object.keys(after)])];
   const labelWidth = columnWidth(ids, 190);
@@ -40,7 +46,7 @@ export function asPicture(report: Report): string {
       resourceEffects.map(({ words }) => words).join("; ") || "stays as it is";
     const restarts = resourceEffects.some(({ what }) => what === "restarts");
     return [
-      label(labelWidth - 10, y + 15, id, labelWidth - padding, "end"),
+      svgLabel(labelWidth - 10, y + 15, id, labelWidth - padding, "end"),
       ...panels.flatMap(({ left, places }, panelIndex) =>
         (places[id] ?? []).map((node) => {
           const nodesInOtherPanel =
@@ -53,7 +59,7 @@ export function asPicture(report: Report): string {
               ? colours.gone
               : colours.come;
           const x = left + nodes.indexOf(node) * nodeWidth + 4;
-          return box(
+          return svgRect(
             { x, y: y + 2, width: nodeWidth - 8, height: rowHeight - 4 },
             colour,
             `${id}: ${title}`,
@@ -63,12 +69,12 @@ export function asPicture(report: Report): string {
       ),
     ];
   });
-  return picture(width, height, [
-    text(10, 20, summaryOf(report), "start"),
+  return svgDocument(width, height, [
+    svgText(10, 20, summarizeReport(report), "start"),
     ...panels.flatMap(({ left, title }) => [
-      text(left + panelWidth / 2, 40, title),
+      svgText(left + panelWidth / 2, 40, title),
       ...nodes.map((node, nodeIndex) =>
-        label(
+        svgLabel(
           left + nodeIndex * nodeWidth + nodeWidth / 2,
           56,
           node,

@@ -1,11 +1,11 @@
 /** Formats the preview report as plain text for a terminal. */
 import {
-  lossesTitled,
-  resultsToTell,
-  summaryOf,
-  survivesAll,
-  wordsAbout,
-  type Report,
+  harmfulLosses,
+  notableResults,
+  summarizeReport,
+  survivalMessage,
+  describeEffectsOn,
+  type DryRunReport,
 } from "./report";
 
 const outcomeSymbols: Readonly<Record<string, string>> = {
@@ -19,23 +19,25 @@ const outcomeSymbols: Readonly<Record<string, string>> = {
   "not looked at": "?",
 };
 
-export function asTable(report: Report): string {
+export function formatPreviewTable(report: DryRunReport): string {
   const { hosts, results, effects, pending, units, stopped } = report;
-  const shown = resultsToTell(report);
+  const shown = notableResults(report);
   const idWidth = Math.max(
     0,
     ...shown.map(({ resourceId }) => resourceId.length),
   );
   const lines = shown.map((result) => {
     const { resourceId, outcome, why } = result;
-    const description = [outcome, ...wordsAbout(report, result)].join("; ");
+    const description = [outcome, ...describeEffectsOn(report, result)].join(
+      "; ",
+    );
     return `  ${outcomeSymbols[outcome] ?? " "} ${resourceId.padEnd(idWidth)}  ${description}${why === undefined ? "" : `\n${indent(why)}`}`;
   });
   const undeclaredEffects = effects
     .filter(({ declared, isUnit }) => !declared && !isUnit)
     .map(({ resource, words }) => `    ${resource} ${words}`);
   const unchangedCount = results.length - shown.length;
-  const survives = survivesAll(report);
+  const survives = survivalMessage(report);
   return [
     `Cluster of ${hosts.join(", ")}:`,
     ...lines,
@@ -52,19 +54,19 @@ export function asTable(report: Report): string {
       "Declared, and would not run afterwards:",
       formatStopReasons(stopped),
     ),
-    ...lossesTitled(report).flatMap((loss) =>
+    ...harmfulLosses(report).flatMap((loss) =>
       formatSection(loss.title, formatStopReasons(loss.stopped)),
     ),
     ...(survives === undefined ? [] : [survives]),
     ...(pending === undefined
       ? []
       : [`The cluster itself is about to ${pending}, whatever is done here.`]),
-    `Altogether: ${summaryOf(report)}.`,
+    `Altogether: ${summarizeReport(report)}.`,
     "",
   ].join("\n");
 }
 
-function formatStopReasons(stopped: Report["stopped"]): string[] {
+function formatStopReasons(stopped: DryRunReport["stopped"]): string[] {
   return Object.entries(stopped).map(
     ([id, reasons]) =>
       `    ${id}\n${reasons.map((line) => `      ${line}`).join("\n")}`,

@@ -6,12 +6,13 @@ import { endpointOf } from "../../ssh/endpoint";
 import { WrongUsage } from "../usage";
 import {
   chooseLogin,
-  possibleLogins,
-  unsupportedFiles,
-  type Login,
+  findLoginCandidates,
+  describeUnsupportedFiles,
+  type LoginCandidate,
 } from "./identity";
-import { knownHostsOf } from "./knownHosts";
+import { buildKnownHosts } from "./knownHosts";
 import type { ResolvedHost } from "./resolve";
+import type { Cli } from "../command";
 
 export interface ResolvedConnection {
   readonly connection: Connection;
@@ -22,9 +23,9 @@ export interface ResolvedConnection {
 /** One step of the route, either the cluster nodes or one jump host, before its login key has been chosen. */
 interface Hop {
   readonly connection: Connection;
-  readonly logins: readonly Login[];
+  readonly logins: readonly LoginCandidate[];
   /** One sentence for each identity file that was skipped, with the reason. */
-  readonly skipped: readonly string[];
+  readonly skipReasons: readonly string[];
   readonly jump: Hop | undefined;
 }
 
@@ -36,23 +37,28 @@ type Overrides = Pick<Connection, "privateKey" | "knownHosts">;
  *
  * @throws WrongUsage, before any host is contacted, if one connection cannot describe all of the hosts
  */
-export async function connectionTo(
+export async function buildSshConfigConnection(
+  cli: Cli,
   hosts: readonly ResolvedHost[],
   overrides: Overrides,
 ): Promise<ResolvedConnection> {
-  return chooseKeys(await planHop(hosts, overrides));
+  return chooseKeys(cli, await planHop(hosts, overrides));
 }
 
 /**
  * Builds a connection that has the addresses, the port and the jump host, but no credentials for the hosts themselves.
  */
-export async function routeTo(
+export async function buildSshConfigRoute(
+  cli: Cli,
   hosts: readonly ResolvedHost[],
 ): Promise<Connection> {
   const addresses = buildAddresses(hosts);
   const jump = hosts[0]!.jump;
   return jump
-    ? { ...addresses, proxy: (await connectionTo([jump], {})).connection }
+    ? {
+        ...addresses,
+        proxy: (await buildSshConfigConnection(cli, [jump], {})).connection,
+      }
     : addresses;
 }
 
@@ -65,7 +71,7 @@ async function planHop(
   requireSame(hosts, "user", ({ user }) => user, "Give --user");
   requireSame(hosts, "ssh agent", ({ agentSocket }) => agentSocket ?? "none");
   const { user, agentSocket, jump } = hosts[0]!;
-  const knownHosts = knownHostsOf(hosts, overrides.knownHosts);
+  const knownHosts = buildKnownHosts(hosts, overrides.knownHosts);
   const hasOwnAgent =
     agentSocket !== undefined && agentSocket !== process.env.SSH_AUTH_SOCK;
   const { privateKey } = overrides;
@@ -77,9 +83,10 @@ async function planHop(
     },
     logins:
       privateKey === undefined
-        ? await possibleLogins(hosts, agentSocket)
+        ? await findLoginCandidates(hosts, agentSocket)
         : [{ privateKey }],
-    skipped: privateKey === undefined ? await unsupportedFiles(hosts) : [],
+    skipReasons:
+      privateKey === undefined ? await describeUnsupportedFiles(hosts) : [],
     // As with ssh, the options of the command line do not apply to jump hosts.
     jump: jump && (await planHop([jump], {})),
   };
@@ -89,13 +96,14 @@ async function planHop(
  * Chooses the key for each hop. The jump host's key is chosen first, because the hosts behind it are reached through
  * it.
  */
-async function chooseKeys(hop: Hop): Promise<ResolvedConnection> {
-  const jump = hop.jump && (await chooseKeys(hop.jump));
+async function chooseKeys(cli: Cli, hop: Hop): Promise<ResolvedConnection> {
+  const jump = hop.jump && (await chooseKeys(cli, hop.jump));
   const route = { ...hop.connection, ...(jump && { proxy: jump.connection }) };
   const { privateKey, source } = await chooseLogin(
+    cli,
     route,
     hop.logins,
-    hop.skipped,
+    hop.skipReasons,
   );
   return {
     connection: { ...route, ...(privateKey !== undefined && { privateKey }) },

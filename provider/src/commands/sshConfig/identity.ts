@@ -5,23 +5,24 @@ import { resolve } from "node:path";
 import type { KeySource } from "../../adopt/header";
 import type { Connection } from "../../common/connection";
 import { PacemakerError } from "../../common/errors";
-import { AllFailedError, firstOf, openHost } from "../../ssh";
-import { BOUNDS } from "../../ssh/timeouts";
-import { fingerprint } from "../../ssh/hostKey";
-import { readKey } from "../../ssh/identity";
-import { unsupportedKey } from "../../ssh/unsupportedKeys";
+import { AllFailedError, firstSuccessful } from "../../ssh";
+import { DEFAULT_SSH_TIMEOUTS } from "../../ssh/timeouts";
+import { keyFingerprint } from "../../ssh/hostKey";
+import { parseLoginKey } from "../../ssh/identity";
+import { detectUnsupportedKey } from "../../ssh/unsupportedKeys";
 import { WrongUsage } from "../usage";
 import { runOpenSsh } from "./openSsh";
 import type { ResolvedHost } from "./resolve";
+import type { Cli } from "../command";
 
 /** A key to try for the login. Without `privateKey`, all keys of the ssh agent are offered. */
-export interface Login {
+export interface LoginCandidate {
   /** The text of a private key, or the public key line of a key that the ssh agent holds. */
   readonly privateKey?: string;
   readonly source?: KeySource;
 }
 
-interface IdentityFileKey extends Required<Login> {
+interface IdentityFileKey extends Required<LoginCandidate> {
   readonly isInAgent: boolean;
 }
 
@@ -33,10 +34,10 @@ type AgentKeys = ReadonlyMap<string, string>;
  *
  * @throws WrongUsage if no login is possible
  */
-export async function possibleLogins(
+export async function findLoginCandidates(
   hosts: readonly ResolvedHost[],
   agentSocket: string | undefined,
-): Promise<Login[]> {
+): Promise<LoginCandidate[]> {
   const hostWithCertificate = hosts.find(
     ({ hasCertificate }) => hasCertificate,
   );
@@ -86,16 +87,17 @@ export async function possibleLogins(
  * @throws PacemakerError (auth) if identity files were skipped and all hosts refuse the last login
  */
 export async function chooseLogin(
+  cli: Cli,
   connection: Connection,
-  logins: readonly Login[],
+  logins: readonly LoginCandidate[],
   skipReasons: readonly string[],
-): Promise<Login> {
+): Promise<LoginCandidate> {
   for (const login of logins.slice(0, -1))
-    if (!(await isRefused(connection, login))) return login;
+    if (!(await isRefused(cli, connection, login))) return login;
   const last = logins.at(-1)!;
   const refusal =
     skipReasons.length > 0
-      ? await findRefusalByAllHosts(connection, last)
+      ? await findRefusalByAllHosts(cli, connection, last)
       : undefined;
   if (refusal)
     throw new PacemakerError(
@@ -111,14 +113,15 @@ const isAuthError = (error: unknown): error is PacemakerError =>
 
 /** Tries the login, and returns the first host's error if every host refuses it. Returns undefined otherwise. */
 async function findRefusalByAllHosts(
+  cli: Cli,
   connection: Connection,
-  { privateKey }: Login,
+  { privateKey }: LoginCandidate,
 ): Promise<PacemakerError | undefined> {
   try {
-    await firstOf(
+    await firstSuccessful(
       connection.hosts,
-      BOUNDS.headStart,
-      (host) => openHost({ ...connection, privateKey }, host),
+      DEFAULT_SSH_TIMEOUTS.headStart,
+      (host) => cli.pool.openHost({ ...connection, privateKey }, host),
       () => false,
     );
     return undefined;
@@ -129,7 +132,7 @@ async function findRefusalByAllHosts(
 }
 
 /** Returns one sentence for each identity file of the hosts that contains an unsupported type of key. */
-export async function unsupportedFiles(
+export async function describeUnsupportedFiles(
   hosts: readonly ResolvedHost[],
 ): Promise<string[]> {
   const files = new Set(hosts.flatMap(({ identityFiles }) => identityFiles));
@@ -147,8 +150,9 @@ async function describeUnsupportedFile(
   const text = await readFile(file, "utf8")
     .catch(() => readFile(`${file}.pub`, "utf8"))
     .catch(() => "");
-  const key = unsupportedKey(text);
-  if (!key || typeof readKey(text, undefined) === "object") return undefined;
+  const key = detectUnsupportedKey(text);
+  if (!key || typeof parseLoginKey(text, undefined) === "object")
+    return undefined;
   return key.kind === "PuTTY"
     ? `${file} is a PuTTY key (.ppk), which is not supported: convert it with "puttygen FILE -O private-openssh -o NEW_FILE".`
     : `${file} is a FIDO security key (${key.type}), which is not supported.`;
@@ -156,18 +160,23 @@ async function describeUnsupportedFile(
 
 /** Whether a host refuses the login before any host accepts it. Unreachable hosts do not count as a refusal. */
 async function isRefused(
+  cli: Cli,
   connection: Connection,
-  { privateKey, source }: Login,
+  { privateKey, source }: LoginCandidate,
 ): Promise<boolean> {
   // Disable the agent while testing a key file. Otherwise a wrong key could seem to work, and `adopt` would store it in
   // the stack.
   const agentOverride =
     source && "file" in source ? { agentSocketPath: "" } : {};
   try {
-    await firstOf(
+    await firstSuccessful(
       connection.hosts,
-      BOUNDS.headStart,
-      (host) => openHost({ ...connection, privateKey, ...agentOverride }, host),
+      DEFAULT_SSH_TIMEOUTS.headStart,
+      (host) =>
+        cli.pool.openHost(
+          { ...connection, privateKey, ...agentOverride },
+          host,
+        ),
       isAuthError,
     );
     return false;
@@ -187,12 +196,12 @@ async function loadKey(
   agentKeys: AgentKeys,
 ): Promise<IdentityFileKey | undefined> {
   const text = await readFile(file, "utf8").catch(() => undefined);
-  const key = text === undefined ? undefined : readKey(text, undefined);
+  const key = text === undefined ? undefined : parseLoginKey(text, undefined);
   if (text !== undefined && typeof key === "object" && key.isPrivateKey())
     return {
       privateKey: text,
       source: { file: resolve(file) },
-      isInAgent: agentKeys.has(fingerprint(key.getPublicSSH())),
+      isInAgent: agentKeys.has(keyFingerprint(key.getPublicSSH())),
     };
   const path = [file, `${file}.pub`].find((candidate) => existsSync(candidate));
   if (path === undefined || agentKeys.size === 0) return undefined;
@@ -219,9 +228,9 @@ async function loadAgentKeys(socket: string | undefined): Promise<AgentKeys> {
   return new Map(
     (await listAgentKeyLines(socket)).flatMap((line) => {
       const publicKey = line.split(" ", 2).join(" ");
-      const key = readKey(publicKey, undefined);
+      const key = parseLoginKey(publicKey, undefined);
       return typeof key === "object"
-        ? [[fingerprint(key.getPublicSSH()), publicKey] as const]
+        ? [[keyFingerprint(key.getPublicSSH()), publicKey] as const]
         : [];
     }),
   );
@@ -234,7 +243,7 @@ async function noKeyError(
 ): Promise<WrongUsage> {
   const reasons = await Promise.all(identityFiles.map(describeUnsupportedFile));
   const unsupported = reasons.filter((reason) => reason !== undefined);
-  if ((await listAgentKeyLines(agentSocket)).some(unsupportedKey))
+  if ((await listAgentKeyLines(agentSocket)).some(detectUnsupportedKey))
     unsupported.push(
       "The ssh agent's FIDO security keys (sk-) are not supported.",
     );

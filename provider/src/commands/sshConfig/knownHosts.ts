@@ -1,11 +1,11 @@
 /** Expresses UserKnownHostsFile, GlobalKnownHostsFile and HostKeyAlias as the `knownHosts` of a connection. */
-import { keyLine } from "../../ssh/hostKey";
+import { formatPublicKeyLine } from "../../ssh/hostKey";
 import {
-  entryMatches,
+  knownHostMatches,
   knownHostsName,
   parseKnownHosts,
 } from "../../ssh/knownHosts";
-import { readKnownHosts, usualFiles } from "../../ssh/trust";
+import { readKnownHosts, defaultKnownHostsFiles } from "../../ssh/trust";
 import { WrongUsage } from "../usage";
 import type { ResolvedHost } from "./resolve";
 
@@ -16,7 +16,7 @@ import type { ResolvedHost } from "./resolve";
  * @returns undefined if the connection would find the same keys in the default files. Its errors can then name the file
  *   and the line.
  */
-export function knownHostsOf(
+export function buildKnownHosts(
   hosts: readonly ResolvedHost[],
   override?: string,
 ): string | undefined {
@@ -27,17 +27,19 @@ export function knownHostsOf(
     .flatMap((host) => {
       const name = knownHostsName(host.host, host.port);
       return parseKnownHosts(override ?? readKnownHostsFiles(host))
-        .filter((entry) => entryMatches(entry.hosts, host.hostKeyAlias ?? name))
+        .filter((entry) =>
+          knownHostMatches(entry.hosts, host.hostKeyAlias ?? name),
+        )
         .map(
           ({ marker, key }) =>
-            `${marker === "none" ? "" : `@${marker} `}${name} ${keyLine(key)}\n`,
+            `${marker === "none" ? "" : `@${marker} `}${name} ${formatPublicKeyLine(key)}\n`,
         );
     })
     .join("");
 }
 
 const usesDefaultFiles = ({ knownHostsFiles }: ResolvedHost): boolean =>
-  knownHostsFiles.join("\n") === usualFiles().join("\n");
+  knownHostsFiles.join("\n") === defaultKnownHostsFiles().join("\n");
 
 function readKnownHostsFiles({ alias, knownHostsFiles }: ResolvedHost): string {
   return knownHostsFiles

@@ -15,7 +15,7 @@ const noFilePlaceholder = "\0";
 /**
  * Adds a placeholder value to each `--ssh-config` that is not followed by a FILE. The arguments keep their positions.
  */
-export function bindSshConfig(
+export function addSshConfigPlaceholder(
   args: readonly string[],
   isFile: (nextArg: string) => boolean,
 ): string[] {

@@ -1,7 +1,5 @@
 /** `pulumi-pacemaker status`: one look, or one every two seconds. */
-import "../../provider";
 import { setTimeout as sleep } from "node:timers/promises";
-import { clusterOf, type Cluster } from "../../cluster/nodes/nodeSet";
 import { isSameHost, readQueues } from "../../postfix/remote/queues";
 import { unitIn } from "../../postfix/remote/strandedMail";
 import {
@@ -9,20 +7,28 @@ import {
   smtpTargetsIn,
   type SmtpProbe,
 } from "../../postfix/remote/greetings";
-import { lookAround, type Situation } from "../../diagnosis/inspectCluster";
+import {
+  inspectCluster,
+  type ClusterInspection,
+} from "../../diagnosis/inspectCluster";
 import type { Connection } from "../../common/connection";
 import { PacemakerError } from "../../common/errors";
-import { screen } from "./screen";
-import { statusOf, type StatusReport } from "./status";
-import { statusAsText } from "./text";
-import { instanceOf, usualInstance } from "../../postfix/instance";
-import { withoutState } from "../../postfix/queues";
+import { renderScreen } from "./screen";
+import { buildStatusReport, type StatusReport } from "./status";
+import { formatStatusReport } from "./text";
+import {
+  postfixInstanceOfUnit,
+  defaultPostfixInstance,
+} from "../../postfix/instance";
+import { toQueueCounts } from "../../postfix/queues";
 import { driftOf } from "./drift";
-import { command, type Output } from "../command";
+import { command, type Output, type Cli } from "../command";
 import { connectionOptions, withConnection } from "../connection";
 import type { StackChoice } from "../pulumiCli";
 import { declaredIn } from "../stackState";
 import { WrongUsage } from "../usage";
+import type { ClusterSession } from "../../session/clusterSession";
+import type { Deployment } from "../../session/deployment";
 
 export const statusCommand = command({
   usage: "[--watch | --json] [CONNECTION]",
@@ -39,12 +45,13 @@ the address of each Postfix stack, from a node.
     json: { type: "boolean" },
     watch: { type: "boolean" },
   },
-  run: (values, output) => {
+  run: ({ values, output, cli }) => {
     const { json = false, watch = false, host, stack, cwd } = values;
     // Where the connection is given, nothing is asked of a stack.
     const isStack = !host && values.connection === undefined;
-    return withConnection(values, (connection) =>
+    return withConnection(cli, values, (connection) =>
       status(
+        cli,
         connection,
         { json, watch, stack: isStack ? { stack, cwd } : undefined },
         output,
@@ -73,26 +80,29 @@ const driftServes = 10_000;
 const probesServe = 10_000;
 
 async function status(
+  cli: Cli,
   connection: Connection,
   { watch, json, stack }: StatusOptions,
   { out }: Output,
 ): Promise<number> {
   if (watch && json) throw new WrongUsage("--watch cannot be used with --json");
-  const look = looker(clusterOf(connection), stack);
+  const look = looker(cli.deployment.session(connection), stack);
   if (watch) return watchOn(look, out);
   const report = await look();
   out(
-    json ? `${JSON.stringify(report, undefined, 2)}\n` : statusAsText(report),
+    json
+      ? `${JSON.stringify(report, undefined, 2)}\n`
+      : formatStatusReport(report),
   );
   return 0;
 }
 
 /** Looks by three commands on one node; what costs more is looked at less often. */
 export function looker(
-  cluster: Cluster,
+  session: ClusterSession,
   stack: StackChoice | undefined,
 ): () => Promise<StatusReport> {
-  const read = () => stack && declaredIn(stack, cluster.connection);
+  const read = () => stack && declaredIn(stack, session.connection);
   // While the cluster is asked.
   let first = read();
   let drift:
@@ -101,7 +111,7 @@ export function looker(
   let probes:
     { at: number; of: string; found: Promise<SmtpProbe[]> } | undefined;
   return async () => {
-    const situation = await lookAround(cluster);
+    const situation = await inspectCluster(session);
     const targets = smtpTargetsIn(situation);
     const of = JSON.stringify(targets);
     // It runs while the state and the queues are read.
@@ -109,7 +119,7 @@ export function looker(
       probes = {
         at: Date.now(),
         of,
-        found: probeSmtp(cluster, situation, targets),
+        found: probeSmtp(session, situation, targets),
       };
     const { epoch } = situation.cib.version;
     const isOld =
@@ -118,10 +128,14 @@ export function looker(
     const declared = isOld ? await (first ?? read()) : undefined;
     first = undefined;
     if (declared)
-      drift = { epoch, at: Date.now(), found: await differences(declared) };
+      drift = {
+        epoch,
+        at: Date.now(),
+        found: await differences(session.deployment, declared),
+      };
     if (!queues || Date.now() - queues.at > queuesServe)
-      queues = { at: Date.now(), found: await queuesOf(cluster, situation) };
-    return statusOf(situation, {
+      queues = { at: Date.now(), found: await queuesOf(session, situation) };
+    return buildStatusReport(situation, {
       drift: drift?.found,
       queues: queues.found,
       smtp: await probes.found,
@@ -130,35 +144,35 @@ export function looker(
 }
 
 /** Undefined where the stack has nothing of this cluster. */
-async function differences({
-  found,
-  problem,
-}: Awaited<ReturnType<typeof declaredIn>>): Promise<StatusReport["drift"]> {
+async function differences(
+  deployment: Deployment,
+  { found, problem }: Awaited<ReturnType<typeof declaredIn>>,
+): Promise<StatusReport["drift"]> {
   if (problem !== undefined)
     return [{ name: "", resourceId: "the stack's state", problem, inputs: [] }];
-  return found.length > 0 ? driftOf(found) : undefined;
+  return found.length > 0 ? driftOf(deployment, found) : undefined;
 }
 
 /** The queues of the first Postfix that the cluster manages, where it manages one. */
 async function queuesOf(
-  cluster: Cluster,
-  { cib, status: { nodes } }: Situation,
+  session: ClusterSession,
+  { cib, status: { nodes } }: ClusterInspection,
 ): Promise<StatusReport["queues"]> {
   const [instance] = [...cib.primitives.values()].flatMap(({ id, agent }) =>
     agent === "ocf:heartbeat:postfix"
-      ? usualInstance
-      : (instanceOf(unitIn(cib, id) ?? "") ?? []),
+      ? defaultPostfixInstance
+      : (postfixInstanceOfUnit(unitIn(cib, id) ?? "") ?? []),
   );
   if (instance === undefined) return undefined;
   const online = nodes.filter((node) => node.online).map(({ name }) => name);
-  const { found } = await readQueues(cluster, instance, online);
+  const { found } = await readQueues(session, instance, online);
   return Object.fromEntries(
     nodes.map(({ name }) => {
       // Of a node whose Pacemaker is down, its host's own name is all that is known.
       const queue =
         found.get(name) ??
         [...found].find(([host]) => isSameHost(host, name))?.[1];
-      return [name, queue && withoutState(queue)];
+      return [name, queue && toQueueCounts(queue)];
     }),
   );
 }
@@ -178,13 +192,13 @@ async function watchOn(
   else process.stdout.on("error", () => process.exit(0));
   for (;;) {
     const shown = await look().then(
-      (report) => (last = statusAsText(report)),
+      (report) => (last = formatStatusReport(report)),
       (error: unknown) => {
         if (!(error instanceof PacemakerError)) throw error;
         return `The cluster could not be checked:\n${error.message}\n\n${last}`;
       },
     );
-    out(isScreen ? screen(shown, process.stdout) : `${shown}\n`);
+    out(isScreen ? renderScreen(shown, process.stdout) : `${shown}\n`);
     await sleep(pause);
   }
 }

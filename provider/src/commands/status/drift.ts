@@ -1,20 +1,16 @@
 /** What of a stack's state the cluster has otherwise, found by the kinds' own reading. */
 import { isDeepStrictEqual } from "node:util";
-import { reportBy } from "../../common/reporter";
-import {
-  plain,
-  withoutProvider,
-  type Properties,
-} from "../../lifecycle/boundary";
+import { withoutHiddenInputs, toJson } from "../../lifecycle/boundary";
 import { isUnfinished } from "../../lifecycle/changedInputs";
-import { kindNamed } from "../../lifecycle/registry";
-import type { CommonInputs } from "../../lifecycle/handlers";
-import type { ProviderName } from "../../sdk/providerText";
+import type { Properties } from "../../lifecycle/resourceType";
+import { Deployment } from "../../session/deployment";
+import { resourceTypes } from "../../resources/registry";
+import { asInputs } from "../../lifecycle/context";
 
 /** A resource as the state has it, in plain text. */
 export interface Declared {
   readonly name: string;
-  readonly kind: ProviderName;
+  readonly kind: string;
   /** Inputs and outputs. */
   readonly state: Properties;
   /** The inputs that hold a secret: what they hold is told to nobody. */
@@ -38,39 +34,45 @@ export interface Drift {
   }[];
 }
 
-/** Kinds whose objects are files on every node: `pulumi refresh` compares these, and notes by node what it finds. */
-const ofFiles: readonly string[] = [
-  "synchronizedFiles",
-  "postfixConfiguration",
-];
-
 /** Compares at one time, so that one look at the cluster serves all; those that are the same are left out. */
-export async function driftOf(declared: readonly Declared[]): Promise<Drift[]> {
+export async function driftOf(
+  { transport }: Deployment,
+  declared: readonly Declared[],
+): Promise<Drift[]> {
   // What a refresh would tell besides has no place in a report.
-  reportBy(async () => undefined);
-  const compared = await Promise.all(declared.map(compare));
+  const muted = new Deployment({
+    transport,
+    resourceTypes,
+    sink: async () => undefined,
+  });
+  const compared = await Promise.all(
+    declared.map((resource) => compare(muted, resource)),
+  );
   return compared.flat();
 }
 
-async function compare({
-  name,
-  kind,
-  state,
-  secrets,
-}: Declared): Promise<Drift[]> {
-  const found = kindNamed(kind);
+async function compare(
+  deployment: Deployment,
+  { name, kind, state, secrets }: Declared,
+): Promise<Drift[]> {
+  const found = resourceTypes.get(kind);
   if (!found) return [];
-  const before = plain(withoutProvider(state));
+  const before = asInputs(toJson(withoutHiddenInputs(state)));
   const isLeft = isUnfinished(found, before);
   const about = {
     ...{ name, resourceId: String(before.resourceId) },
     ...(isLeft ? { unfinishedOn: nodesLeft(before) } : {}),
   };
-  if (ofFiles.includes(kind)) return isLeft ? [{ ...about, inputs: [] }] : [];
+  // Files are compared by `pulumi refresh`, which records the differences in the state.
+  if (found.traits.managesFiles)
+    return isLeft ? [{ ...about, inputs: [] }] : [];
   try {
-    const read = await found.read(before as unknown as CommonInputs);
+    const read = await found.read({
+      session: deployment.session(before.connection),
+      state: before,
+    });
     if (!read) return [{ ...about, isGone: true, inputs: [] }];
-    const now = plain(read);
+    const now = toJson(read);
     const inputs = found.inputNames
       .filter((input) => !isDeepStrictEqual(before[input], now[input]))
       .map((input) =>

@@ -1,7 +1,7 @@
 /** Redraws the terminal for `status --watch`. */
 
 /** The size of a terminal. A terminal that does not know its size reports 0. */
-export interface Size {
+export interface TerminalSize {
   readonly rows?: number | undefined;
   readonly columns?: number | undefined;
 }
@@ -10,7 +10,10 @@ export interface Size {
  * Returns the text and escape sequences that redraw the terminal from its first line. The screen is not cleared first,
  * which would flicker. Long lines are truncated, because wrapped lines would scroll the first lines out of view.
  */
-export function screen(text: string, { rows, columns }: Size): string {
+export function renderScreen(
+  text: string,
+  { rows, columns }: TerminalSize,
+): string {
   const lines = text.trimEnd().split("\n");
   const maxLines = (rows || 24) - 1;
   const width = columns || 80;

@@ -1,7 +1,7 @@
 /** Builds the result of `status` as data, from which the text and the JSON output are derived. */
 import type { SmtpProbe } from "../../postfix/remote/greetings";
-import { whyIdle } from "../../diagnosis/causes/otherNodes";
-import type { Situation } from "../../diagnosis/inspectCluster";
+import { diagnoseIdleNode } from "../../diagnosis/causes/otherNodes";
+import type { ClusterInspection } from "../../diagnosis/inspectCluster";
 import type { Queue } from "../../postfix/queues";
 import type { Drift } from "./drift";
 import {
@@ -11,12 +11,12 @@ import {
   type Diagnostic,
 } from "../../diagnosis/diagnostic";
 import {
-  answersTo,
-  answerTo,
+  explainResources,
+  explainResource,
   withSmtpFaults,
   type Answer,
 } from "../explain/answer";
-import { failoversIn, type Failover } from "../explain/failovers";
+import { findFailovers, type Failover } from "../explain/failovers";
 import type { HealthVerdict } from "../../diagnosis/smtp";
 
 export interface StatusReport {
@@ -32,7 +32,7 @@ export interface StatusReport {
     /** Why the node cannot run resources. Empty if it can. */
     readonly idle: readonly Diagnostic[];
   }[];
-  readonly resources: readonly Row[];
+  readonly resources: readonly ResourceRow[];
   readonly failovers: readonly Failover[];
   /** Findings that are worth knowing even if every resource runs. */
   readonly remarks: readonly Diagnostic[];
@@ -48,7 +48,7 @@ export interface StatusReport {
 }
 
 /** One resource in the table of `status`. */
-export interface Row {
+export interface ResourceRow {
   readonly id: string;
   /** The nesting level: 0 for a top-level resource. */
   readonly depth: number;
@@ -63,8 +63,8 @@ export interface Row {
 }
 
 /** Builds the status report. `JSON.stringify` turns it into the output of `status --json`. */
-export function statusOf(
-  inspection: Situation,
+export function buildStatusReport(
+  inspection: ClusterInspection,
   {
     smtp = [],
     ...extras
@@ -72,17 +72,21 @@ export function statusOf(
 ): StatusReport & { toJSON(): object } {
   const { evidence, status, from } = inspection;
   const { simulated, now } = evidence;
-  const { answers, remarks, healthChecks } = answersTo(inspection, [], smtp);
+  const { answers, remarks, healthChecks } = explainResources(
+    inspection,
+    [],
+    smtp,
+  );
   const nodes = simulated.nodes.map(({ name }) => ({
     name,
-    idle: whyIdle(evidence, name),
+    idle: diagnoseIdleNode(evidence, name),
   }));
   const nodeKeys = new Set(nodes.flatMap((node) => node.idle.map(findingKey)));
   const report: StatusReport = {
     ...{ at: now, from, controller: status.dc, quorate: status.quorate },
     nodes,
     resources: answers.flatMap(({ id }) => buildRows(inspection, smtp, id, 0)),
-    failovers: failoversIn(inspection),
+    failovers: findFailovers(inspection),
     remarks: remarks.filter((remark) => !nodeKeys.has(findingKey(remark))),
     smtp,
     healthChecks,
@@ -108,15 +112,15 @@ function reportToJson(report: StatusReport): object {
 
 /** Returns the row of a resource, followed by the rows of its descendants. */
 function buildRows(
-  inspection: Situation,
+  inspection: ClusterInspection,
   smtp: readonly SmtpProbe[],
   id: string,
   depth: number,
-): Row[] {
+): ResourceRow[] {
   const resource = inspection.evidence.placement.objects.get(id)!;
   const { state, nodes, kind, causes } = withSmtpFaults(
     inspection,
-    answerTo(inspection, id, false),
+    explainResource(inspection, id, false),
     smtp,
   );
   const primitive = inspection.cib.primitives.get(id);

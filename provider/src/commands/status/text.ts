@@ -1,16 +1,16 @@
 /** Formats the result of `status` for a terminal. */
-import { table } from "../format/table";
-import { describeAge, sizeOf } from "../../postfix/queues";
+import { formatTable } from "../format/table";
+import { describeAge, countQueuedMessages } from "../../postfix/queues";
 import type { Drift } from "./drift";
-import { columns, wrap } from "../format/wrap";
-import type { Row, StatusReport } from "./status";
-import { atTime } from "../format/time";
+import { terminalColumns, wrapText } from "../format/wrap";
+import type { ResourceRow, StatusReport } from "./status";
+import { formatTimestamp } from "../format/time";
 import { formatSummary } from "../../diagnosis/diagnostic";
 
 /** The number of recent failovers that are shown. */
 const maxFailoversShown = 5;
 
-export function statusAsText(report: StatusReport): string {
+export function formatStatusReport(report: StatusReport): string {
   const { nodes, resources, remarks, queues, drift } = report;
   const ready = nodes
     .filter(({ idle }) => idle.length === 0)
@@ -40,7 +40,7 @@ export function statusAsText(report: StatusReport): string {
     ...(drift?.length === 0
       ? ["", "The cluster matches the stack's state."]
       : []),
-    ...(queues ? ["", ...wrap(formatQueues(queues), "Mail queues: ")] : []),
+    ...(queues ? ["", ...wrapText(formatQueues(queues), "Mail queues: ")] : []),
     ...(resources.some(({ state }) => state !== "runs") || remarks.length > 0
       ? ["", "For the cause and the fix: npx pulumi-pacemaker explain"]
       : []),
@@ -62,10 +62,10 @@ function formatHeading({
     quorate ? "quorate" : "NO QUORUM",
     ...(controller === undefined ? [] : [`controller ${controller}`]),
   ].join(", ");
-  const time = atTime(at, at);
-  return summary.length + 1 + time.length > columns
-    ? [...wrap(summary, ""), time.padStart(columns)]
-    : [summary + time.padStart(columns - summary.length)];
+  const time = formatTimestamp(at, at);
+  return summary.length + 1 + time.length > terminalColumns
+    ? [...wrapText(summary, ""), time.padStart(terminalColumns)]
+    : [summary + time.padStart(terminalColumns - summary.length)];
 }
 
 /**
@@ -74,7 +74,7 @@ function formatHeading({
 function formatFailovers({ failovers, at: now }: StatusReport): string[] {
   const recent = failovers.slice(0, maxFailoversShown);
   const rows = recent.map(({ at, id, from, to, took, cause = "" }) => ({
-    timeAndId: [" ", atTime(at, now), truncateMiddle(id, 32)],
+    timeAndId: [" ", formatTimestamp(at, now), truncateMiddle(id, 32)],
     route: `${from} > ${to}`,
     outcome: [took === undefined ? "" : `${Math.round(took / 1000)} s`, cause],
   }));
@@ -85,10 +85,10 @@ function formatFailovers({ failovers, at: now }: StatusReport): string[] {
       ...outcome,
     ]),
   );
-  if (lines.every((line) => line.length <= columns)) return lines;
+  if (lines.every((line) => line.length <= terminalColumns)) return lines;
   return formatRows(
     rows.map(({ timeAndId, outcome }) => [...timeAndId, ...outcome]),
-  ).flatMap((line, index) => [line, ...wrap(rows[index]!.route, "     ")]);
+  ).flatMap((line, index) => [line, ...wrapText(rows[index]!.route, "     ")]);
 }
 
 /**
@@ -96,7 +96,7 @@ function formatFailovers({ failovers, at: now }: StatusReport): string[] {
  * problem.
  */
 function resourceCells(
-  { id, depth, state, nodes, address, agent, why }: Row,
+  { id, depth, state, nodes, address, agent, why }: ResourceRow,
   ready: readonly string[],
 ): string[] {
   const description = address ?? agent?.replace(/^ocf:\w+:/, "") ?? "";
@@ -141,7 +141,7 @@ function formatRows(rows: readonly (readonly string[])[]): string[] {
 /** Aligns rows in columns, without a header. */
 function alignRows(rows: readonly (readonly string[])[]): string[] {
   const [first = []] = rows;
-  return table(
+  return formatTable(
     first.map(() => ""),
     rows,
   )
@@ -154,7 +154,7 @@ function formatSection(title: string, lines: readonly string[]): string[] {
 }
 
 function formatDrift(drift: readonly Drift[] = []): string[] {
-  return drift.flatMap(describeDrift).flatMap((line) => wrap(line, "  - "));
+  return drift.flatMap(describeDrift).flatMap((line) => wrapText(line, "  - "));
 }
 
 function describeDrift({
@@ -188,7 +188,7 @@ function formatQueues(queues: NonNullable<StatusReport["queues"]>): string {
   return Object.entries(queues)
     .map(([node, queue]) => {
       if (!queue) return `${node} unknown`;
-      const size = sizeOf(queue);
+      const size = countQueuedMessages(queue);
       return size === 0
         ? `${node} empty`
         : `${node} ${size} (oldest ${describeAge(queue.oldestSeconds)})`;
@@ -198,5 +198,7 @@ function formatQueues(queues: NonNullable<StatusReport["queues"]>): string {
 
 /** Truncates a line to the width of the terminal. `explain` shows the full text. */
 function truncateLine(line: string): string {
-  return line.length > columns ? `${line.slice(0, columns - 1)}…` : line;
+  return line.length > terminalColumns
+    ? `${line.slice(0, terminalColumns - 1)}…`
+    : line;
 }

@@ -1,13 +1,13 @@
 /** Finds the nodes that cannot take a resource because of node health, failures or utilization. */
 import { failCount } from "../../model/failures";
-import { metaOf } from "../../model/inherited";
+import { resolveMeta } from "../../model/inherited";
 import { isTrue, primitivesIn } from "../../model/placement";
-import { infinity, formatScore, parseScore } from "../../model/score";
+import { infinityScore, formatScore, parseScore } from "../../model/score";
 import { children } from "../../model/xml";
 import {
-  listed,
-  pcsFor,
-  unitOf,
+  joinWithAnd,
+  pcsCommandFor,
+  outermostResourceOf,
   type Evidence,
   type NodeCause,
 } from "./evidence";
@@ -19,17 +19,19 @@ import {
 } from "../diagnostic";
 
 /** Returns the nodes whose `#health` attributes add up to a negative score under the `node-health-strategy`. */
-export function healthCauses(evidence: Evidence, id: string): NodeCause[] {
+export function nodeHealthCauses(evidence: Evidence, id: string): NodeCause[] {
   const { placement, now } = evidence;
   const { properties } = placement;
   const strategy = properties["node-health-strategy"] ?? "none";
-  if (isTrue(metaOf(placement, id, "allow-unhealthy-nodes", now)?.value))
+  if (isTrue(resolveMeta(placement, id, "allow-unhealthy-nodes", now)?.value))
     return [];
   const scoreOf = (value: string): number => {
     const color = value.toLowerCase();
     if (!["red", "yellow", "green"].includes(color)) return parseScore(value);
-    if (strategy === "only-green") return color === "green" ? 0 : -infinity;
-    if (strategy === "migrate-on-red") return color === "red" ? -infinity : 0;
+    if (strategy === "only-green")
+      return color === "green" ? 0 : -infinityScore;
+    if (strategy === "migrate-on-red")
+      return color === "red" ? -infinityScore : 0;
     const defaultScore = color === "red" ? "-INFINITY" : "0";
     return parseScore(properties[`node-health-${color}`] ?? defaultScore);
   };
@@ -71,7 +73,7 @@ export function healthCauses(evidence: Evidence, id: string): NodeCause[] {
 }
 
 /** Diagnoses a resource whose agent returned "not configured" (exit code 6). Pacemaker then starts it on no node. */
-export function misconfiguration(
+export function diagnoseMisconfiguration(
   { placement }: Evidence,
   id: string,
 ): Diagnostic | undefined {
@@ -84,28 +86,28 @@ export function misconfiguration(
         `where that is forgotten`,
     ),
     remedy: commandRemedy(
-      `${pcsFor(placement, id)} cleanup ${id}`,
+      `${pcsCommandFor(placement, id)} cleanup ${id}`,
       "forgets it",
     ),
   };
 }
 
 /** Returns the nodes on which the fail count of a subject has reached its `migration-threshold`. */
-export function failureCauses(
+export function failCountCauses(
   { placement, now }: Evidence,
   subjects: readonly string[],
 ): NodeCause[] {
   return subjects
     .filter((id) => placement.objects.get(id)?.kind === "primitive")
     .flatMap((id) => {
-      const configured = metaOf(
+      const configured = resolveMeta(
         placement,
         id,
         "migration-threshold",
         now,
       )?.value;
       const threshold =
-        configured === undefined ? infinity : parseScore(configured);
+        configured === undefined ? infinityScore : parseScore(configured);
       if (threshold <= 0) return [];
       return placement.nodes.flatMap((node) => {
         const count = failCount(placement, node, id);
@@ -118,11 +120,11 @@ export function failureCauses(
             nodes,
             ...subjectIs(
               id,
-              `kept from ${listed(nodes)} by its failures there (fail-count ${formatScore(count)}` +
-                `${threshold < infinity ? `, migration-threshold ${threshold}` : ""})`,
+              `kept from ${joinWithAnd(nodes)} by its failures there (fail-count ${formatScore(count)}` +
+                `${threshold < infinityScore ? `, migration-threshold ${threshold}` : ""})`,
             ),
             remedy: commandRemedy(
-              `${pcsFor(placement, id)} cleanup ${id}`,
+              `${pcsCommandFor(placement, id)} cleanup ${id}`,
               "forgets them",
             ),
           }),
@@ -139,7 +141,7 @@ export function utilizationCauses(evidence: Evidence, id: string): NodeCause[] {
   const { placement } = evidence;
   const strategy = placement.properties["placement-strategy"] ?? "default";
   if (strategy === "default") return [];
-  const topLevelId = unitOf(evidence, id);
+  const topLevelId = outermostResourceOf(evidence, id);
   const primitives = primitivesIn(placement, topLevelId);
   const needed = sumUtilization(
     primitives.map((primitive) => utilizationOf(evidence, primitive)),
@@ -161,7 +163,7 @@ export function utilizationCauses(evidence: Evidence, id: string): NodeCause[] {
           subject: topLevelId,
           nodes,
           details: [name],
-          text: `${topLevelId} needs ${name}=${need}, and ${free} of ${capacity} is left on ${listed(nodes)} (placement-strategy=${strategy})`,
+          text: `${topLevelId} needs ${name}=${need}, and ${free} of ${capacity} is left on ${joinWithAnd(nodes)} (placement-strategy=${strategy})`,
           remedy: {
             ...inlineRemedy(
               [

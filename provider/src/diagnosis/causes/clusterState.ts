@@ -1,5 +1,5 @@
 /** Diagnoses cluster-wide conditions from the status: quorum, fencing, and nodes that are offline or in standby. */
-import { isFencing, type Cib } from "../../model/cib";
+import { isFencingDevice, type Cib } from "../../model/cib";
 import { isTrue, parsePlacement } from "../../model/placement";
 import { findProperty } from "../../model/propertyNames";
 import type { ClusterStatus } from "../../model/status";
@@ -9,7 +9,11 @@ import {
   parenthesizedRemedy,
   type Diagnostic,
 } from "../diagnostic";
-import { isInPassingStandby, unstandby, type Evidence } from "./evidence";
+import {
+  isInTransientStandby,
+  unstandbyCommand,
+  type Evidence,
+} from "./evidence";
 
 /** Describes the effect of each `no-quorum-policy` that does not stop all resources. */
 const noQuorumEffects: Readonly<Record<string, string>> = {
@@ -38,7 +42,7 @@ function readFencingSetup(cib: Cib): {
 } {
   return {
     properties: parsePlacement(cib.text).properties,
-    hasDevice: [...cib.primitives.values()].some(isFencing),
+    hasDevice: [...cib.primitives.values()].some(isFencingDevice),
   };
 }
 
@@ -101,7 +105,7 @@ export function diagnoseAbsentNodes(
     .filter((node) => !node.isStandbyOnFail)
     .map(({ name }) => name);
   const transient = byOperator.filter(
-    (name) => evidence !== undefined && isInPassingStandby(evidence, name),
+    (name) => evidence !== undefined && isInTransientStandby(evidence, name),
   );
   const permanent = byOperator.filter((name) => !transient.includes(name));
   const byFailure = allStandby
@@ -132,7 +136,7 @@ export function diagnoseAbsentNodes(
         "nodes-standby",
         "in standby until its next start",
         [name],
-        unstandby(evidence!, name),
+        unstandbyCommand(evidence!, name),
       ),
     ),
     // With evidence, `diagnoseUnusableNodes` reports these nodes.

@@ -1,6 +1,6 @@
 /** Finds the location and ticket constraints on a resource through an index, without scanning all constraints. */
 import { indexBy, type Lookup } from "../../model/lookup";
-import { resolve, type Placement } from "../../model/placement";
+import { resolveResourceIds, type Placement } from "../../model/placement";
 import { children, type XmlElement } from "../../model/xml";
 
 export interface SetMember {
@@ -9,7 +9,7 @@ export interface SetMember {
 }
 
 /** Returns the resource sets of a constraint, with `id-ref` resolved. */
-export function setsOf(
+export function resourceSetsOf(
   { byId }: Placement,
   constraint: XmlElement,
 ): XmlElement[] {
@@ -20,7 +20,7 @@ export function setsOf(
 }
 
 /** Returns the references in a resource set, each with the role of the set. */
-export function membersOf(set: XmlElement): SetMember[] {
+export function setMembersOf(set: XmlElement): SetMember[] {
   const { role } = set.attributes;
   return children(set, "resource_ref").map(({ attributes }) => ({
     id: attributes.id ?? "",
@@ -42,7 +42,7 @@ const anyResource = "*";
  * Returns the constraints that refer to a subject directly, by tag, by template or in a set, and all constraints with
  * an `rsc-pattern`.
  */
-export function constraintsOn(
+export function findConstraintsOn(
   placement: Placement,
   name: "rsc_location" | "rsc_ticket",
   subjects: readonly string[],
@@ -57,8 +57,9 @@ export function constraintsOn(
 
 function indexConstraints(placement: Placement): Lookup<IndexedConstraint> {
   const membersIn = (constraint: XmlElement): SetMember[] =>
-    setsOf(placement, constraint).flatMap(membersOf);
-  const resourcesOf = ({ id }: SetMember): string[] => resolve(placement, id);
+    resourceSetsOf(placement, constraint).flatMap(setMembersOf);
+  const resourcesOf = ({ id }: SetMember): string[] =>
+    resolveResourceIds(placement, id);
   const indexed = placement.constraints
     .filter(({ name }) => name === "rsc_location" || name === "rsc_ticket")
     .map((constraint) => ({
@@ -68,7 +69,7 @@ function indexConstraints(placement: Placement): Lookup<IndexedConstraint> {
   return indexBy(indexed, ({ constraint }) => {
     const { rsc, "rsc-pattern": pattern } = constraint.attributes;
     return [
-      ...(rsc === undefined ? [] : resolve(placement, rsc)),
+      ...(rsc === undefined ? [] : resolveResourceIds(placement, rsc)),
       ...(pattern === undefined ? [] : [anyResource]),
       ...membersIn(constraint).flatMap(resourcesOf),
     ];

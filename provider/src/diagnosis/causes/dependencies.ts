@@ -1,21 +1,25 @@
 /** Finds the colocation, order and ticket constraints that keep a resource from starting or from being promoted. */
 import type { XmlElement } from "../../model/xml";
 import { indexBy, type Lookup } from "../../model/lookup";
-import { infinity, parseScore } from "../../model/score";
-import { isFalse, resolve, type Placement } from "../../model/placement";
+import { infinityScore, parseScore } from "../../model/score";
 import {
-  constraintsOn,
+  isFalse,
+  resolveResourceIds,
+  type Placement,
+} from "../../model/placement";
+import {
+  findConstraintsOn,
   isCliConstraint,
-  membersOf,
-  setsOf,
+  setMembersOf,
+  resourceSetsOf,
   type SetMember,
 } from "./constraintIndex";
 import {
-  listed,
-  meant,
-  nodesOf,
-  stoppedPart,
-  type Configured,
+  joinWithAnd,
+  referencedSubjects,
+  activeNodesOf,
+  findStoppedPart,
+  type ConfigurationEvidence,
   type Evidence,
   type NodeCause,
 } from "./evidence";
@@ -29,7 +33,7 @@ import {
 } from "../diagnostic";
 
 /** The action of the dependent resource that a constraint restricts. */
-export type Aim = "start" | "promote";
+export type TargetAction = "start" | "promote";
 
 /** A resource that must run, or be promoted, before another resource can. */
 export interface Dependency {
@@ -54,31 +58,33 @@ interface DependencyIndex {
   readonly orders: Lookup<Order>;
 }
 
-function indexDependencies(placement: Placement): Record<Aim, DependencyIndex> {
-  const indexFor = (targetAction: Aim): DependencyIndex => ({
+function indexDependencies(
+  placement: Placement,
+): Record<TargetAction, DependencyIndex> {
+  const indexFor = (targetAction: TargetAction): DependencyIndex => ({
     colocations: indexBy(
-      colocations(placement, targetAction),
-      ({ dependent }) => resolve(placement, dependent),
+      listColocations(placement, targetAction),
+      ({ dependent }) => resolveResourceIds(placement, dependent),
     ),
-    orders: indexBy(orders(placement, targetAction), ({ then }) =>
-      resolve(placement, then),
+    orders: indexBy(listMandatoryOrders(placement, targetAction), ({ then }) =>
+      resolveResourceIds(placement, then),
     ),
   });
   return { start: indexFor("start"), promote: indexFor("promote") };
 }
 
 /** Returns the mandatory colocations and orders that block the subjects because the other resource is not running. */
-export function dependencies(
+export function findUnmetDependencies(
   evidence: Evidence,
   subjects: readonly string[],
-  targetAction: Aim = "start",
+  targetAction: TargetAction = "start",
 ): Dependency[] {
   const { placement } = evidence;
   const index = placement.memo(indexDependencies, placement)[targetAction];
   const links = [
     ...index
       .colocations(subjects)
-      .filter(({ score }) => score >= infinity)
+      .filter(({ score }) => score >= infinityScore)
       .map(({ id, dependent, primary, primaryRole }) => ({
         code: "colocated-with-stopped" as const,
         id,
@@ -95,7 +101,7 @@ export function dependencies(
     })),
   ];
   return links.flatMap(({ code, id, dependent, required, role }) =>
-    meant(evidence, dependent, subjects).flatMap((subject) =>
+    referencedSubjects(evidence, dependent, subjects).flatMap((subject) =>
       resolveExcluding(placement, required, subjects).flatMap((requiredId) => {
         const state = describeUnavailable(evidence, requiredId, role);
         if (state === undefined) return [];
@@ -139,7 +145,7 @@ function separationRemedy(constraint: string): Remedy {
 export function colocationCauses(
   evidence: Evidence,
   subjects: readonly string[],
-  targetAction: Aim = "start",
+  targetAction: TargetAction = "start",
 ): NodeCause[] {
   const { placement } = evidence;
   const [excludedPhrase, onlyWherePhrase, actionPhrase] =
@@ -150,14 +156,14 @@ export function colocationCauses(
   return index
     .colocations(subjects)
     .flatMap(({ id, dependent, primary, primaryRole, score }) =>
-      meant(evidence, dependent, subjects).flatMap((subject) =>
+      referencedSubjects(evidence, dependent, subjects).flatMap((subject) =>
         resolveExcluding(placement, primary, subjects).flatMap((primaryId) => {
-          const nodes = nodesOf(evidence, primaryId, primaryRole);
-          const isMandatory = score >= infinity;
+          const nodes = activeNodesOf(evidence, primaryId, primaryRole);
+          const isMandatory = score >= infinityScore;
           if (nodes.length === 0 || (score >= 0 && !isMandatory)) return [];
           const allNodes = placement.nodes.map(({ name }) => name);
           const reason = isMandatory
-            ? `it ${onlyWherePhrase} ${primaryId} does, on ${listed(nodes)}`
+            ? `it ${onlyWherePhrase} ${primaryId} does, on ${joinWithAnd(nodes)}`
             : `${primaryId} runs there`;
           const remedy = isMandatory
             ? separationRemedy(id)
@@ -177,7 +183,7 @@ export function colocationCauses(
               details: [targetAction, primaryId, ...(isMandatory ? nodes : [])],
               ...subjectIs(
                 subject,
-                `${excludedPhrase} ${listed(excluded)}, because ${reason} (constraint ${id})`,
+                `${excludedPhrase} ${joinWithAnd(excluded)}, because ${reason} (constraint ${id})`,
               ),
               remedy: { ...remedy, overridesPlacement: !isCliConstraint(id) },
             }),
@@ -188,10 +194,10 @@ export function colocationCauses(
 }
 
 /** Diagnoses the tickets that the subjects need and that are not granted to this cluster, or are in standby. */
-export function ticketCauses(
+export function diagnoseMissingTickets(
   evidence: Evidence,
   subjects: readonly string[],
-  targetAction: Aim = "start",
+  targetAction: TargetAction = "start",
 ): Diagnostic[] {
   return findMissingTickets(evidence, subjects, targetAction).map(
     ({ subject, constraint, ticket, clause, remedy }) => ({
@@ -207,7 +213,7 @@ export function ticketCauses(
 
 /** Diagnoses revoked tickets with `loss-policy=freeze`. Pacemaker neither stops nor changes the affected resources. */
 export function diagnoseFreezingTickets(
-  evidence: Configured,
+  evidence: ConfigurationEvidence,
   subjects: readonly string[],
 ): Diagnostic[] {
   return findMissingTickets(evidence, subjects)
@@ -226,8 +232,8 @@ export function diagnoseFreezingTickets(
 }
 
 /** Returns the result of `diagnoseFreezingTickets` as lines for an error message. */
-export function freezingTickets(
-  evidence: Configured,
+export function explainFreezingTickets(
+  evidence: ConfigurationEvidence,
   subjects: readonly string[],
 ): string[] {
   return diagnoseFreezingTickets(evidence, subjects).map(formatDiagnostic);
@@ -247,11 +253,11 @@ interface MissingTicket {
 
 /** Returns the subjects' ticket constraints whose ticket is not granted or is in standby. */
 function findMissingTickets(
-  { placement }: Pick<Configured, "placement">,
+  { placement }: Pick<ConfigurationEvidence, "placement">,
   subjects: readonly string[],
-  targetAction: Aim = "start",
+  targetAction: TargetAction = "start",
 ): MissingTicket[] {
-  return constraintsOn(placement, "rsc_ticket", subjects).flatMap(
+  return findConstraintsOn(placement, "rsc_ticket", subjects).flatMap(
     ({ constraint, members }) => {
       const { id = "", ticket = "", rsc } = constraint.attributes;
       const lossPolicy = constraint.attributes["loss-policy"];
@@ -264,7 +270,9 @@ function findMissingTickets(
         ...members(subjects)
           .filter(({ role }) => isRestricted(role))
           .map((member) => member.id),
-      ].flatMap((reference) => meant({ placement }, reference, subjects));
+      ].flatMap((reference) =>
+        referencedSubjects({ placement }, reference, subjects),
+      );
       const state = placement.tickets.get(ticket);
       const isGranted = state?.granted === true;
       if (isGranted && !state.standby) return [];
@@ -303,12 +311,12 @@ function describeUnavailable(
   id: string,
   role: string | undefined,
 ): string | undefined {
-  const part = stoppedPart(evidence, id);
+  const part = findStoppedPart(evidence, id);
   if (part)
     return part.id === id
       ? `that is ${part.role}`
       : `${part.id} in it is ${part.role}`;
-  return isPromotion(role) && nodesOf(evidence, id, role).length === 0
+  return isPromotion(role) && activeNodesOf(evidence, id, role).length === 0
     ? "that is promoted nowhere"
     : undefined;
 }
@@ -318,7 +326,10 @@ function isPromotion(role: string | undefined): boolean {
 }
 
 /** Whether a constraint on the given role restricts the action. The promoted role restricts only promotion. */
-function restrictsAction(targetAction: Aim, role: string | undefined): boolean {
+function restrictsAction(
+  targetAction: TargetAction,
+  role: string | undefined,
+): boolean {
   return isPromotion(role) === (targetAction === "promote");
 }
 
@@ -328,13 +339,15 @@ function resolveExcluding(
   reference: string,
   subjects: readonly string[],
 ): string[] {
-  return resolve(placement, reference).filter((id) => !subjects.includes(id));
+  return resolveResourceIds(placement, reference).filter(
+    (id) => !subjects.includes(id),
+  );
 }
 
 /** Returns the colocations that restrict a start or a promotion, with resource sets expanded to pairs. */
-export function colocations(
+export function listColocations(
   placement: Placement,
-  targetAction: Aim = "start",
+  targetAction: TargetAction = "start",
 ): Colocation[] {
   return placement.constraints
     .filter(({ name }) => name === "rsc_colocation")
@@ -367,9 +380,9 @@ function colocationsInSets(
   constraint: XmlElement,
   id: string,
   score: number,
-  targetAction: Aim,
+  targetAction: TargetAction,
 ): Colocation[] {
-  const sets = setsOf(placement, constraint);
+  const sets = resourceSetsOf(placement, constraint);
   const pair = (dependent: SetMember, primary: SetMember): Colocation[] =>
     restrictsAction(targetAction, dependent.role)
       ? [
@@ -386,7 +399,7 @@ function colocationsInSets(
       : [];
   const within = sets
     .filter(isSequential)
-    .map(membersOf)
+    .map(setMembersOf)
     .flatMap((members) =>
       members
         .slice(1)
@@ -395,8 +408,8 @@ function colocationsInSets(
   const between = sets.slice(1).flatMap((next, index) => {
     const previous = sets[index]!;
     const [previousMembers, nextMembers] = [
-      membersOf(previous),
-      membersOf(next),
+      setMembersOf(previous),
+      setMembersOf(next),
     ];
     const dependents = isSequential(previous)
       ? previousMembers.slice(0, 1)
@@ -423,9 +436,9 @@ export interface Order {
 }
 
 /** Returns the mandatory orders that a start or a promotion waits for, with resource sets expanded to pairs. */
-export function orders(
+export function listMandatoryOrders(
   placement: Placement,
-  targetAction: Aim = "start",
+  targetAction: TargetAction = "start",
 ): Order[] {
   return placement.constraints
     .filter(({ name }) => name === "rsc_order")
@@ -452,15 +465,15 @@ function ordersInSets(
   placement: Placement,
   constraint: XmlElement,
   id: string,
-  targetAction: Aim,
+  targetAction: TargetAction,
 ): Order[] {
-  const sets = setsOf(placement, constraint).filter(({ attributes }) =>
+  const sets = resourceSetsOf(placement, constraint).filter(({ attributes }) =>
     /^(start|promote)$/.test(attributes.action ?? "start"),
   );
   const hasTargetAction = ({ attributes }: XmlElement): boolean =>
     (attributes.action ?? "start") === targetAction;
   const within = sets.filter(isSequential).flatMap((set) => {
-    const members = hasTargetAction(set) ? membersOf(set) : [];
+    const members = hasTargetAction(set) ? setMembersOf(set) : [];
     return members.slice(1).map((member, index) => ({
       id,
       first: members[index]!.id,
@@ -473,8 +486,8 @@ function ordersInSets(
     // With require-all=false any one member of the previous set suffices, so no single member is required.
     if (isFalse(previous.attributes["require-all"]) || !hasTargetAction(set))
       return [];
-    const firsts = membersOf(previous);
-    const thens = membersOf(set);
+    const firsts = setMembersOf(previous);
+    const thens = setMembersOf(set);
     return (isSequential(previous) ? firsts.slice(-1) : firsts).flatMap(
       (first) =>
         (isSequential(set) ? thens.slice(0, 1) : thens).map((then) => ({

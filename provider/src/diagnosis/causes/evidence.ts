@@ -1,26 +1,26 @@
 /** The data from which causes are derived, and basic queries about resources, groups, bundles and nodes. */
-import { isClone } from "../../model/inherited";
+import { isCloneOrBundle } from "../../model/inherited";
 import { indexBy, type Lookup } from "../../model/lookup";
 import {
-  chainOf,
+  resourceAndAncestors,
   primitivesIn,
-  resolve,
+  resolveResourceIds,
   type Placement,
   type PlacedObject,
 } from "../../model/placement";
-import type { Simulated } from "../../model/simulatedStatus";
+import type { SimulatedStatus } from "../../model/simulatedStatus";
 import type { Diagnostic } from "../diagnostic";
 
 /** The parsed CIB, and the time at which its rules are evaluated. */
-export interface Configured {
+export interface ConfigurationEvidence {
   readonly placement: Placement;
   /** In epoch milliseconds. */
   readonly now: number;
 }
 
 /** The parsed CIB and the scheduler's output for it, both from the same moment. */
-export interface Evidence extends Configured {
-  readonly simulated: Simulated;
+export interface Evidence extends ConfigurationEvidence {
+  readonly simulated: SimulatedStatus;
 }
 
 /** A cause that keeps a resource off some nodes. */
@@ -54,8 +54,8 @@ export function usableNodes({ simulated }: Evidence): string[] {
  * Whether a node's standby attribute is transient, as a drill sets it. It lasts until the node restarts, and "pcs node
  * unstandby" does not remove it.
  */
-export function isInPassingStandby(
-  { placement }: Pick<Configured, "placement">,
+export function isInTransientStandby(
+  { placement }: Pick<ConfigurationEvidence, "placement">,
   name: string,
 ): boolean {
   return placement.nodes.some(
@@ -66,11 +66,11 @@ export function isInPassingStandby(
 }
 
 /** Returns the command that takes a node out of standby. */
-export const unstandby = (
-  evidence: Pick<Configured, "placement">,
+export const unstandbyCommand = (
+  evidence: Pick<ConfigurationEvidence, "placement">,
   name: string,
 ): string =>
-  isInPassingStandby(evidence, name)
+  isInTransientStandby(evidence, name)
     ? `crm_attribute --node ${name} --name standby --lifetime reboot --delete`
     : `pcs node unstandby ${name}`;
 
@@ -78,16 +78,22 @@ export const unstandby = (
  * Returns the "subjects" of a resource: its earlier group members, itself and its ancestors. A constraint that excludes
  * any of them from a node also excludes the resource.
  */
-export function subjectsOf({ placement }: Evidence, id: string): string[] {
-  const chain = chainOf(placement, id);
+export function placementSubjectsOf(
+  { placement }: Evidence,
+  id: string,
+): string[] {
+  const chain = resourceAndAncestors(placement, id);
   return [
-    ...membersBefore(placement, id),
+    ...earlierGroupMembers(placement, id),
     ...chain.map((resource) => resource.id),
   ];
 }
 
 /** Returns the members that precede the resource in its group. Empty if it is not in a group. */
-export function membersBefore(placement: Placement, id: string): string[] {
+export function earlierGroupMembers(
+  placement: Placement,
+  id: string,
+): string[] {
   const parent = placement.objects.get(placement.objects.get(id)?.parent ?? "");
   return parent?.kind === "group"
     ? parent.children.slice(0, parent.children.indexOf(id))
@@ -95,13 +101,16 @@ export function membersBefore(placement: Placement, id: string): string[] {
 }
 
 /** Returns the ID of the outermost group, clone or bundle around a resource, or its own ID if it has no parent. */
-export function unitOf({ placement }: Evidence, id: string): string {
-  return chainOf(placement, id).at(-1)?.id ?? id;
+export function outermostResourceOf(
+  { placement }: Evidence,
+  id: string,
+): string {
+  return resourceAndAncestors(placement, id).at(-1)?.id ?? id;
 }
 
 /** Returns the subjects that a reference in a constraint refers to: directly, by tag or by template. */
-export function meant(
-  { placement }: Pick<Configured, "placement">,
+export function referencedSubjects(
+  { placement }: Pick<ConfigurationEvidence, "placement">,
   reference: string | undefined,
   subjects: readonly string[],
 ): string[] {
@@ -117,7 +126,7 @@ function createCachedResolver(
   const cache = new Map<string, ReadonlySet<string>>();
   return (reference) => {
     const resolved =
-      cache.get(reference) ?? new Set(resolve(placement, reference));
+      cache.get(reference) ?? new Set(resolveResourceIds(placement, reference));
     cache.set(reference, resolved);
     return resolved;
   };
@@ -127,7 +136,7 @@ function createCachedResolver(
  * Maps a node name from the status to cluster nodes. A bundle's container appears in the status as a node; it maps to
  * the node that runs the connection resource of the same name.
  */
-export function hostsOf(
+export function hostNodesOf(
   { simulated }: Pick<Evidence, "simulated">,
   name: string,
 ): readonly string[] {
@@ -137,20 +146,20 @@ export function hostsOf(
 }
 
 /** Returns the primitives in a resource, or the containers of a bundle that has no primitive. */
-export function partsOf(
+export function runnablePartsOf(
   { placement, simulated }: Pick<Evidence, "placement" | "simulated">,
   id: string,
 ): string[] {
   const primitives = primitivesIn(placement, id);
   if (primitives.length > 0 || placement.objects.get(id)?.kind !== "bundle")
     return primitives;
-  return madeFor({ placement, simulated }, id).filter((resource) =>
+  return implicitResourcesOf({ placement, simulated }, id).filter((resource) =>
     isContainer(id, resource),
   );
 }
 
 /** Returns the resources that Pacemaker creates implicitly for a bundle. */
-export function madeFor(
+export function implicitResourcesOf(
   { placement, simulated }: Pick<Evidence, "placement" | "simulated">,
   bundle: string,
 ): string[] {
@@ -159,10 +168,12 @@ export function madeFor(
       indexByPrefix,
       simulated.instances,
     )([bundle])
-    .filter((id) => isMadeFor(bundle, id));
+    .filter((id) => isImplicitResourceOf(bundle, id));
 }
 
-function indexByPrefix(instances: Simulated["instances"]): Lookup<string> {
+function indexByPrefix(
+  instances: SimulatedStatus["instances"],
+): Lookup<string> {
   return indexBy([...instances.keys()], prefixesOf);
 }
 
@@ -181,7 +192,7 @@ function isContainer(bundle: string, id: string): boolean {
 /**
  * Whether the ID is that of an implicit resource of the bundle: a container, its IP address or its remote connection.
  */
-export function isMadeFor(bundle: string, id: string): boolean {
+export function isImplicitResourceOf(bundle: string, id: string): boolean {
   return (
     isContainer(bundle, id) ||
     (id.startsWith(`${bundle}-`) &&
@@ -190,7 +201,7 @@ export function isMadeFor(bundle: string, id: string): boolean {
 }
 
 /** Maps an ID from the status to the configured resource. A container maps to its bundle, any other ID to itself. */
-export function declaredAs({ objects }: Placement, id: string): string {
+export function configuredIdOf({ objects }: Placement, id: string): string {
   if (objects.has(id)) return id;
   const bundle = prefixesOf(id).find(
     (prefix) =>
@@ -205,7 +216,7 @@ export function declaredAs({ objects }: Placement, id: string): string {
  *
  * @param role If it is the promoted role, only promoted instances count.
  */
-export function nodesOf(
+export function activeNodesOf(
   evidence: Evidence,
   id: string,
   role?: string,
@@ -214,7 +225,7 @@ export function nodesOf(
   const resource = placement.objects.get(id);
   const isPromoted = (roleName: string) =>
     /^(promoted|master)$/i.test(roleName);
-  const nodesByPart = partsOf(evidence, id).map((primitive) =>
+  const nodesByPart = runnablePartsOf(evidence, id).map((primitive) =>
     (simulated.instances.get(primitive) ?? [])
       .filter((instance) =>
         role !== undefined && isPromoted(role)
@@ -222,7 +233,7 @@ export function nodesOf(
           : instance.role !== "Stopped",
       )
       .flatMap(({ nodes }) => nodes)
-      .flatMap((node) => hostsOf(evidence, node)),
+      .flatMap((node) => hostNodesOf(evidence, node)),
   );
   const [first = [], ...others] = nodesByPart;
   return resource && isBundle(resource)
@@ -233,20 +244,20 @@ export function nodesOf(
 }
 
 function isBundle(resource: PlacedObject): boolean {
-  return isClone(resource) && resource.kind === "bundle";
+  return isCloneOrBundle(resource) && resource.kind === "bundle";
 }
 
 /**
  * Returns the first primitive in a resource that is active on no node, with its role. A bundle without a primitive is
  * returned itself if none of its containers is active.
  */
-export function stoppedPart(
+export function findStoppedPart(
   evidence: Pick<Evidence, "placement" | "simulated">,
   id: string,
 ): { id: string; role: string } | undefined {
   const { placement, simulated } = evidence;
   const primitives = primitivesIn(placement, id);
-  const containers = primitives.length > 0 ? [] : partsOf(evidence, id);
+  const containers = primitives.length > 0 ? [] : runnablePartsOf(evidence, id);
   const parts = [
     ...primitives.map((primitive) => ({ one: primitive, names: [primitive] })),
     ...(containers.length > 0 ? [{ one: id, names: containers }] : []),
@@ -262,7 +273,7 @@ export function stoppedPart(
 }
 
 /** Returns the pcs command group for a resource. Since pcs 0.12, "pcs resource" rejects fencing devices. */
-export function pcsFor(
+export function pcsCommandFor(
   { objects }: Pick<Placement, "objects">,
   id: string,
 ): string {
@@ -271,7 +282,7 @@ export function pcsFor(
 }
 
 /** Joins names as in "a", "a and b", and "a, b and c". */
-export function listed(names: readonly string[]): string {
+export function joinWithAnd(names: readonly string[]): string {
   return names.length < 2
     ? (names[0] ?? "")
     : `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`;

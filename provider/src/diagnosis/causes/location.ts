@@ -1,20 +1,20 @@
 /** Evaluates location constraints: which nodes they exclude for a resource, and which they prefer. */
-import { isOfDrbd } from "../../model/constraints";
-import { banConstraint } from "../../model/healthCheck";
-import { holds } from "../../model/rule";
-import { spellRule } from "../../model/ruleText";
-import { infinity, formatScore, parseScore } from "../../model/score";
+import { isDrbdFenceConstraint } from "../../model/constraints";
+import { healthCheckBanConstraint } from "../../model/healthCheck";
+import { evaluateRule } from "../../model/rule";
+import { formatRule } from "../../model/ruleText";
+import { infinityScore, formatScore, parseScore } from "../../model/score";
 import { isFalse, type Placement } from "../../model/placement";
 import { child, children, type XmlElement } from "../../model/xml";
 import {
-  constraintsOn,
+  findConstraintsOn,
   isCliConstraint,
   type IndexedConstraint,
 } from "./constraintIndex";
 import {
-  listed,
-  meant,
-  type Configured,
+  joinWithAnd,
+  referencedSubjects,
+  type ConfigurationEvidence,
   type Evidence,
   type NodeCause,
 } from "./evidence";
@@ -31,25 +31,28 @@ export function locationCauses(
   evidence: Evidence,
   subjects: readonly string[],
 ): NodeCause[] {
-  return constraintsOn(evidence.placement, "rsc_location", subjects).flatMap(
-    (indexed) =>
-      affectedSubjects(evidence, indexed, subjects).flatMap((subject) => [
-        ...banCauses(evidence, indexed.constraint, subject),
-        ...exclusiveDiscoveryCauses(evidence, indexed.constraint, subject),
-      ]),
+  return findConstraintsOn(
+    evidence.placement,
+    "rsc_location",
+    subjects,
+  ).flatMap((indexed) =>
+    affectedSubjects(evidence, indexed, subjects).flatMap((subject) => [
+      ...banCauses(evidence, indexed.constraint, subject),
+      ...exclusiveDiscoveryCauses(evidence, indexed.constraint, subject),
+    ]),
   );
 }
 
 /** Returns the nodes on which a location constraint gives any of the subjects a score of -INFINITY. */
 export function bannedNodes(
-  evidence: Configured,
+  evidence: ConfigurationEvidence,
   subjects: readonly string[],
 ): Set<string> {
   const constraints = findLocationConstraints(evidence, subjects);
   const isBanned = (node: string): boolean =>
     constraints.some((constraint) =>
       scoresOn(evidence, constraint, node).some(
-        ({ score }) => score <= -infinity,
+        ({ score }) => score <= -infinityScore,
       ),
     );
   const nodes = evidence.placement.nodes.map(({ name }) => name);
@@ -57,18 +60,18 @@ export function bannedNodes(
 }
 
 /** A location constraint with a positive score for a node. */
-export interface Preference {
+export interface NodePreference {
   /** The ID of the constraint. */
   readonly id: string;
   readonly score: number;
 }
 
 /** Returns the location constraints that give any of the subjects a positive score on the node. */
-export function preferencesFor(
-  evidence: Configured,
+export function findPreferences(
+  evidence: ConfigurationEvidence,
   subjects: readonly string[],
   node: string,
-): Preference[] {
+): NodePreference[] {
   return findLocationConstraints(evidence, subjects)
     .flatMap((constraint) =>
       scoresOn(evidence, constraint, node).map(({ score }) => ({
@@ -80,17 +83,17 @@ export function preferencesFor(
 }
 
 /** Diagnoses the location constraints that forbid promoting the clone's instances on the given nodes. */
-export function promotionBans(
-  evidence: Configured,
+export function diagnosePromotionBans(
+  evidence: ConfigurationEvidence,
   clone: string,
   nodes: readonly string[],
 ): Diagnostic[] {
-  const constraints = constraintsOn(evidence.placement, "rsc_location", [
+  const constraints = findConstraintsOn(evidence.placement, "rsc_location", [
     clone,
   ]);
   return constraints.flatMap(({ constraint }): Diagnostic | [] => {
     const { id = "", rsc, role, node: namedNode } = constraint.attributes;
-    if (meant(evidence, rsc, [clone]).length === 0) return [];
+    if (referencedSubjects(evidence, rsc, [clone]).length === 0) return [];
     if (namedNode !== undefined && !isPromoted(role)) return [];
     const banned = nodes.filter((node) =>
       scoresOn(evidence, constraint, node, true).some(({ score }) => score < 0),
@@ -101,12 +104,12 @@ export function promotionBans(
       nodes: banned,
       constraint: id,
     } as const;
-    if (isOfDrbd(id))
+    if (isDrbdFenceConstraint(id))
       return {
         ...ban,
         ...subjectIs(
           clone,
-          `not promoted on ${listed(banned)}, because the data there are outdated (DRBD's constraint ${id}): ` +
+          `not promoted on ${joinWithAnd(banned)}, because the data there are outdated (DRBD's constraint ${id}): ` +
             `DRBD takes that away itself once it has synchronized them`,
         ),
       };
@@ -114,7 +117,7 @@ export function promotionBans(
       ...ban,
       ...subjectIs(
         clone,
-        `not promoted on ${listed(banned)} by the constraint ${id}`,
+        `not promoted on ${joinWithAnd(banned)} by the constraint ${id}`,
       ),
       remedy: commandRemedy(`pcs constraint delete ${id}`),
     };
@@ -145,7 +148,7 @@ export function optInCauses(
         nodes: excluded,
         ...subjectIs(
           topLevelId,
-          `kept from ${listed(excluded)} because symmetric-cluster is false and no location constraint lets it run there`,
+          `kept from ${joinWithAnd(excluded)} because symmetric-cluster is false and no location constraint lets it run there`,
         ),
         remedy: optInRemedy(topLevelId),
       }),
@@ -178,10 +181,10 @@ export function deleteLocationsRemedy(ids: readonly string[]): Remedy {
 
 /** Returns the location constraints that apply to the start of any of the subjects. */
 function findLocationConstraints(
-  evidence: Configured,
+  evidence: ConfigurationEvidence,
   subjects: readonly string[],
 ): XmlElement[] {
-  return constraintsOn(evidence.placement, "rsc_location", subjects)
+  return findConstraintsOn(evidence.placement, "rsc_location", subjects)
     .filter(
       (indexed) => affectedSubjects(evidence, indexed, subjects).length > 0,
     )
@@ -192,7 +195,7 @@ function findLocationConstraints(
  * Returns the subjects whose start a location constraint applies to. A constraint on the promoted role applies to none.
  */
 function affectedSubjects(
-  evidence: Configured,
+  evidence: ConfigurationEvidence,
   { constraint, members }: IndexedConstraint,
   subjects: readonly string[],
 ): string[] {
@@ -201,9 +204,9 @@ function affectedSubjects(
   const pattern = constraint.attributes["rsc-pattern"];
   const referenced = members(subjects)
     .filter((member) => !isPromoted(member.role))
-    .flatMap(({ id }) => meant(evidence, id, subjects));
+    .flatMap(({ id }) => referencedSubjects(evidence, id, subjects));
   return [
-    ...meant(evidence, rsc, subjects),
+    ...referencedSubjects(evidence, rsc, subjects),
     ...(pattern === undefined
       ? []
       : subjects.filter((id) =>
@@ -247,7 +250,7 @@ interface NodeScore {
  * @param forPromotion Whether to evaluate the rules for the promoted role instead of the other rules.
  */
 function scoresOn(
-  { placement, now }: Configured,
+  { placement, now }: ConfigurationEvidence,
   constraint: XmlElement,
   name: string,
   forPromotion = false,
@@ -257,7 +260,7 @@ function scoresOn(
   const context = { now, ...(facts ? { node: facts } : {}) };
   // A constraint applies only while its lifetime rules hold.
   const lifetime = children(child(constraint, "lifetime"), "rule");
-  if (lifetime.some((rule) => holds(rule, context) === false)) return [];
+  if (lifetime.some((rule) => evaluateRule(rule, context) === false)) return [];
   if (node !== undefined)
     return node.toLowerCase() === name.toLowerCase()
       ? [{ score: parseScore(score) }]
@@ -270,7 +273,7 @@ function scoresOn(
         : (placement.byId.get(reference) ?? []);
     })
     .filter((rule) => isPromoted(rule.attributes.role ?? role) === forPromotion)
-    .filter((rule) => holds(rule, context) !== false)
+    .filter((rule) => evaluateRule(rule, context) !== false)
     .map((rule) => {
       const attribute = rule.attributes["score-attribute"];
       const scoreText =
@@ -306,10 +309,10 @@ function banCauses(
           };
         const qualifiers = [
           ...(pattern === undefined ? [] : [`rsc-pattern ${pattern}`]),
-          ...(rule ? [spellRule(rule)] : []),
-          ...(score > -infinity ? [`score ${formatScore(score)}`] : []),
+          ...(rule ? [formatRule(rule)] : []),
+          ...(score > -infinityScore ? [`score ${formatScore(score)}`] : []),
         ];
-        const verb = score > -infinity ? "kept" : "banned";
+        const verb = score > -infinityScore ? "kept" : "banned";
         const source = rule ? "the rule of the constraint" : "the constraint";
         const suffix =
           qualifiers.length > 0 ? ` (${qualifiers.join("; ")})` : "";
@@ -320,10 +323,13 @@ function banCauses(
             code: "location-ban",
             nodes,
             constraint: id,
-            details: [Math.max(score, -infinity), rule ? spellRule(rule) : ""],
+            details: [
+              Math.max(score, -infinityScore),
+              rule ? formatRule(rule) : "",
+            ],
             ...subjectIs(
               subject,
-              `${verb} from ${listed(nodes)} by ${source} ${id}${suffix}`,
+              `${verb} from ${joinWithAnd(nodes)} by ${source} ${id}${suffix}`,
             ),
             remedy: deleteLocationsRemedy([id]),
           }),
@@ -339,7 +345,8 @@ function findBanningHealthCheck(
   rule: XmlElement,
 ): string | undefined {
   const check = child(rule, "expression")?.attributes.attribute ?? "";
-  return banConstraint(check).id === constraint && placement.objects.has(check)
+  return healthCheckBanConstraint(check).id === constraint &&
+    placement.objects.has(check)
     ? check
     : undefined;
 }
@@ -397,7 +404,7 @@ function exclusiveDiscoveryCauses(
         constraint: constraint.attributes.id ?? "",
         ...subjectIs(
           subject,
-          `kept from ${listed(excluded)} because resource-discovery is exclusive in ${ids.join(", ")}`,
+          `kept from ${joinWithAnd(excluded)} because resource-discovery is exclusive in ${ids.join(", ")}`,
         ),
         remedy: deleteLocationsRemedy(ids),
       }),

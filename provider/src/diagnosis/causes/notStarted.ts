@@ -1,39 +1,39 @@
 /** Combines all kinds of cause into the reasons why a resource is not started or not promoted. */
 import { findProperty } from "../../model/propertyNames";
-import { metaOf, metaWayOut } from "../../model/inherited";
+import { resolveMeta, commandToRemoveMeta } from "../../model/inherited";
 import { isFalse, isTrue, primitivesIn } from "../../model/placement";
 import {
-  failureCauses,
-  healthCauses,
-  misconfiguration,
+  failCountCauses,
+  nodeHealthCauses,
+  diagnoseMisconfiguration,
   utilizationCauses,
 } from "./capacity";
 import {
   colocationCauses,
-  dependencies,
+  findUnmetDependencies,
   diagnoseFreezingTickets,
-  ticketCauses,
+  diagnoseMissingTickets,
   type Dependency,
 } from "./dependencies";
 import {
-  declaredAs,
-  listed,
-  membersBefore,
-  nodesOf,
-  stoppedPart,
-  subjectsOf,
-  unitOf,
+  configuredIdOf,
+  joinWithAnd,
+  earlierGroupMembers,
+  activeNodesOf,
+  findStoppedPart,
+  placementSubjectsOf,
+  outermostResourceOf,
   usableNodes,
   type Evidence,
   type NodeCause,
 } from "./evidence";
 import { locationCauses, optInCauses } from "./location";
-import { lacksPromotion, whyNotPromoted } from "./promotion";
+import { lacksPromotion, diagnoseNotPromoted } from "./promotion";
 import {
-  blockedBy,
+  diagnoseMultipleActiveBlock,
   nodeMaintenanceDiagnostic,
-  stoppedBy,
-  unmanaged,
+  diagnoseStoppingSettings,
+  diagnoseUnmanaged,
 } from "./settings";
 import {
   commandRemedy,
@@ -49,26 +49,29 @@ import {
  * Diagnoses why Pacemaker does not start the resources. A cause that excludes only some nodes is reported only if no
  * node remains.
  */
-export function reasonsNotStarted(
+export function findReasonsNotStarted(
   evidence: Evidence,
   resources: readonly string[],
 ): Diagnostic[] {
   const visited = new Set(
-    resources.map((id) => declaredAs(evidence.placement, id)),
+    resources.map((id) => configuredIdOf(evidence.placement, id)),
   );
   const diagnostics = [...visited].flatMap((id) =>
-    stoppedPart(evidence, id) !== undefined
+    findStoppedPart(evidence, id) !== undefined
       ? diagnoseStopped(evidence, id, visited)
       : diagnoseFrozen(evidence, id),
   );
-  return uniqueDiagnostics([...unusable(evidence), ...diagnostics]);
+  return uniqueDiagnostics([
+    ...diagnoseUnusableNodes(evidence),
+    ...diagnostics,
+  ]);
 }
 
 /** Diagnoses why Pacemaker does not act on an active resource, apart from maintenance mode and `is-managed=false`. */
 function diagnoseFrozen(evidence: Evidence, id: string): Diagnostic[] {
   return [
-    ...blockedBy(evidence, id),
-    ...diagnoseFreezingTickets(evidence, subjectsOf(evidence, id)),
+    ...diagnoseMultipleActiveBlock(evidence, id),
+    ...diagnoseFreezingTickets(evidence, placementSubjectsOf(evidence, id)),
   ];
 }
 
@@ -82,12 +85,12 @@ function diagnoseStopped(
   id: string,
   visited: Set<string>,
 ): Diagnostic[] {
-  const subjects = subjectsOf(evidence, id);
-  const settings = stoppedBy(evidence, id);
-  const tickets = ticketCauses(evidence, subjects);
+  const subjects = placementSubjectsOf(evidence, id);
+  const settings = diagnoseStoppingSettings(evidence, id);
+  const tickets = diagnoseMissingTickets(evidence, subjects);
   const unmet = [
     ...findStoppedPredecessor(evidence, id, visited),
-    ...dependencies(evidence, subjects),
+    ...findUnmetDependencies(evidence, subjects),
   ];
   const hasOtherCause =
     settings.length + tickets.length + unmet.length > 0 ||
@@ -105,16 +108,16 @@ function diagnoseStopped(
  *
  * @param visited The resources that are already being diagnosed.
  */
-export function reasonsNotPromoted(
+export function findReasonsNotPromoted(
   evidence: Evidence,
   id: string,
   visited = new Set([id]),
 ): Diagnostic[] {
   const [primitive = id] = primitivesIn(evidence.placement, id);
-  const subjects = subjectsOf(evidence, primitive);
-  const unmet = dependencies(evidence, subjects, "promote");
+  const subjects = placementSubjectsOf(evidence, primitive);
+  const unmet = findUnmetDependencies(evidence, subjects, "promote");
   return [
-    ...whyNotPromoted(evidence, id),
+    ...diagnoseNotPromoted(evidence, id),
     ...diagnoseDependencies(evidence, unmet, visited),
   ];
 }
@@ -127,17 +130,17 @@ function diagnoseDependencies(
 ): Diagnostic[] {
   return unmet.flatMap(({ diagnostic, requiredId }) => {
     const dependency = diagnostic ? [diagnostic] : [];
-    const part = stoppedPart(evidence, requiredId)?.id ?? requiredId;
+    const part = findStoppedPart(evidence, requiredId)?.id ?? requiredId;
     if (visited.has(part)) return dependency;
     visited.add(part);
     const causes = [
-      ...unmanaged(evidence, part),
+      ...diagnoseUnmanaged(evidence, part),
       ...diagnoseStopped(evidence, part, visited),
     ];
     return [
       ...dependency,
       ...(causes.length === 0 && lacksPromotion(evidence, part)
-        ? reasonsNotPromoted(evidence, part, visited)
+        ? findReasonsNotPromoted(evidence, part, visited)
         : causes),
     ];
   });
@@ -152,13 +155,13 @@ function findStoppedPredecessor(
   id: string,
   visited: ReadonlySet<string>,
 ): Dependency[] {
-  const requiredId = membersBefore(evidence.placement, id).find(
-    (member) => stoppedPart(evidence, member) !== undefined,
+  const requiredId = earlierGroupMembers(evidence.placement, id).find(
+    (member) => findStoppedPart(evidence, member) !== undefined,
   );
   if (requiredId === undefined) return [];
   if (visited.has(requiredId)) return [{ requiredId }];
   const { parent = "" } = evidence.placement.objects.get(id)!;
-  const { role } = stoppedPart(evidence, requiredId)!;
+  const { role } = findStoppedPart(evidence, requiredId)!;
   const diagnostic: Diagnostic = {
     code: "earlier-member-stopped",
     subject: id,
@@ -168,17 +171,17 @@ function findStoppedPredecessor(
 }
 
 /** Returns every cause that excludes a node for the resource, whether or not other nodes remain. */
-export function nodeCauses(
+export function findNodeCauses(
   evidence: Evidence,
   id: string,
-  subjects: readonly string[] = subjectsOf(evidence, id),
+  subjects: readonly string[] = placementSubjectsOf(evidence, id),
 ): NodeCause[] {
   return [
     ...locationCauses(evidence, subjects),
-    ...optInCauses(evidence, subjects, unitOf(evidence, id)),
+    ...optInCauses(evidence, subjects, outermostResourceOf(evidence, id)),
     ...colocationCauses(evidence, subjects),
-    ...healthCauses(evidence, id),
-    ...failureCauses(evidence, subjects),
+    ...nodeHealthCauses(evidence, id),
+    ...failCountCauses(evidence, subjects),
     ...utilizationCauses(evidence, id),
   ];
 }
@@ -196,7 +199,7 @@ function diagnoseNoNodeLeft(
 ): Diagnostic[] {
   const usable = usableNodes(evidence);
   const scores = evidence.simulated.scores.get(id);
-  const causes = nodeCauses(evidence, id, subjects);
+  const causes = findNodeCauses(evidence, id, subjects);
   const explained = new Set(causes.flatMap(({ nodes }) => nodes));
   const isExcluded = (node: string): boolean => {
     const score = scores?.get(node);
@@ -213,7 +216,7 @@ function diagnoseNoNodeLeft(
   if (hasOtherCause && unexplained.length > 0) return [];
   if (!usable.every(isExcluded)) return [];
   // Failures on single nodes are only a symptom of a misconfiguration, and moving the group would not help.
-  const misconfigured = misconfiguration(evidence, id);
+  const misconfigured = diagnoseMisconfiguration(evidence, id);
   if (misconfigured && unexplained.length > 0) return [misconfigured];
   // If an unavailable node may run the resource, the fix is to bring that node back, not to change the placement rules.
   const hasUnavailableCandidate = evidence.simulated.nodes.some(
@@ -241,8 +244,8 @@ function diagnoseUnexplainedNodes(
 ): Diagnostic[] {
   if (nodes.length === 0) return [];
   const { placement, now } = evidence;
-  const [groupNode] = membersBefore(placement, id).flatMap((member) =>
-    nodesOf(evidence, member),
+  const [groupNode] = earlierGroupMembers(placement, id).flatMap((member) =>
+    activeNodesOf(evidence, member),
   );
   if (groupNode === undefined || nodes.includes(groupNode))
     return [
@@ -251,7 +254,7 @@ function diagnoseUnexplainedNodes(
         nodes,
         ...subjectIs(
           id,
-          `kept from ${listed(nodes)} for a reason that is not known here`,
+          `kept from ${joinWithAnd(nodes)} for a reason that is not known here`,
         ),
         remedy: inlineRemedy(
           [
@@ -263,7 +266,7 @@ function diagnoseUnexplainedNodes(
       },
     ];
   const { parent = "" } = placement.objects.get(id)!;
-  const critical = metaOf(placement, id, "critical", now);
+  const critical = resolveMeta(placement, id, "critical", now);
   const isNonCritical = critical !== undefined && isFalse(critical.value);
   return [
     {
@@ -271,13 +274,13 @@ function diagnoseUnexplainedNodes(
       nodes,
       ...subjectIs(
         id,
-        `kept from ${listed(nodes)}, because the group ${parent} runs on ${groupNode}` +
+        `kept from ${joinWithAnd(nodes)}, because the group ${parent} runs on ${groupNode}` +
           (isNonCritical
             ? " and does not move for a member that is not critical (critical=false)"
             : ""),
       ),
       remedy: isNonCritical
-        ? commandRemedy(metaWayOut(critical, "critical"), "lets it")
+        ? commandRemedy(commandToRemoveMeta(critical, "critical"), "lets it")
         : commandRemedy(`pcs resource move ${parent} NODE`, "moves it"),
     },
   ];
@@ -295,7 +298,10 @@ function mergeNodeCauses(causes: readonly NodeCause[]): Diagnostic[] {
 }
 
 /** Diagnoses the nodes that cannot run resources, except cleanly offline and standby nodes, which callers report. */
-export function unusable({ placement, simulated }: Evidence): Diagnostic[] {
+export function diagnoseUnusableNodes({
+  placement,
+  simulated,
+}: Evidence): Diagnostic[] {
   const isFencingEnabled = !isFalse(
     findProperty(placement.properties, "stonith-enabled").value,
   );

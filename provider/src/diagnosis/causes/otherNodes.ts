@@ -1,18 +1,18 @@
 /** Diagnoses why a running resource does not run on the other nodes. */
-import { isClone, metaOf } from "../../model/inherited";
-import { chainOf, primitivesIn } from "../../model/placement";
-import { formatScore, infinity, parseScore } from "../../model/score";
-import { healthCauses } from "./capacity";
+import { isCloneOrBundle, resolveMeta } from "../../model/inherited";
+import { resourceAndAncestors, primitivesIn } from "../../model/placement";
+import { formatScore, infinityScore, parseScore } from "../../model/score";
+import { nodeHealthCauses } from "./capacity";
 import {
-  nodesOf,
-  subjectsOf,
-  unstandby,
+  activeNodesOf,
+  placementSubjectsOf,
+  unstandbyCommand,
   usableNodes,
   type Evidence,
 } from "./evidence";
-import { preferencesFor } from "./location";
-import { limitedBy } from "./settings";
-import { nodeCauses, unusable } from "./notStarted";
+import { findPreferences } from "./location";
+import { diagnoseCloneLimits } from "./settings";
+import { findNodeCauses, diagnoseUnusableNodes } from "./notStarted";
 import {
   commandRemedy,
   subjectIs,
@@ -21,14 +21,17 @@ import {
 } from "../diagnostic";
 
 /** A node on which a resource does not run, and the reasons. */
-export interface Elsewhere {
+export interface OtherNode {
   readonly node: string;
   readonly why: readonly Diagnostic[];
 }
 
 /** Diagnoses each node on which a running resource, group or clone is not active. */
-export function whyNotOn(evidence: Evidence, id: string): Elsewhere[] {
-  const activeNodes = nodesOf(evidence, id);
+export function diagnoseOtherNodes(
+  evidence: Evidence,
+  id: string,
+): OtherNode[] {
+  const activeNodes = activeNodesOf(evidence, id);
   const usable = usableNodes(evidence);
   return evidence.simulated.nodes
     .filter(({ name }) => !activeNodes.includes(name))
@@ -36,21 +39,24 @@ export function whyNotOn(evidence: Evidence, id: string): Elsewhere[] {
       node,
       why: usable.includes(node)
         ? diagnoseAvoidedNode(evidence, id, activeNodes, node)
-        : whyIdle(evidence, node),
+        : diagnoseIdleNode(evidence, node),
     }));
 }
 
 /** Diagnoses why a node cannot run any resource. Returns an empty list if it can. */
-export function whyIdle(evidence: Evidence, name: string): Diagnostic[] {
+export function diagnoseIdleNode(
+  evidence: Evidence,
+  name: string,
+): Diagnostic[] {
   const { simulated } = evidence;
   // Pacemaker reports an unhealthy node as online, but keeps resources off it.
   if (usableNodes(evidence).includes(name))
-    return healthCauses(evidence, "")
+    return nodeHealthCauses(evidence, "")
       .filter(({ nodes }) => nodes.includes(name))
       .map(({ diagnose }) => diagnose([name]));
   const nodes = simulated.nodes.filter((node) => node.name === name);
   const [node] = nodes;
-  const diagnostics = unusable({
+  const diagnostics = diagnoseUnusableNodes({
     ...evidence,
     simulated: { ...simulated, nodes },
   });
@@ -61,7 +67,7 @@ export function whyIdle(evidence: Evidence, name: string): Diagnostic[] {
     {
       code: "node-standby",
       ...subjectIs(name, "in standby"),
-      remedy: commandRemedy(unstandby(evidence, name)),
+      remedy: commandRemedy(unstandbyCommand(evidence, name)),
     },
   ];
 }
@@ -75,7 +81,7 @@ function diagnoseAvoidedNode(
 ): Diagnostic[] {
   const primitives = primitivesIn(evidence.placement, id);
   const causes = (primitives.length > 0 ? primitives : [id])
-    .flatMap((primitive) => nodeCauses(evidence, primitive))
+    .flatMap((primitive) => findNodeCauses(evidence, primitive))
     .filter(({ nodes }) => nodes.includes(node));
   if (causes.length > 0)
     return uniqueDiagnostics(causes.map(({ diagnose }) => diagnose([node])));
@@ -86,7 +92,7 @@ function diagnoseAvoidedNode(
   const { scores } = evidence.simulated;
   // For a group, use the first member: the scores of later members only reflect where the first one runs.
   const score = (scores.get(id) ?? scores.get(primitives[0] ?? ""))?.get(node);
-  if (score !== undefined && score <= -infinity)
+  if (score !== undefined && score <= -infinityScore)
     return [
       {
         code: "unknown-reason",
@@ -102,8 +108,10 @@ function diagnoseAvoidedNode(
       },
     ];
   const [first = id] = primitives;
-  const isCloned = chainOf(evidence.placement, first).some(isClone);
-  const limits = isCloned ? limitedBy(evidence, first) : [];
+  const isCloned = resourceAndAncestors(evidence.placement, first).some(
+    isCloneOrBundle,
+  );
+  const limits = isCloned ? diagnoseCloneLimits(evidence, first) : [];
   if (limits.length > 0) return limits;
   const text = isCloned
     ? `${node} may run an instance of ${id}, and runs none now`
@@ -120,14 +128,14 @@ function describePreference(
 ): string {
   const { placement, now } = evidence;
   const [first = id] = primitivesIn(placement, id);
-  const subjects = subjectsOf(evidence, first);
+  const subjects = placementSubjectsOf(evidence, first);
   const preferences = activeNodes.flatMap((name) =>
-    preferencesFor(evidence, subjects, name).map(
+    findPreferences(evidence, subjects, name).map(
       (preference) =>
         `${preference.id} prefers ${name} by ${formatScore(preference.score)}`,
     ),
   );
-  const stickiness = metaOf(placement, first, "resource-stickiness", now);
+  const stickiness = resolveMeta(placement, first, "resource-stickiness", now);
   const isSticky = parseScore(stickiness?.value ?? "0") > 0;
   const reasons = [
     ...preferences,

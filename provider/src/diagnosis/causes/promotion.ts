@@ -1,10 +1,15 @@
 /** Diagnoses why a running promotable clone has no promoted instance. */
-import { metaOf, metaWayOut } from "../../model/inherited";
+import { resolveMeta, commandToRemoveMeta } from "../../model/inherited";
 import { isTrue, primitivesIn, type NodeFacts } from "../../model/placement";
 import { parseScore } from "../../model/score";
-import { colocationCauses, ticketCauses } from "./dependencies";
-import { listed, nodesOf, subjectsOf, type Evidence } from "./evidence";
-import { promotionBans } from "./location";
+import { colocationCauses, diagnoseMissingTickets } from "./dependencies";
+import {
+  joinWithAnd,
+  activeNodesOf,
+  placementSubjectsOf,
+  type Evidence,
+} from "./evidence";
+import { diagnosePromotionBans } from "./location";
 import { commandRemedy, subjectIs, type Diagnostic } from "../diagnostic";
 
 /** Returns the online nodes that run an instance. The status still lists the instances of a lost node. */
@@ -14,7 +19,7 @@ function onlineInstanceNodes(
   role?: string,
 ): string[] {
   const { nodes } = evidence.simulated;
-  return nodesOf(evidence, id, role).filter((name) =>
+  return activeNodesOf(evidence, id, role).filter((name) =>
     nodes.some((node) => node.name === name && node.online),
   );
 }
@@ -26,7 +31,7 @@ export function lacksPromotion(evidence: Evidence, id: string): boolean {
   const isPromotable =
     resource?.kind === "master" ||
     (resource?.kind === "clone" &&
-      isTrue(metaOf(placement, id, "promotable", now)?.value));
+      isTrue(resolveMeta(placement, id, "promotable", now)?.value));
   return (
     isPromotable &&
     onlineInstanceNodes(evidence, id).length > 0 &&
@@ -44,11 +49,14 @@ function promotionCandidates({ attributes }: NodeFacts): Set<string> {
 }
 
 /** Diagnoses why no instance of a clone is promoted. The caller adds the dependencies that are not running. */
-export function whyNotPromoted(evidence: Evidence, id: string): Diagnostic[] {
+export function diagnoseNotPromoted(
+  evidence: Evidence,
+  id: string,
+): Diagnostic[] {
   const { placement } = evidence;
   const nodes = onlineInstanceNodes(evidence, id).sort();
   const [primitive = id] = primitivesIn(placement, id);
-  const subjects = subjectsOf(evidence, primitive);
+  const subjects = placementSubjectsOf(evidence, primitive);
   // A promotion score counts only on an online node that runs an instance.
   const candidates = placement.nodes
     .filter((node) => placement.memo(promotionCandidates, node).has(primitive))
@@ -60,8 +68,8 @@ export function whyNotPromoted(evidence: Evidence, id: string): Diagnostic[] {
   );
   const diagnostics = [
     ...diagnosePromotionSettings(evidence, id, primitive),
-    ...promotionBans(evidence, id, nodes),
-    ...ticketCauses(evidence, subjects, "promote"),
+    ...diagnosePromotionBans(evidence, id, nodes),
+    ...diagnoseMissingTickets(evidence, subjects, "promote"),
     ...(areAllExcluded ? colocations : []).flatMap((cause) => {
       const excluded = candidates.filter((name) => cause.nodes.includes(name));
       return excluded.length > 0 ? [cause.diagnose(excluded)] : [];
@@ -72,7 +80,7 @@ export function whyNotPromoted(evidence: Evidence, id: string): Diagnostic[] {
       code: "no-promotion-score",
       subject: primitive,
       nodes,
-      text: `the agent of ${primitive} proposes none of ${listed(nodes)} (no promotion score above 0): see the cluster's log there`,
+      text: `the agent of ${primitive} proposes none of ${joinWithAnd(nodes)} (no promotion score above 0): see the cluster's log there`,
     });
   return diagnostics;
 }
@@ -84,23 +92,23 @@ function diagnosePromotionSettings(
   primitive: string,
 ): Diagnostic[] {
   const diagnostics: Diagnostic[] = [];
-  const role = metaOf(placement, primitive, "target-role", now);
+  const role = resolveMeta(placement, primitive, "target-role", now);
   if (role && /^(unpromoted|slave)$/i.test(role.value))
     diagnostics.push({
       code: "promotion-disabled",
       subject: role.holder,
       details: [role.value],
       text: `${role.holder} may not be promoted (target-role=${role.value})`,
-      remedy: commandRemedy(metaWayOut(role, "target-role")),
+      remedy: commandRemedy(commandToRemoveMeta(role, "target-role")),
     });
   for (const name of ["promoted-max", "master-max"]) {
-    const limit = metaOf(placement, clone, name, now);
+    const limit = resolveMeta(placement, clone, name, now);
     if (limit?.value === "0")
       diagnostics.push({
         code: "promotion-limit",
         details: [name],
         ...subjectIs(clone, `promoted on no node (${name}=0)`),
-        remedy: commandRemedy(metaWayOut(limit, name)),
+        remedy: commandRemedy(commandToRemoveMeta(limit, name)),
       });
   }
   return diagnostics;

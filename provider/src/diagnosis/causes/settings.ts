@@ -1,8 +1,18 @@
 /** Diagnoses the meta attributes and cluster settings that keep a resource stopped or unmanaged. */
-import { isClone, metaHolder, metaOf, metaWayOut } from "../../model/inherited";
-import { chainOf, isFalse, isTrue } from "../../model/placement";
+import {
+  isCloneOrBundle,
+  describeMetaSource,
+  resolveMeta,
+  commandToRemoveMeta,
+} from "../../model/inherited";
+import { resourceAndAncestors, isFalse, isTrue } from "../../model/placement";
 import { stagedMark } from "../../model/staging";
-import { listed, pcsFor, usableNodes, type Evidence } from "./evidence";
+import {
+  joinWithAnd,
+  pcsCommandFor,
+  usableNodes,
+  type Evidence,
+} from "./evidence";
 import {
   commandRemedy,
   inlineRemedy,
@@ -12,11 +22,14 @@ import {
 } from "../diagnostic";
 
 /** Diagnoses the settings that keep a resource stopped: `target-role`, a limit of its clone, or a shutdown lock. */
-export function stoppedBy(evidence: Evidence, id: string): Diagnostic[] {
+export function diagnoseStoppingSettings(
+  evidence: Evidence,
+  id: string,
+): Diagnostic[] {
   const { properties } = evidence.placement;
   return [
     ...diagnoseTargetRole(evidence, id),
-    ...limitedBy(evidence, id, 1),
+    ...diagnoseCloneLimits(evidence, id, 1),
   ].concat(
     isTrue(properties["stop-all-resources"])
       ? []
@@ -29,13 +42,13 @@ function diagnoseTargetRole(
   { placement, now }: Evidence,
   id: string,
 ): Diagnostic[] {
-  const role = metaOf(placement, id, "target-role", now);
+  const role = resolveMeta(placement, id, "target-role", now);
   if (role?.value.toLowerCase() !== "stopped") return [];
-  const mark = metaOf(placement, id, stagedMark, now);
+  const mark = resolveMeta(placement, id, stagedMark, now);
   if (role.by === "itself" && mark?.by === "itself") {
     const release = role.isBehind
       ? `cibadmin --delete-all --force --xpath "//meta_attributes[@id='${role.set}']/nvpair[@name='target-role' or @name='${stagedMark}']"`
-      : `${pcsFor(placement, id)} meta ${id} target-role= ${stagedMark}=`;
+      : `${pcsCommandFor(placement, id)} meta ${id} target-role= ${stagedMark}=`;
     return [
       {
         code: "held-stopped",
@@ -52,10 +65,10 @@ function diagnoseTargetRole(
   }
   const isSetDirectly =
     (role.by === "itself" || role.by === "parent") && !role.isRuled;
-  const unset = metaWayOut(role, "target-role");
+  const unset = commandToRemoveMeta(role, "target-role");
   const enable = role.isBehind
     ? unset
-    : `${pcsFor(placement, role.holder)} enable ${role.holder}`;
+    : `${pcsCommandFor(placement, role.holder)} enable ${role.holder}`;
   return [
     isSetDirectly
       ? disabledDiagnostic(role.holder, role.value, enable)
@@ -63,7 +76,7 @@ function diagnoseTargetRole(
           code: "disabled-indirectly",
           ...subjectIs(
             id,
-            `disabled by ${metaHolder(role)} (target-role=${role.value})`,
+            `disabled by ${describeMetaSource(role)} (target-role=${role.value})`,
           ),
           remedy: operatorRemedy(unset),
         },
@@ -88,18 +101,18 @@ export function disabledDiagnostic(
  *
  * @param nodeCount The number of nodes on which the resource is expected to run.
  */
-export function limitedBy(
+export function diagnoseCloneLimits(
   evidence: Evidence,
   id: string,
   nodeCount = usableNodes(evidence).length,
 ): Diagnostic[] {
   const { placement, now } = evidence;
-  return chainOf(placement, id)
-    .filter(isClone)
+  return resourceAndAncestors(placement, id)
+    .filter(isCloneOrBundle)
     .flatMap((clone) =>
       ["clone-max", "clone-node-max", "promoted-max", "master-max"].flatMap(
         (name): Diagnostic | [] => {
-          const limit = metaOf(placement, clone.id, name, now);
+          const limit = resolveMeta(placement, clone.id, name, now);
           if (!limit || !(Number(limit.value) < nodeCount)) return [];
           if (name !== "clone-max" && limit.value !== "0") return [];
           const setting = `(${name}=${limit.value})`;
@@ -119,7 +132,7 @@ export function limitedBy(
             subject: clone.id,
             details: [name],
             ...wording,
-            remedy: commandRemedy(metaWayOut(limit, name)),
+            remedy: commandRemedy(commandToRemoveMeta(limit, name)),
           };
         },
       ),
@@ -148,15 +161,15 @@ function diagnoseShutdownLock(
 }
 
 /** Diagnoses a resource that is active on several nodes with `multiple-active=block`. Only a new probe unblocks it. */
-export function blockedBy(
+export function diagnoseMultipleActiveBlock(
   { placement, simulated, now }: Evidence,
   id: string,
 ): Diagnostic[] {
   const nodes = (simulated.instances.get(id) ?? [])
     .flatMap((instance) => instance.nodes)
     .sort();
-  const policy = metaOf(placement, id, "multiple-active", now);
-  const isCloned = chainOf(placement, id).some(isClone);
+  const policy = resolveMeta(placement, id, "multiple-active", now);
+  const isCloned = resourceAndAncestors(placement, id).some(isCloneOrBundle);
   if (isCloned || nodes.length < 2 || policy?.value !== "block") return [];
   return [
     {
@@ -164,7 +177,7 @@ export function blockedBy(
       nodes,
       ...subjectIs(
         id,
-        `active on ${listed(nodes)}, and ${metaHolder(policy)} says multiple-active=block`,
+        `active on ${joinWithAnd(nodes)}, and ${describeMetaSource(policy)} says multiple-active=block`,
       ),
       remedy: inlineRemedy(
         [`pcs resource refresh ${id}`],
@@ -175,11 +188,14 @@ export function blockedBy(
 }
 
 /** Diagnoses a resource that is unmanaged according to the configuration. The cluster status is not consulted. */
-export function unmanaged(evidence: Evidence, id: string): Diagnostic[] {
+export function diagnoseUnmanaged(
+  evidence: Evidence,
+  id: string,
+): Diagnostic[] {
   const { placement, now } = evidence;
-  const source = unmanagedBy(evidence, id);
+  const source = findUnmanagedSource(evidence, id);
   if (source) return [unmanagedDiagnostic([id], source.command, source.holder)];
-  const isManaged = metaOf(placement, id, "is-managed", now);
+  const isManaged = resolveMeta(placement, id, "is-managed", now);
   return isManaged && isFalse(isManaged.value)
     ? [unmanagedDiagnostic([id], `pcs resource manage ${id}`)]
     : [];
@@ -221,7 +237,7 @@ export function nodeMaintenanceDiagnostic(
  * `maintenance=true`, a default or a rule, with the command that removes it. Maintenance mode of the cluster or of a
  * node is not considered.
  */
-export function unmanagedBy(
+export function findUnmanagedSource(
   { placement, now }: Pick<Evidence, "placement" | "now">,
   id: string,
 ): { holder: string; command: string } | undefined {
@@ -229,7 +245,7 @@ export function unmanagedBy(
     ["maintenance", isTrue],
     ["is-managed", isFalse],
   ] as const) {
-    const setting = metaOf(placement, id, name, now);
+    const setting = resolveMeta(placement, id, name, now);
     if (!setting || !makesUnmanaged(setting.value)) continue;
     const isSetDirectly =
       name === "is-managed" &&
@@ -239,8 +255,8 @@ export function unmanagedBy(
     return isSetDirectly
       ? undefined
       : {
-          holder: `${metaHolder(setting)} (${name}=${setting.value})`,
-          command: metaWayOut(setting, name),
+          holder: `${describeMetaSource(setting)} (${name}=${setting.value})`,
+          command: commandToRemoveMeta(setting, name),
         };
   }
   return undefined;

@@ -1,30 +1,30 @@
 import { PacemakerError } from "../../common/errors";
 import {
-  evidenceOf,
-  votersIn,
-  type Evidence,
-  type NodeLook,
+  createLintEvidence,
+  votingNodeNames,
+  type LintEvidence,
+  type NodeSnapshot,
 } from "../evidence";
 import type { ClusterStatus } from "../../model/status";
-import { parseFlags } from "../../model/votes";
+import { parseQuorumFlags } from "../../model/votes";
 import { pythonCommand } from "../../common/python";
 import {
   asPacemakerError,
   memberOn,
   parse,
   readStatus,
-  type Cluster,
   type Member,
 } from "../../cluster/nodes/nodeSet";
 import { indent } from "../../common/reporter";
 import { observe } from "../../cluster/cibReader";
 import {
-  lookFrom,
-  script,
-  subjectsIn,
-  type Answers,
-  type Subjects,
+  parseNodeSnapshot,
+  buildInspectionScript,
+  findInspectionTargets,
+  type JobResults,
+  type InspectionTargets,
 } from "./probe";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /** A node that could not be checked, and why. */
 export interface Unseen {
@@ -41,23 +41,23 @@ const lookSeconds = 45;
  * @throws PacemakerError where no node of the cluster's partition can be asked.
  */
 export async function lookAtCluster(
-  cluster: Cluster,
-): Promise<{ evidence: Evidence; unseen: readonly Unseen[] }> {
-  const { member, status, whole } = await observe(cluster);
+  session: ClusterSession,
+): Promise<{ evidence: LintEvidence; unseen: readonly Unseen[] }> {
+  const { member, status, whole } = await observe(session);
   const quorumFlags = await flagsOf(member);
   const first = parse(member, "cibadmin", whole, (text) =>
-    evidenceOf(text, status, quorumFlags ? { quorumFlags } : {}),
+    createLintEvidence(text, status, quorumFlags ? { quorumFlags } : {}),
   );
-  const subjects = subjectsIn(first);
-  const nodes = new Map<string, NodeLook>();
+  const subjects = findInspectionTargets(first);
+  const nodes = new Map<string, NodeSnapshot>();
   const unseen: Unseen[] = [];
   await Promise.all(
-    votersIn(first).map(async (node) => {
+    votingNodeNames(first).map(async (node) => {
       try {
         const known = status.nodes.find(({ name }) => name === node);
         if (!known?.online)
           throw new PacemakerError("connect", `${node} is offline.`);
-        nodes.set(node, await lookAt(cluster, node, subjects));
+        nodes.set(node, await lookAt(session, node, subjects));
       } catch (error) {
         unseen.push({ node, error: asPacemakerError(error) });
       }
@@ -85,11 +85,15 @@ async function flagsOf({ host }: Member): Promise<string[] | undefined> {
     rights: "cluster",
     reads: true,
   });
-  return parseFlags(stdout);
+  return parseQuorumFlags(stdout);
 }
 
-async function lookAt(cluster: Cluster, node: string, subjects: Subjects) {
-  const member = await memberOn(cluster, node);
+async function lookAt(
+  session: ClusterSession,
+  node: string,
+  subjects: InspectionTargets,
+) {
+  const member = await memberOn(session, node);
   if (!member)
     throw new PacemakerError(
       "connect",
@@ -97,7 +101,7 @@ async function lookAt(cluster: Cluster, node: string, subjects: Subjects) {
     );
   const { code, stdout, stderr } = await member.host.exec(pythonCommand("-"), {
     reads: true,
-    stdin: script(subjects),
+    stdin: buildInspectionScript(subjects),
     timeoutSeconds: lookSeconds,
   });
   if (code !== 0)
@@ -107,6 +111,6 @@ async function lookAt(cluster: Cluster, node: string, subjects: Subjects) {
       member.host.address,
     );
   return parse(member, "the look at the node", stdout, (text) =>
-    lookFrom(subjects, JSON.parse(text) as Answers),
+    parseNodeSnapshot(subjects, JSON.parse(text) as JobResults),
   );
 }

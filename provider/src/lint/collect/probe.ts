@@ -5,21 +5,28 @@
 import { createHash } from "node:crypto";
 import { isIPv6 } from "node:net";
 import {
-  servicesIn,
-  type Evidence,
-  type NodeLook,
-  type UnitLook,
+  servicePrimitives,
+  type LintEvidence,
+  type NodeSnapshot,
+  type UnitSnapshot,
 } from "../evidence";
-import { heldAddress } from "../../model/addresses";
-import { isFencing } from "../../model/cib";
-import { managersIn } from "../../model/managers";
-import { parseAddresses, showAddresses } from "../../model/network";
+import { managedIpAddress } from "../../model/addresses";
+import { isFencingDevice } from "../../model/cib";
+import { listUnitManagers } from "../../model/managers";
+import { parseAddresses, showAddressesCommand } from "../../model/network";
 import { parseUnit, startProperties, unitProperties } from "../../model/unit";
-import { greetingParameters, parseParameters } from "../../postfix/hotStandby";
-import { findFolder, instanceOf, noNetworks } from "../../postfix/instance";
-import { pythonSetup, type Setup } from "../../postfix/sync";
+import {
+  greetingParameters,
+  parsePostconfOutput,
+} from "../../postfix/hotStandby";
+import {
+  findConfigFolderCommand,
+  postfixInstanceOfUnit,
+  emptyMynetworksOption,
+} from "../../postfix/instance";
+import { postfixSetupScript, type PostfixSetup } from "../../postfix/sync";
 import { pythonCommand } from "../../common/python";
-import { shipped } from "../../common/nodeScripts";
+import { readNodeScript } from "../../common/nodeScripts";
 
 /** A command that batch.py runs on the node. */
 interface Job {
@@ -28,24 +35,24 @@ interface Job {
 }
 
 /** The exit code and output of one command that batch.py ran. */
-export interface Answer {
+export interface JobResult {
   readonly code: number;
   readonly stdout: string;
   readonly stderr: string;
 }
 
 /** The results of the commands that batch.py ran, by job name. */
-export type Answers = Readonly<Record<string, Answer | undefined>>;
+export type JobResults = Readonly<Record<string, JobResult | undefined>>;
 
 /** The units, addresses, resource agents and Postfix instances to inspect on every node. */
-export interface Subjects {
+export interface InspectionTargets {
   /** The names of the systemd units that the cluster manages, each with its suffix. */
   readonly units: readonly string[];
   readonly addresses: readonly string[];
   /**
    * The addresses whose resource is not running on any node. They are pinged to detect another machine that uses them.
    */
-  readonly silent: readonly string[];
+  readonly stoppedAddresses: readonly string[];
   /** Maps each resource agent or fence agent to the path of its executable. */
   readonly agents: ReadonlyMap<string, string>;
   /** The Postfix instances that the cluster runs. */
@@ -53,26 +60,30 @@ export interface Subjects {
 }
 
 /** Determines from the CIB and the cluster status what to inspect on the nodes. */
-export function subjectsIn(evidence: Evidence): Subjects {
+export function findInspectionTargets(
+  evidence: LintEvidence,
+): InspectionTargets {
   const { cib, status } = evidence;
-  const services = servicesIn(evidence);
+  const services = servicePrimitives(evidence);
   const addressResources = services.flatMap((primitive) => {
-    const ip = heldAddress(primitive);
+    const ip = managedIpAddress(primitive);
     return ip === undefined ? [] : [{ ip, id: primitive.id }];
   });
-  const devices = [...cib.primitives.values()].filter(isFencing);
+  const devices = [...cib.primitives.values()].filter(isFencingDevice);
   const instances = services.flatMap(
     ({ agent }) =>
-      instanceOf(agent.startsWith("systemd:") ? agent.slice(8) : "") ?? [],
+      postfixInstanceOfUnit(
+        agent.startsWith("systemd:") ? agent.slice(8) : "",
+      ) ?? [],
   );
   return {
     units: sortedUnique(
-      managersIn(cib, "")
+      listUnitManagers(cib, "")
         .filter(({ kind }) => kind !== "perhaps")
         .flatMap(({ units }) => units),
     ),
     addresses: sortedUnique(addressResources.map(({ ip }) => ip)),
-    silent: sortedUnique(
+    stoppedAddresses: sortedUnique(
       addressResources
         .filter(({ id }) => status.resources.get(id)?.nodes.length === 0)
         .map(({ ip }) => ip),
@@ -117,13 +128,19 @@ all=$({ printf '%s\n' $direct; starters $(printf '%s\n' $direct | grep '\.servic
  * A shell script that prints the Postfix parameters. Its arguments are the command that prints the configuration
  * directory.
  */
-const showPostfixSettingsScript = `folder=$("$@") && exec postconf -c "$folder" ${noNetworks} -x ${greetingParameters.join(" ")}`;
+const showPostfixSettingsScript = `folder=$("$@") && exec postconf -c "$folder" ${emptyMynetworksOption} -x ${greetingParameters.join(" ")}`;
 
 /** Returns the Python script that runs all inspection commands on a node. */
-export function script(targets: Subjects): string {
-  const { units, addresses, silent, agents, postfix } = targets;
+export function buildInspectionScript(targets: InspectionTargets): string {
+  const {
+    units,
+    addresses,
+    stoppedAddresses: silent,
+    agents,
+    postfix,
+  } = targets;
   const jobs: Record<string, Job> = {
-    addresses: { argv: showAddresses },
+    addresses: { argv: showAddressesCommand },
     pacemaker: { argv: ["pacemakerd", "--version"] },
     agents: { argv: ["sha256sum", "--", ...new Set(agents.values())] },
     ...(units.length > 0 && {
@@ -147,11 +164,11 @@ export function script(targets: Subjects): string {
       argv: ["ping", addressFamilyFlag(ip), "-c", "1", "-W", "1", "--", ip],
     })),
     ...jobsFor(postfix, "folder", (instance) => ({
-      argv: findFolder(instance),
+      argv: findConfigFolderCommand(instance),
     })),
     ...jobsFor(postfix, "setup", (instance) => ({
       argv: pythonCommand("-"),
-      stdin: pythonSetup(instance),
+      stdin: postfixSetupScript(instance),
     })),
     ...jobsFor(postfix, "settings", (instance) => ({
       argv: [
@@ -159,12 +176,12 @@ export function script(targets: Subjects): string {
         "-c",
         showPostfixSettingsScript,
         "postconf",
-        ...findFolder(instance),
+        ...findConfigFolderCommand(instance),
       ],
     })),
   };
   // Encoding the jobs as JSON twice yields a string literal that is also valid in Python.
-  return `import json\njobs = json.loads(${JSON.stringify(JSON.stringify(jobs))})\n${shipped(__dirname, "batch.py")}`;
+  return `import json\njobs = json.loads(${JSON.stringify(JSON.stringify(jobs))})\n${readNodeScript(__dirname, "batch.py")}`;
 }
 
 const addressFamilyFlag = (ip: string): string => (isIPv6(ip) ? "-6" : "-4");
@@ -181,8 +198,17 @@ function jobsFor(
 }
 
 /** Parses the results of a node's inspection commands. The data of commands that failed is omitted. */
-export function lookFrom(targets: Subjects, results: Answers): NodeLook {
-  const { units, addresses, silent, agents, postfix } = targets;
+export function parseNodeSnapshot(
+  targets: InspectionTargets,
+  results: JobResults,
+): NodeSnapshot {
+  const {
+    units,
+    addresses,
+    stoppedAddresses: silent,
+    agents,
+    postfix,
+  } = targets;
   const stdoutOf = (name: string): string | undefined => {
     const result = results[name];
     return result?.code === 0 ? result.stdout : undefined;
@@ -207,12 +233,12 @@ export function lookFrom(targets: Subjects, results: Answers): NodeLook {
           ...["folder", "setup", "settings"],
         ].map((prefix) => stdoutOf(`${prefix} ${instance}`));
         if (!folder || !setup || !settings) return [];
-        const parsedSetup = JSON.parse(setup) as Setup;
+        const parsedSetup = JSON.parse(setup) as PostfixSetup;
         const snapshot = {
           folder: folder.trim().split("\n").at(-1)!,
           setup: parsedSetup,
           settings: {
-            parameters: parseParameters(settings),
+            parameters: parsePostconfOutput(settings),
             services: Object.values(parsedSetup.master),
           },
         };
@@ -222,11 +248,11 @@ export function lookFrom(targets: Subjects, results: Answers): NodeLook {
   };
 }
 
-function parseUnits(text: string): UnitLook[] {
+function parseUnits(text: string): UnitSnapshot[] {
   const blocks = text.split(/\n\s*\n/).filter((block) => block.includes("Id="));
   return blocks.map((block) => ({
     ...parseUnit("", block),
-    stopMilliseconds: parseSpan(
+    stopTimeoutMs: parseSystemdTimeSpan(
       /^TimeoutStopUSec=(.*)$/m.exec(block)?.[1] ?? "",
     ),
   }));
@@ -240,7 +266,7 @@ const msPerTimeUnit: Readonly<Record<string, number>> = {
  * Parses a systemd time span, such as "1min 30s" or "infinity", to milliseconds. Returns NaN if the text is not a time
  * span.
  */
-export function parseSpan(text: string): number {
+export function parseSystemdTimeSpan(text: string): number {
   if (text === "infinity") return Infinity;
   const parts = [...text.matchAll(/([\d.]+)([a-z]+)/g)];
   return parts.length === 0
@@ -288,8 +314,8 @@ function parsePacemakerVersion(text: string | undefined): [string, string][] {
  * hashes that it can compute even if it fails for other files. Unreadable files are omitted.
  */
 function parseAgentHashes(
-  agents: Subjects["agents"],
-  result: Answer | undefined,
+  agents: InspectionTargets["agents"],
+  result: JobResult | undefined,
 ): [string, string | undefined][] {
   const { stdout = "", stderr = "" } = result ?? {};
   const hashes = new Map(
@@ -312,7 +338,7 @@ function parseAgentHashes(
  */
 function hashUnitFiles(
   unit: string,
-  result: Answer | undefined,
+  result: JobResult | undefined,
 ): [string, string | undefined][] {
   if (result?.code === 0) {
     const files = result.stdout

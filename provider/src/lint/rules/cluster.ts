@@ -1,15 +1,24 @@
 /** Lint rules for cluster-wide settings and node states: fencing, quorum, maintenance and standby. */
-import { isFencing } from "../../model/cib";
+import { isFencingDevice } from "../../model/cib";
 import { parseDuration } from "../../model/duration";
-import { metaHolder, metaOf, metaWayOut } from "../../model/inherited";
+import {
+  describeMetaSource,
+  resolveMeta,
+  commandToRemoveMeta,
+} from "../../model/inherited";
 import { isFalse, isTrue } from "../../model/placement";
 import { findProperty } from "../../model/propertyNames";
-import { votersIn, type Evidence, type Remark, type Rule } from "../evidence";
+import {
+  votingNodeNames,
+  type LintEvidence,
+  type LintProblem,
+  type LintRule,
+} from "../evidence";
 
 export const clusterRules = {
   "no-fencing": (evidence) => {
     const { name, value: enabled } = fencingProperty(evidence);
-    if (votersIn(evidence).length < 2) return [];
+    if (votingNodeNames(evidence).length < 2) return [];
     const devices = allFencingDevices(evidence);
     if (isFalse(enabled))
       return [
@@ -53,7 +62,7 @@ export const clusterRules = {
       return [];
     if (isFencedByWatchdog(evidence)) return [];
     const fenced = hosts.flatMap((names) => names ?? []);
-    return votersIn(evidence)
+    return votingNodeNames(evidence)
       .filter((node) => !fenced.includes(node.toLowerCase()))
       .map((node) => ({
         object: node,
@@ -64,7 +73,7 @@ export const clusterRules = {
 
   "quorum-ignored": (evidence) =>
     evidence.placement.properties["no-quorum-policy"] === "ignore" &&
-    votersIn(evidence).length > 1
+    votingNodeNames(evidence).length > 1
       ? [
           {
             object: "cluster",
@@ -79,7 +88,7 @@ export const clusterRules = {
   "two-node-quorum": (evidence) => {
     const { quorumFlags: flags } = evidence;
     const flagsThatKeepQuorum = ["2Node", "Qdevice", "AutoTieBreaker"];
-    if (!flags || votersIn(evidence).length !== 2) return [];
+    if (!flags || votingNodeNames(evidence).length !== 2) return [];
     return flags.some((flag) => flagsThatKeepQuorum.includes(flag))
       ? []
       : [
@@ -134,28 +143,28 @@ export const clusterRules = {
           },
         ]
       : [],
-} satisfies Record<string, Rule>;
+} satisfies Record<string, LintRule>;
 
-const fencingProperty = ({ placement }: Evidence) =>
+const fencingProperty = ({ placement }: LintEvidence) =>
   findProperty(placement.properties, "stonith-enabled");
 
 const fencingRemedy = (name: string): string =>
   `Declare a StonithDevice, and "${name}": true in ClusterProperties; by hand, "pcs stonith create", then "pcs property set ` +
   `${name}=true".`;
 
-const allFencingDevices = ({ cib }: Evidence) =>
-  [...cib.primitives.values()].filter(isFencing);
+const allFencingDevices = ({ cib }: LintEvidence) =>
+  [...cib.primitives.values()].filter(isFencingDevice);
 
 /** Returns the fencing devices that are not disabled. No node can use a disabled device. */
-const enabledFencingDevices = (evidence: Evidence) =>
+const enabledFencingDevices = (evidence: LintEvidence) =>
   allFencingDevices(evidence).filter(({ id }) => {
     const { placement, now } = evidence;
-    const role = metaOf(placement, id, "target-role", now)?.value ?? "";
+    const role = resolveMeta(placement, id, "target-role", now)?.value ?? "";
     return !/^stopped$/i.test(role);
   });
 
 /** Whether sbd's watchdog fences a node that is isolated. In that case the cluster needs no fencing device. */
-function isFencedByWatchdog({ placement }: Evidence): boolean {
+function isFencedByWatchdog({ placement }: LintEvidence): boolean {
   const { properties } = placement;
   const haveWatchdog = properties["have-watchdog"];
   const timeout = findProperty(properties, "stonith-watchdog-timeout").value;
@@ -183,7 +192,7 @@ function fenceableNodes({
 
 const noRecoveryPhrase = "Pacemaker neither restarts nor moves";
 
-function findClusterMaintenance({ placement }: Evidence): Remark[] {
+function findClusterMaintenance({ placement }: LintEvidence): LintProblem[] {
   return isTrue(placement.properties["maintenance-mode"])
     ? [
         {
@@ -195,7 +204,7 @@ function findClusterMaintenance({ placement }: Evidence): Remark[] {
     : [];
 }
 
-function findNodesInMaintenance({ placement }: Evidence): Remark[] {
+function findNodesInMaintenance({ placement }: LintEvidence): LintProblem[] {
   return placement.nodes
     .filter(({ attributes }) => isTrue(attributes.get("maintenance")?.value))
     .map(({ name }) => ({
@@ -209,20 +218,23 @@ function findNodesInMaintenance({ placement }: Evidence): Remark[] {
  * Reports the resources that `is-managed=false` or `maintenance=true` applies to, once for each object that sets the
  * attribute.
  */
-function findUnmanagedResources({ placement, now }: Evidence): Remark[] {
-  const problems = new Map<string, Remark>();
+function findUnmanagedResources({
+  placement,
+  now,
+}: LintEvidence): LintProblem[] {
+  const problems = new Map<string, LintProblem>();
   for (const id of placement.objects.keys())
     for (const [name, disablesManagement] of [
       ["is-managed", isFalse],
       ["maintenance", isTrue],
     ] as const) {
-      const setting = metaOf(placement, id, name, now);
+      const setting = resolveMeta(placement, id, name, now);
       if (!setting || !disablesManagement(setting.value)) continue;
       const object = setting.by === "itself" ? id : setting.holder;
       problems.set(`${object} ${name}`, {
         object,
-        why: `${noRecoveryPhrase} it when it fails: ${metaHolder(setting)} says ${name}=${setting.value}.`,
-        command: metaWayOut(setting, name),
+        why: `${noRecoveryPhrase} it when it fails: ${describeMetaSource(setting)} says ${name}=${setting.value}.`,
+        command: commandToRemoveMeta(setting, name),
       });
     }
   return [...problems.values()];

@@ -1,33 +1,41 @@
 /**
  * Lint rules for constraints: leftovers of manual moves, and missing or incomplete order and colocation constraints.
  */
-import { heldAddress } from "../../model/addresses";
-import { isFencing } from "../../model/cib";
-import { temporary, type Constraint } from "../../model/constraints";
-import { isClone, metaOf } from "../../model/inherited";
-import { managersIn } from "../../model/managers";
-import { isFalse, isTrue, primitivesIn, resolve } from "../../model/placement";
-import { holds } from "../../model/rule";
-import { infinity, parseScore } from "../../model/score";
+import { managedIpAddress } from "../../model/addresses";
+import { isFencingDevice } from "../../model/cib";
+import {
+  asTemporaryConstraint,
+  type Constraint,
+} from "../../model/constraints";
+import { isCloneOrBundle, resolveMeta } from "../../model/inherited";
+import { listUnitManagers } from "../../model/managers";
+import {
+  isFalse,
+  isTrue,
+  primitivesIn,
+  resolveResourceIds,
+} from "../../model/placement";
+import { evaluateRule } from "../../model/rule";
+import { infinityScore, parseScore } from "../../model/score";
 import { descendants } from "../../model/xml";
 import {
-  perEvidence,
-  type Evidence,
-  type Remark,
-  type Rule,
+  memoizePerEvidence,
+  type LintEvidence,
+  type LintProblem,
+  type LintRule,
 } from "../evidence";
 import {
-  isBefore,
-  areLinked,
-  attractedTogether,
+  isOrderedBefore,
+  areLinkedByConstraint,
+  colocatedSets,
   isColocated,
-  unitOf,
+  topLevelIdOf,
 } from "../links";
 
 export const constraintRules = {
   "leftover-move": (evidence) =>
     evidence.cib.constraints.flatMap((constraint) => {
-      const { by, end } = temporary(constraint) ?? {};
+      const { by, end } = asTemporaryConstraint(constraint) ?? {};
       if (end === undefined || isExpired(evidence, constraint)) return [];
       const { id, attributes } = constraint;
       const { rsc = "", node = "a node", score } = attributes;
@@ -38,7 +46,7 @@ export const constraintRules = {
           command: end,
         };
       // In pcs 0.12, `pcs resource clear` does not accept a fencing device.
-      const command = isFencing(evidence.cib.primitives.get(rsc))
+      const command = isFencingDevice(evidence.cib.primitives.get(rsc))
         ? `pcs constraint delete ${id}`
         : end;
       const isBan = parseScore(score) < 0 || /^cli-(ban|standby)-/.test(id);
@@ -84,7 +92,7 @@ export const constraintRules = {
         !isCloneKind(thenObject.kind)
       )
         return [];
-      return isTrue(metaOf(placement, then, "interleave", now)?.value)
+      return isTrue(resolveMeta(placement, then, "interleave", now)?.value)
         ? []
         : {
             object: then,
@@ -98,15 +106,20 @@ export const constraintRules = {
   "no-order": (evidence) =>
     evidence.cib.constraints.flatMap((constraint) => {
       const pair = findAddressAndService(evidence, constraint, "colocation");
-      if (!pair || areLinked(evidence, "order", pair.address, pair.service))
+      if (
+        !pair ||
+        areLinkedByConstraint(evidence, "order", pair.address, pair.service)
+      )
         return [];
       const { address, service } = pair;
       if (
-        isBefore(evidence, address, service) ||
-        isBefore(evidence, service, address)
+        isOrderedBefore(evidence, address, service) ||
+        isOrderedBefore(evidence, service, address)
       )
         return [];
-      const isCloned = isClone(evidence.placement.objects.get(service)!);
+      const isCloned = isCloneOrBundle(
+        evidence.placement.objects.get(service)!,
+      );
       const [first, then] = isCloned ? [service, address] : [address, service];
       return {
         object: constraint.id,
@@ -124,7 +137,10 @@ export const constraintRules = {
     evidence.cib.constraints.flatMap((constraint) => {
       const pair = findAddressAndService(evidence, constraint, "order");
       // A cloned service also runs on the node that has the address, so it needs no colocation.
-      if (!pair || isClone(evidence.placement.objects.get(pair.service)!))
+      if (
+        !pair ||
+        isCloneOrBundle(evidence.placement.objects.get(pair.service)!)
+      )
         return [];
       const { address, service } = pair;
       // If the address already has a service of its own, this service may only be a client of it.
@@ -133,7 +149,7 @@ export const constraintRules = {
       // Any other resource with the address, such as a clone or an unknown agent, may be the service that the address
       // is for.
       const hasOnlyAddresses = primitivesIn(evidence.placement, address).every(
-        (id) => heldAddress(evidence.cib.primitives.get(id)!),
+        (id) => managedIpAddress(evidence.cib.primitives.get(id)!),
       );
       if (!hasOnlyAddresses || isColocated(evidence, address)) return [];
       return {
@@ -146,7 +162,7 @@ export const constraintRules = {
 
   "no-stop-order": (evidence) =>
     evidence.cib.constraints.flatMap(
-      ({ kind, id, isPlain, attributes }): Remark[] => {
+      ({ kind, id, isPlain, attributes }): LintProblem[] => {
         const { first = "", then = "", symmetrical } = attributes;
         const isStart =
           (attributes["first-action"] ?? "start") === "start" &&
@@ -154,15 +170,23 @@ export const constraintRules = {
         if (kind !== "order" || !isPlain || !isStart || !isFalse(symmetrical))
           return [];
         const [firstTopLevelId, thenTopLevelId] = [first, then].map((name) =>
-          unitOf(evidence, name),
+          topLevelIdOf(evidence, name),
         );
-        const providesAddressOrStorage = resolve(evidence.placement, first)
+        const providesAddressOrStorage = resolveResourceIds(
+          evidence.placement,
+          first,
+        )
           .flatMap((name) => primitivesIn(evidence.placement, name))
           .some((name) => isAddressOrStorage(evidence, name));
         return providesAddressOrStorage &&
           firstTopLevelId !== undefined &&
           thenTopLevelId !== undefined &&
-          areLinked(evidence, "colocation", firstTopLevelId, thenTopLevelId)
+          areLinkedByConstraint(
+            evidence,
+            "colocation",
+            firstTopLevelId,
+            thenTopLevelId,
+          )
           ? [
               {
                 object: id,
@@ -174,13 +198,13 @@ export const constraintRules = {
           : [];
       },
     ),
-} satisfies Record<string, Rule>;
+} satisfies Record<string, LintRule>;
 
 /** Whether the lifetime of a constraint has expired. An expired constraint stays in the CIB but has no effect. */
-function isExpired({ now }: Evidence, { element }: Constraint): boolean {
+function isExpired({ now }: LintEvidence, { element }: Constraint): boolean {
   return [...descendants(element)].some(
     (descendant) =>
-      descendant.name === "rule" && holds(descendant, { now }) === false,
+      descendant.name === "rule" && evaluateRule(descendant, { now }) === false,
   );
 }
 
@@ -188,7 +212,7 @@ function isExpired({ now }: Evidence, { element }: Constraint): boolean {
  * Whether the name is, or may be, that of a node. Remote, guest and bundle nodes count even while they are offline and
  * not listed. Any name that starts with a bundle's id and "-" is accepted.
  */
-function isPossibleNode(evidence: Evidence, name: string): boolean {
+function isPossibleNode(evidence: LintEvidence, name: string): boolean {
   const { nodes, bundles } = evidence.cib.memo(possibleNodes, evidence);
   return (
     nodes.has(name.toLowerCase()) ||
@@ -205,7 +229,7 @@ function isPossibleNode(evidence: Evidence, name: string): boolean {
 function possibleNodes({
   cib,
   placement,
-}: Evidence): Record<"nodes" | "bundles", ReadonlySet<string>> {
+}: LintEvidence): Record<"nodes" | "bundles", ReadonlySet<string>> {
   const names = [
     ...placement.nodes.map(({ name }) => name),
     ...[...cib.primitives.values()].flatMap(({ id, agent, meta }) => [
@@ -226,31 +250,31 @@ const isCloneKind = (kind: string): boolean =>
   kind === "clone" || kind === "master";
 
 function containsAddress(
-  { cib, placement }: Evidence,
+  { cib, placement }: LintEvidence,
   topLevelId: string,
 ): boolean {
   return primitivesIn(placement, topLevelId).some((id) =>
-    heldAddress(cib.primitives.get(id)!),
+    managedIpAddress(cib.primitives.get(id)!),
   );
 }
 
 /**
  * Returns the ids of the primitives that run a service, either through a systemd unit or by starting a daemon directly.
  */
-const serviceResourceIds = perEvidence(
-  ({ cib }) => new Set(managersIn(cib, "").map(({ id }) => id)),
+const serviceResourceIds = memoizePerEvidence(
+  ({ cib }) => new Set(listUnitManagers(cib, "").map(({ id }) => id)),
 );
 
-function runsService(evidence: Evidence, topLevelId: string): boolean {
+function runsService(evidence: LintEvidence, topLevelId: string): boolean {
   return primitivesIn(evidence.placement, topLevelId).some((id) =>
     serviceResourceIds(evidence).has(id),
   );
 }
 
 /** Returns the top-level resources that run a service, and those that are colocated with them. */
-function findResourcesWithService(evidence: Evidence): Set<string> {
+function findResourcesWithService(evidence: LintEvidence): Set<string> {
   return new Set(
-    attractedTogether(evidence)
+    colocatedSets(evidence)
       .filter((topLevelIds) =>
         topLevelIds.some((topLevelId) => runsService(evidence, topLevelId)),
       )
@@ -259,11 +283,11 @@ function findResourcesWithService(evidence: Evidence): Set<string> {
 }
 
 /** Whether the primitive provides an IP address or storage that other resources use while they run. */
-function isAddressOrStorage({ cib }: Evidence, id: string): boolean {
+function isAddressOrStorage({ cib }: LintEvidence, id: string): boolean {
   const primitive = cib.primitives.get(id);
   return (
     primitive !== undefined &&
-    (heldAddress(primitive) !== undefined ||
+    (managedIpAddress(primitive) !== undefined ||
       /:(Filesystem|LVM(-activate)?|ZFS)$/.test(primitive.agent))
   );
 }
@@ -274,7 +298,7 @@ function isAddressOrStorage({ cib }: Evidence, id: string): boolean {
  * sets or rules.
  */
 function findAddressAndService(
-  evidence: Evidence,
+  evidence: LintEvidence,
   { kind, isPlain, attributes }: Constraint,
   wantedKind: "colocation" | "order",
 ): { address: string; service: string } | undefined {
@@ -282,7 +306,7 @@ function findAddressAndService(
   const { score, kind: orderKind } = attributes;
   const isMandatory =
     kind === "colocation"
-      ? parseScore(score ?? "INFINITY") >= infinity
+      ? parseScore(score ?? "INFINITY") >= infinityScore
       : (orderKind === undefined || /^mandatory$/i.test(orderKind)) &&
         (attributes["first-action"] ?? "start") === "start" &&
         (attributes["then-action"] ?? "start") === "start";
@@ -290,7 +314,7 @@ function findAddressAndService(
     kind === "colocation"
       ? [attributes.rsc, attributes["with-rsc"]]
       : [attributes.first, attributes.then];
-  const [left, right] = ends.map((id) => unitOf(evidence, id ?? ""));
+  const [left, right] = ends.map((id) => topLevelIdOf(evidence, id ?? ""));
   if (
     !isMandatory ||
     left === undefined ||

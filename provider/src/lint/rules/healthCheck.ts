@@ -3,13 +3,13 @@ import type { Primitive } from "../../model/cib";
 import { parseDuration } from "../../model/duration";
 import { healthCheckDefaults, healthCheckOf } from "../../model/healthCheck";
 import { isDisabled } from "../../model/staging";
-import { monitorOf } from "../../plan/operations";
-import { postfixStacksIn, type PostfixStack } from "../../postfix/stacks";
-import type { Evidence, Rule } from "../evidence";
+import { findPostfixStacks, type PostfixStack } from "../../postfix/stacks";
+import type { LintEvidence, LintRule } from "../evidence";
+import { findMonitor } from "../../plan/monitors";
 
 export const healthCheckRules = {
   "no-health-check": (evidence) =>
-    postfixStacksIn(evidence.cib)
+    findPostfixStacks(evidence.cib)
       .filter((stack) => fitsSmtpStack(evidence, stack))
       .filter(({ service }) => !healthCheckOf(evidence.cib, service.id))
       .map(({ service }) => ({
@@ -17,14 +17,14 @@ export const healthCheckRules = {
         why: "Pacemaker does not notice when Postfix hangs, and notices a crash only at the next monitor: no mail is taken meanwhile.",
         otherwise: `Declare "healthCheck: {}" on its SmtpStack.`,
       })),
-} satisfies Record<string, Rule>;
+} satisfies Record<string, LintRule>;
 
 /**
  * Whether a Postfix service has the structure of an SmtpStack, the only class with a `healthCheck` input: the service
  * is a systemd unit, and its group, if any, begins with the IPaddr2 address.
  */
 function fitsSmtpStack(
-  { cib }: Evidence,
+  { cib }: LintEvidence,
   { service, addresses: [address] }: PostfixStack,
 ): boolean {
   const group = cib.groups.get(service.group ?? "");
@@ -39,12 +39,12 @@ function fitsSmtpStack(
  * Returns the longest time that the health check of a service takes to detect a failure, in milliseconds. Returns
  * undefined if the service has no enabled health check.
  */
-export function noticedByCheckAfter(
-  { cib }: Evidence,
+export function healthCheckDetectionMs(
+  { cib }: LintEvidence,
   service: Primitive,
 ): number | undefined {
   const check = healthCheckOf(cib, service.id);
-  const monitor = check && monitorOf(check);
+  const monitor = check && findMonitor(check);
   if (!check || !monitor) return undefined;
   const clone = cib.clones.get(check.parent?.id ?? "");
   if (isDisabled(check) || (clone && isDisabled(clone))) return undefined;

@@ -1,54 +1,59 @@
 /** Lint rules that compare the CIB with the state of the nodes: systemd units, IP addresses, agents and Postfix. */
 import { isIPv6 } from "node:net";
-import { heldAddress } from "../../model/addresses";
+import { managedIpAddress } from "../../model/addresses";
 import type { Primitive } from "../../model/cib";
 import { parseDuration } from "../../model/duration";
 import { indexBy, type Lookup } from "../../model/lookup";
 import {
-  anyUnit,
-  isNamedBy,
-  managersIn,
-  managersOf,
-  unitKeys,
+  wildcardUnitKey,
+  managesAnyUnit,
+  listUnitManagers,
+  findManagersOfUnits,
+  unitIndexKeys,
 } from "../../model/managers";
 import {
   canonicalAddress,
   isLinkLocal,
-  networkOf,
+  networkKey,
   type NodeAddress,
 } from "../../model/network";
-import { standbyOf } from "../../model/hotStandby";
-import { isUnderWay } from "../../model/status";
-import { instancesBehind, shortName } from "../../model/unit";
+import { findHotStandby } from "../../model/hotStandby";
+import { hasOperationInProgress } from "../../model/status";
+import { wrappedInstances, shortUnitName } from "../../model/unit";
 import { parsePrefix } from "../../model/values";
-import { whyNotListening } from "../../postfix/hotStandby";
-import { byHand, folderOf, instanceOf } from "../../postfix/instance";
-import { differences } from "../../postfix/sync";
+import { findListeningProblems } from "../../postfix/hotStandby";
 import {
-  commandFor,
-  defaultTimeout,
-  servicesIn,
-  type UnitLook,
-  type Evidence,
-  type NodeLook,
-  type Remark,
-  type Rule,
+  formatPostfixCommand,
+  postfixConfigFolder,
+  postfixInstanceOfUnit,
+} from "../../postfix/instance";
+import { describeSetupDifferences } from "../../postfix/sync";
+import {
+  updateOperationCommand,
+  defaultOperationTimeout,
+  servicePrimitives,
+  type UnitSnapshot,
+  type LintEvidence,
+  type NodeSnapshot,
+  type LintProblem,
+  type LintRule,
 } from "../evidence";
 
 export const nodeRules = {
   "enabled-unit": (evidence) => {
-    const managers = managersIn(evidence.cib, "").filter(
+    const managers = listUnitManagers(evidence.cib, "").filter(
       ({ kind }) => kind !== "perhaps",
     );
     /**
      * Returns the command that disables a unit. A wrapper may also start instances that the cluster does not manage, so
      * these are enabled individually first, and still start at boot.
      */
-    const disableCommand = (unit: UnitLook): string => {
-      const unmanagedInstances = instancesBehind(unit).filter((instance) =>
-        managersOf(evidence.cib, new Set([`${instance}.service`])).every(
-          ({ kind }) => kind === "perhaps",
-        ),
+    const disableCommand = (unit: UnitSnapshot): string => {
+      const unmanagedInstances = wrappedInstances(unit).filter((instance) =>
+        findManagersOfUnits(
+          evidence.cib,
+          new Set([`${instance}.service`]),
+        ).every(({ kind }) => kind === "perhaps"),
       );
       const enableFirst =
         unmanagedInstances.length > 0
@@ -57,15 +62,15 @@ export const nodeRules = {
       return `${enableFirst}systemctl disable ${unit.name}`;
     };
     return managers.flatMap((manager) => {
-      const enabledUnits = (snapshot: NodeLook): string[] =>
+      const enabledUnits = (snapshot: NodeSnapshot): string[] =>
         evidence.cib
           .memo(
             indexUnits,
             snapshot,
-          )(unitKeys(manager))
+          )(unitIndexKeys(manager))
           .filter(({ isEnabled }) => isEnabled)
           .filter((unit) =>
-            isNamedBy(manager, new Set(unitAndInstanceNames(unit))),
+            managesAnyUnit(manager, new Set(unitAndInstanceNames(unit))),
           )
           .map((unit) => JSON.stringify([unit.name, disableCommand(unit)]));
       return groupNodesByValue(evidence, enabledUnits).map(([value, on]) => {
@@ -81,12 +86,12 @@ export const nodeRules = {
   },
 
   "short-stop": (evidence) =>
-    servicesIn(evidence).flatMap((primitive): Remark[] => {
+    servicePrimitives(evidence).flatMap((primitive): LintProblem[] => {
       const timeout = stopTimeout(evidence, primitive);
       const timeoutMs = parseDuration(timeout ?? "");
       const [, name] = /^systemd:(.+)$/.exec(primitive.agent) ?? [];
       if (name === undefined || !timeoutMs) return [];
-      const unit = `${shortName(name)}.service`;
+      const unit = `${shortUnitName(name)}.service`;
       const systemdTimeoutMs = Math.max(
         ...[...evidence.nodes.values()].flatMap((snapshot) =>
           evidence.cib
@@ -95,7 +100,7 @@ export const nodeRules = {
               snapshot,
             )([unit])
             .filter(({ names }) => names.includes(unit))
-            .map(({ stopMilliseconds }) => stopMilliseconds),
+            .map(({ stopTimeoutMs }) => stopTimeoutMs),
         ),
       );
       // If systemd never kills the unit, no Pacemaker timeout is long enough, so there is nothing to recommend.
@@ -108,7 +113,7 @@ export const nodeRules = {
           why:
             `A slow stop gets its node fenced, or leaves it blocked where there is no fencing: Pacemaker gives up after ${timeout}, and ` +
             `systemd would have ended it after ${seconds} s.`,
-          ...commandFor(
+          ...updateOperationCommand(
             primitive,
             primitive.operations.find((operation) => operation.name === "stop"),
             `op stop timeout=${seconds + 10}s`,
@@ -132,7 +137,7 @@ export const nodeRules = {
         ),
       ),
     }));
-    return addressResources.flatMap(({ primitive, ip }): Remark[] => {
+    return addressResources.flatMap(({ primitive, ip }): LintProblem[] => {
       // If `nic` is set, the address may intentionally be the only one of its network on that interface.
       if (primitive.options.nic !== undefined || isHostRoute(primitive, ip))
         return [];
@@ -155,41 +160,45 @@ export const nodeRules = {
   },
 
   "address-elsewhere": (evidence) =>
-    findAddressResources(evidence).flatMap(({ primitive, ip }): Remark[] => {
-      const status = evidence.status.resources.get(primitive.id);
-      if (!status || isUnderWay(status)) return [];
-      const holders = [...evidence.nodes].flatMap(([node, snapshot]) =>
-        evidence.cib
-          .memo(
-            indexAddresses,
-            snapshot,
-          )([canonicalAddress(ip)])
-          // A server behind a load balancer has the address on a loopback or dummy interface, and does not announce it.
-          .filter(
-            ({ nic }) =>
-              !/^(lo|dummy)/.test(nic) &&
-              (!isLinkLocal(ip) ||
-                nic === primitive.options.nic?.split(":")[0]),
-          )
-          .map((address) => ({ node, address })),
-      );
-      const strays = holders.filter(({ node }) => !status.nodes.includes(node));
-      if (strays.length > 0)
-        return strays.map((holder) =>
-          strayAddressProblem(primitive.id, holder),
+    findAddressResources(evidence).flatMap(
+      ({ primitive, ip }): LintProblem[] => {
+        const status = evidence.status.resources.get(primitive.id);
+        if (!status || hasOperationInProgress(status)) return [];
+        const holders = [...evidence.nodes].flatMap(([node, snapshot]) =>
+          evidence.cib
+            .memo(
+              indexAddresses,
+              snapshot,
+            )([canonicalAddress(ip)])
+            // A server behind a load balancer has the address on a loopback or dummy interface, and does not announce it.
+            .filter(
+              ({ nic }) =>
+                !/^(lo|dummy)/.test(nic) &&
+                (!isLinkLocal(ip) ||
+                  nic === primitive.options.nic?.split(":")[0]),
+            )
+            .map((address) => ({ node, address })),
         );
-      const isAnswered = [...evidence.nodes.values()].some(({ answering }) =>
-        answering.has(ip),
-      );
-      return holders.length === 0 && status.nodes.length === 0 && isAnswered
-        ? [takenRemark(primitive.id, ip)]
-        : [];
-    }),
+        const strays = holders.filter(
+          ({ node }) => !status.nodes.includes(node),
+        );
+        if (strays.length > 0)
+          return strays.map((holder) =>
+            strayAddressProblem(primitive.id, holder),
+          );
+        const isAnswered = [...evidence.nodes.values()].some(({ answering }) =>
+          answering.has(ip),
+        );
+        return holders.length === 0 && status.nodes.length === 0 && isAnswered
+          ? [addressInUseProblem(primitive.id, ip)]
+          : [];
+      },
+    ),
 
   "address-twice": (evidence) => {
     const firstHolders = new Map<string, Primitive>();
     return findAddressResources(evidence).flatMap(
-      ({ primitive, ip }): Remark[] => {
+      ({ primitive, ip }): LintProblem[] => {
         // A link-local address needs to be unique only on its own interface.
         const nic = isLinkLocal(ip) ? primitive.options.nic : undefined;
         const key = JSON.stringify([canonicalAddress(ip), nic]);
@@ -224,16 +233,18 @@ export const nodeRules = {
   },
 
   "inet-interfaces": (evidence) =>
-    servicesIn(evidence).flatMap((primitive): Remark[] => {
+    servicePrimitives(evidence).flatMap((primitive): LintProblem[] => {
       const [, unit = ""] = /^systemd:(.+)$/.exec(primitive.agent) ?? [];
-      const instance = instanceOf(unit);
+      const instance = postfixInstanceOfUnit(unit);
       if (instance === undefined) return [];
-      const listenProblems = ({ postfix }: NodeLook): string[] => {
+      const listenProblems = ({ postfix }: NodeSnapshot): string[] => {
         const instanceSnapshot = postfix.get(instance);
         return instanceSnapshot === undefined
           ? []
           : serviceAddresses(evidence, primitive)
-              .flatMap((ip) => whyNotListening(instanceSnapshot.settings, ip))
+              .flatMap((ip) =>
+                findListeningProblems(instanceSnapshot.settings, ip),
+              )
               .map((reason) =>
                 JSON.stringify([reason, instanceSnapshot.folder]),
               );
@@ -245,7 +256,11 @@ export const nodeRules = {
         return {
           object: primitive.id,
           why: `On ${on.join(", ")}, nobody answers at the address: ${reason}.`,
-          command: byHand(instance, folder, `postconf -e ${parameter}=all`),
+          command: formatPostfixCommand(
+            instance,
+            folder,
+            `postconf -e ${parameter}=all`,
+          ),
           on,
           otherwise: `It counts once Postfix is started again ("pcs resource restart ${primitive.id}"). Or declare it ("postfix").`,
         };
@@ -256,15 +271,15 @@ export const nodeRules = {
     ...findVersionDifferences(evidence),
     ...findPostfixDifferences(evidence),
   ],
-} satisfies Record<string, Rule>;
+} satisfies Record<string, LintRule>;
 
 /**
  * Groups the nodes by value: returns each value that `valuesOf` yields for any node, with the sorted names of those
  * nodes.
  */
 function groupNodesByValue(
-  { nodes }: Evidence,
-  valuesOf: (snapshot: NodeLook) => readonly string[],
+  { nodes }: LintEvidence,
+  valuesOf: (snapshot: NodeSnapshot) => readonly string[],
 ): [value: string, nodes: string[]][] {
   const nodesByValue = new Map<string, string[]>();
   for (const [node, snapshot] of nodes)
@@ -277,18 +292,21 @@ function groupNodesByValue(
 }
 
 /** Returns the names of a unit and, if it is a wrapper, the names of the instances that it starts. */
-function unitAndInstanceNames(unit: UnitLook): string[] {
+function unitAndInstanceNames(unit: UnitSnapshot): string[] {
   return [
     ...unit.names,
-    ...instancesBehind(unit).map((instance) => `${instance}.service`),
+    ...wrappedInstances(unit).map((instance) => `${instance}.service`),
   ];
 }
 
-function indexUnits({ units }: NodeLook): Lookup<UnitLook> {
-  return indexBy(units, (unit) => [anyUnit, ...unitAndInstanceNames(unit)]);
+function indexUnits({ units }: NodeSnapshot): Lookup<UnitSnapshot> {
+  return indexBy(units, (unit) => [
+    wildcardUnitKey,
+    ...unitAndInstanceNames(unit),
+  ]);
 }
 
-function indexAddresses({ addresses }: NodeLook): Lookup<NodeAddress> {
+function indexAddresses({ addresses }: NodeSnapshot): Lookup<NodeAddress> {
   return indexBy(addresses, ({ ip }) => [canonicalAddress(ip)]);
 }
 
@@ -297,7 +315,7 @@ function createNetworkMatcher(
   addresses: readonly NodeAddress[],
 ): (ip: string) => boolean {
   const keyOf = (ip: string, prefix: number): string =>
-    `${prefix} ${networkOf(ip, prefix)}`;
+    `${prefix} ${networkKey(ip, prefix)}`;
   const prefixes = [...new Set(addresses.map(({ prefix }) => prefix))];
   const networks = new Set(
     addresses.map(({ ip, prefix }) => keyOf(ip, prefix)),
@@ -306,11 +324,11 @@ function createNetworkMatcher(
 }
 
 /** Returns the timeout of a primitive's stop operation, or undefined if it cannot be determined with certainty. */
-function stopTimeout(evidence: Evidence, { operations }: Primitive) {
+function stopTimeout(evidence: LintEvidence, { operations }: Primitive) {
   const stopOperation = operations.find(({ name }) => name === "stop");
   if (stopOperation?.attributes.timeout !== undefined)
     return stopOperation.attributes.timeout;
-  return stopOperation?.nested ? undefined : defaultTimeout(evidence);
+  return stopOperation?.nested ? undefined : defaultOperationTimeout(evidence);
 }
 
 /** A primitive that manages an IP address, together with that address. */
@@ -319,9 +337,9 @@ interface AddressResource {
   readonly ip: string;
 }
 
-function findAddressResources(evidence: Evidence): AddressResource[] {
-  return servicesIn(evidence).flatMap((primitive) => {
-    const ip = heldAddress(primitive);
+function findAddressResources(evidence: LintEvidence): AddressResource[] {
+  return servicePrimitives(evidence).flatMap((primitive) => {
+    const ip = managedIpAddress(primitive);
     return ip === undefined ? [] : [{ primitive, ip }];
   });
 }
@@ -338,7 +356,7 @@ function isHostRoute({ options }: Primitive, ip: string): boolean {
  * Returns the problem to report if another machine uses a resource's address. The preview also reports it for an
  * address that is not created yet.
  */
-export function takenRemark(object: string, ip: string): Remark {
+export function addressInUseProblem(object: string, ip: string): LintProblem {
   return {
     object,
     why: `${ip} answers, though the cluster runs it nowhere: another machine has it, and both would once it starts.`,
@@ -350,7 +368,7 @@ export function takenRemark(object: string, ip: string): Remark {
 function strayAddressProblem(
   object: string,
   { node, address }: { node: string; address: NodeAddress },
-): Remark {
+): LintProblem {
   return {
     object,
     why: `${node} holds ${address.ip} on ${address.nic}, and the cluster does not run it there: clients may reach the wrong node.`,
@@ -364,16 +382,18 @@ function strayAddressProblem(
  * Returns the addresses at which clients reach a service: those in its group or, for a hot standby, those that follow
  * its clone.
  */
-function serviceAddresses({ cib }: Evidence, service: Primitive): string[] {
+function serviceAddresses({ cib }: LintEvidence, service: Primitive): string[] {
   const members =
     cib.groups.get(service.group ?? "")?.members ??
-    standbyOf(cib, service.id)?.addresses ??
+    findHotStandby(cib, service.id)?.addresses ??
     [];
-  return members.flatMap((id) => heldAddress(cib.primitives.get(id)!) ?? []);
+  return members.flatMap(
+    (id) => managedIpAddress(cib.primitives.get(id)!) ?? [],
+  );
 }
 
 /** Reports Pacemaker versions, resource agents and unit files that differ between the nodes. */
-function findVersionDifferences(evidence: Evidence): Remark[] {
+function findVersionDifferences(evidence: LintEvidence): LintProblem[] {
   const snapshots = [...evidence.nodes.values()];
   const items = new Set(
     snapshots.flatMap(({ versions }) => [...versions.keys()]),
@@ -397,12 +417,18 @@ function findVersionDifferences(evidence: Evidence): Remark[] {
 /**
  * Reports the Postfix instances whose configuration differs between the nodes, other than by declared `perNode` values.
  */
-function findPostfixDifferences({ cib, nodes, perNode }: Evidence): Remark[] {
+function findPostfixDifferences({
+  cib,
+  nodes,
+  perNode,
+}: LintEvidence): LintProblem[] {
   const instances = [...nodes.values()].flatMap(({ postfix }) => [
     ...postfix.keys(),
   ]);
   const servicesOf = indexBy([...cib.primitives.values()], ({ agent }) => {
-    const instance = instanceOf(/^systemd:(.+)$/.exec(agent)?.[1] ?? "");
+    const instance = postfixInstanceOfUnit(
+      /^systemd:(.+)$/.exec(agent)?.[1] ?? "",
+    );
     return instance === undefined ? [] : [instance];
   });
   return [...new Set(instances)].flatMap((instance) => {
@@ -410,9 +436,9 @@ function findPostfixDifferences({ cib, nodes, perNode }: Evidence): Remark[] {
       const instanceSnapshot = postfix.get(instance);
       return instanceSnapshot ? [[node, instanceSnapshot.setup] as const] : [];
     });
-    const lines = differences(
+    const lines = describeSetupDifferences(
       new Map(setups),
-      perNode?.get(folderOf(instance)),
+      perNode?.get(postfixConfigFolder(instance)),
     );
     const [service] = servicesOf([instance]);
     return lines.length === 0

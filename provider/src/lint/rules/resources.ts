@@ -1,34 +1,44 @@
 /** Lint rules for the settings of individual resources: stickiness, failure handling and monitor operations. */
-import { heldAddress } from "../../model/addresses";
-import type { Operation, Primitive } from "../../model/cib";
+import { managedIpAddress } from "../../model/addresses";
+import type { ConfiguredOperation, Primitive } from "../../model/cib";
 import { parseDuration } from "../../model/duration";
 import { failCount } from "../../model/failures";
 import { isHealthCheck } from "../../model/healthCheck";
-import { isClone, metaOf } from "../../model/inherited";
-import { chainOf, isFalse, isTrue, primitivesIn } from "../../model/placement";
-import { holds, type RuleContext } from "../../model/rule";
-import { formatScore, infinity, parseScore } from "../../model/score";
-import { roleOf } from "../../model/values";
+import { isCloneOrBundle, resolveMeta } from "../../model/inherited";
+import {
+  resourceAndAncestors,
+  isFalse,
+  isTrue,
+  primitivesIn,
+} from "../../model/placement";
+import { evaluateRule, type RuleContext } from "../../model/rule";
+import { formatScore, infinityScore, parseScore } from "../../model/score";
+import { normalizeRole } from "../../model/values";
 import { child, children, type XmlElement } from "../../model/xml";
 import {
-  commandFor,
-  defaultTimeout,
-  servicesIn,
-  votersIn,
-  type Evidence,
-  type Remark,
-  type Rule,
+  updateOperationCommand,
+  defaultOperationTimeout,
+  servicePrimitives,
+  votingNodeNames,
+  type LintEvidence,
+  type LintProblem,
+  type LintRule,
 } from "../evidence";
-import { noticedByCheckAfter } from "./healthCheck";
-import { attractedTogether, isPreferred } from "../links";
+import { healthCheckDetectionMs } from "./healthCheck";
+import { colocatedSets, hasPreferredNode } from "../links";
 
 export const resourceRules = {
   "no-stickiness": (evidence) => {
-    if (votersIn(evidence).length < 2) return [];
+    if (votingNodeNames(evidence).length < 2) return [];
     const { cib, placement, now } = evidence;
     const isSticky = (topLevelId: string): boolean =>
       primitivesIn(placement, topLevelId).some((id) => {
-        const stickiness = metaOf(placement, id, "resource-stickiness", now);
+        const stickiness = resolveMeta(
+          placement,
+          id,
+          "resource-stickiness",
+          now,
+        );
         if (parseScore(stickiness?.value) !== 0) return true;
         const agent = cib.primitives.get(id)?.agent ?? "";
         return (
@@ -38,12 +48,12 @@ export const resourceRules = {
           )
         );
       });
-    return attractedTogether(evidence)
+    return colocatedSets(evidence)
       .filter(
         (topLevelIds) =>
           !topLevelIds.some(
             (topLevelId) =>
-              isSticky(topLevelId) || isPreferred(evidence, topLevelId),
+              isSticky(topLevelId) || hasPreferredNode(evidence, topLevelId),
           ),
       )
       .map(([topLevelId = ""]) => ({
@@ -56,11 +66,11 @@ export const resourceRules = {
 
   "failures-kept": (evidence) => {
     const { placement, now } = evidence;
-    const problems = new Map<string, Remark>();
-    for (const { id } of servicesIn(evidence)) {
-      const threshold = metaOf(placement, id, "migration-threshold", now);
+    const problems = new Map<string, LintProblem>();
+    for (const { id } of servicePrimitives(evidence)) {
+      const threshold = resolveMeta(placement, id, "migration-threshold", now);
       const limit = parseScore(threshold?.value);
-      if (!threshold || limit <= 0 || limit >= infinity) continue;
+      if (!threshold || limit <= 0 || limit >= infinityScore) continue;
       if (hasFailureTimeout(evidence, id)) continue;
       const { by, isRuled } = threshold;
       const isFromTemplateOrRule = by === "template" || isRuled;
@@ -82,9 +92,14 @@ export const resourceRules = {
 
   "barred-node": (evidence) => {
     const { placement, now } = evidence;
-    return servicesIn(evidence).flatMap(({ id }) => {
-      const value = metaOf(placement, id, "migration-threshold", now)?.value;
-      const limit = value === undefined ? infinity : parseScore(value);
+    return servicePrimitives(evidence).flatMap(({ id }) => {
+      const value = resolveMeta(
+        placement,
+        id,
+        "migration-threshold",
+        now,
+      )?.value;
+      const limit = value === undefined ? infinityScore : parseScore(value);
       if (limit <= 0 || hasFailureTimeout(evidence, id)) return [];
       const barred = placement.nodes.filter(
         (node) => failCount(placement, node, id) >= limit,
@@ -103,15 +118,17 @@ export const resourceRules = {
   },
 
   "no-monitor": (evidence) =>
-    servicesIn(evidence).flatMap((primitive): Remark[] => {
-      if (noticedByCheckAfter(evidence, primitive) !== undefined) return [];
+    servicePrimitives(evidence).flatMap((primitive): LintProblem[] => {
+      if (healthCheckDetectionMs(evidence, primitive) !== undefined) return [];
       const { id, operations } = primitive;
       const monitors = operations.filter(isRecurringMonitor);
       const active = monitors.filter(
         ({ attributes }) => !isFalse(attributes.enabled),
       );
       // Returns the command that gives the resource a working monitor. `role` is "" or " role=Promoted".
-      const addMonitorCommand = (role: string): Pick<Remark, "command"> => {
+      const addMonitorCommand = (
+        role: string,
+      ): Pick<LintProblem, "command"> => {
         // pcs refuses to add a second monitor for a role, even if the first one is inactive. Update that monitor
         // instead.
         const inactiveMonitor = operations.find(
@@ -132,7 +149,7 @@ export const resourceRules = {
         const interval = unusedInterval(
           monitors.filter((monitor) => monitor !== inactiveMonitor),
         );
-        return commandFor(
+        return updateOperationCommand(
           primitive,
           { ...inactiveMonitor, attributes },
           `op monitor interval=${interval}` +
@@ -166,13 +183,13 @@ export const resourceRules = {
     }),
 
   "slow-monitor": (evidence) =>
-    servicesIn(evidence).flatMap((service): Remark[] => {
+    servicePrimitives(evidence).flatMap((service): LintProblem[] => {
       // A health check resource is evaluated together with the service that it checks.
       if (isHealthCheck(service)) return [];
-      const checkDetectionMs = noticedByCheckAfter(evidence, service);
+      const checkDetectionMs = healthCheckDetectionMs(evidence, service);
       if (checkDetectionMs !== undefined)
         return findSlowHealthCheck(evidence, service, checkDetectionMs);
-      const timeout = defaultTimeout(evidence) ?? "20s";
+      const timeout = defaultOperationTimeout(evidence) ?? "20s";
       const primitive = {
         ...service,
         operations: service.operations.map((operation) => ({
@@ -195,7 +212,7 @@ export const resourceRules = {
                   `Its monitor comes every ${monitor.interval}, but one that hangs is noticed after ${timeoutOf(monitor)} ` +
                   `only, and none comes meanwhile.`,
                 ...(isQuick &&
-                  commandFor(
+                  updateOperationCommand(
                     primitive,
                     monitor,
                     `op monitor interval=${monitor.interval} timeout=60s`,
@@ -227,7 +244,7 @@ export const resourceRules = {
         {
           object: primitive.id,
           why,
-          ...commandFor(
+          ...updateOperationCommand(
             primitive,
             monitor,
             `op monitor ${suggestMonitorTimes(limitMs)}`,
@@ -236,7 +253,7 @@ export const resourceRules = {
         },
       ];
     }),
-} satisfies Record<string, Rule>;
+} satisfies Record<string, LintRule>;
 
 /**
  * The longest acceptable time to detect a failure, unless an outage is promised. It is above the slowest defaults that
@@ -250,10 +267,10 @@ const defaultDetectionLimitMs = 180_000;
  * @param detectionMs the longest time that the service's health check takes to detect a failure
  */
 function findSlowHealthCheck(
-  { longestOutage }: Evidence,
+  { longestOutage }: LintEvidence,
   { id }: Primitive,
   detectionMs: number,
-): Remark[] {
+): LintProblem[] {
   const limitMs = longestOutage ?? defaultDetectionLimitMs;
   if (detectionMs <= limitMs) return [];
   return [
@@ -276,14 +293,14 @@ function findSlowHealthCheck(
 function isQuickAgent(primitive: Primitive): boolean {
   return (
     primitive.agent.startsWith("systemd:") ||
-    heldAddress(primitive) !== undefined
+    managedIpAddress(primitive) !== undefined
   );
 }
 
-const intervalMs = ({ interval }: Operation): number =>
+const intervalMs = ({ interval }: ConfiguredOperation): number =>
   parseDuration(interval) ?? 0;
 
-const isRecurringMonitor = (operation: Operation): boolean =>
+const isRecurringMonitor = (operation: ConfiguredOperation): boolean =>
   operation.name === "monitor" && intervalMs(operation) > 0;
 
 /**
@@ -291,15 +308,16 @@ const isRecurringMonitor = (operation: Operation): boolean =>
  * false). A monitor for the role Stopped checks neither.
  */
 const monitorsRole = (
-  { attributes: { role = "" } }: Operation,
+  { attributes: { role = "" } }: ConfiguredOperation,
   promoted: boolean,
 ): boolean =>
-  roleOf(role) !== "stopped" && (roleOf(role) === "promoted") === promoted;
+  normalizeRole(role) !== "stopped" &&
+  (normalizeRole(role) === "promoted") === promoted;
 
 /** Explains why none of these monitors checks the running resource. `enabled` is the subset that is not disabled. */
 function explainMissingMonitor(
-  monitors: readonly Operation[],
-  enabled: readonly Operation[],
+  monitors: readonly ConfiguredOperation[],
+  enabled: readonly ConfiguredOperation[],
 ): string {
   const roles = enabled.flatMap(({ attributes }) => attributes.role ?? []);
   if (roles.length > 0)
@@ -307,18 +325,21 @@ function explainMissingMonitor(
   return `it has no monitor${monitors.length > 0 ? " that is enabled" : ""}`;
 }
 
-const timeoutOf = ({ attributes }: Operation): string =>
+const timeoutOf = ({ attributes }: ConfiguredOperation): string =>
   attributes.timeout ?? "20s";
 
 /** Returns the longest time that a monitor takes to detect a failure: its interval plus its timeout. */
-const monitorDetectionMs = (monitor: Operation): number =>
+const monitorDetectionMs = (monitor: ConfiguredOperation): number =>
   intervalMs(monitor) + (parseDuration(timeoutOf(monitor)) ?? 0);
 
 /**
  * Whether a monitor's timeout is over a minute and also far longer than its interval: more than twice as long for a
  * quick agent, and more than 20 times for others. Slow agents recommend timeouts of up to 12 times the interval.
  */
-function hasExcessiveTimeout(monitor: Operation, isQuick: boolean): boolean {
+function hasExcessiveTimeout(
+  monitor: ConfiguredOperation,
+  isQuick: boolean,
+): boolean {
   const timeoutMs = parseDuration(timeoutOf(monitor)) ?? 0;
   return timeoutMs > Math.max(60_000, (isQuick ? 2 : 20) * intervalMs(monitor));
 }
@@ -328,7 +349,9 @@ function hasExcessiveTimeout(monitor: Operation, isQuick: boolean): boolean {
  * role each have their own monitors: the most frequent monitor of each role is taken, and the slower of those two is
  * returned.
  */
-function slowestMonitor({ operations }: Primitive): Operation | undefined {
+function slowestMonitor({
+  operations,
+}: Primitive): ConfiguredOperation | undefined {
   const active = operations.filter(
     (operation) =>
       isRecurringMonitor(operation) && !isFalse(operation.attributes.enabled),
@@ -355,24 +378,27 @@ function suggestMonitorTimes(limitMs: number): string {
 /**
  * Returns an interval near 30 s that none of these monitors uses. pcs rejects a second monitor with the same interval.
  */
-function unusedInterval(monitors: readonly Operation[]): string {
+function unusedInterval(monitors: readonly ConfiguredOperation[]): string {
   const usedMs = monitors.map(intervalMs);
   return `${[30, 29, 31, 28].find((candidate) => !usedMs.includes(candidate * 1000)) ?? 27}s`;
 }
 
 /** Whether the resource has a `failure-timeout`, after which Pacemaker expires its failures. */
-function hasFailureTimeout({ placement, now }: Evidence, id: string): boolean {
-  const failureTimeout = metaOf(placement, id, "failure-timeout", now);
+function hasFailureTimeout(
+  { placement, now }: LintEvidence,
+  id: string,
+): boolean {
+  const failureTimeout = resolveMeta(placement, id, "failure-timeout", now);
   return (parseDuration(failureTimeout?.value ?? "0") ?? 0) > 0;
 }
 
-function isPromotable({ placement, now }: Evidence, id: string): boolean {
-  return chainOf(placement, id)
-    .filter(isClone)
+function isPromotable({ placement, now }: LintEvidence, id: string): boolean {
+  return resourceAndAncestors(placement, id)
+    .filter(isCloneOrBundle)
     .some(
       (clone) =>
         clone.kind === "master" ||
-        isTrue(metaOf(placement, clone.id, "promotable", now)?.value),
+        isTrue(resolveMeta(placement, clone.id, "promotable", now)?.value),
     );
 }
 
@@ -384,7 +410,7 @@ function isConditionallySticky(set: XmlElement, context: RuleContext): boolean {
   const rule = child(set, "rule");
   return (
     rule !== undefined &&
-    holds(rule, context) === undefined &&
+    evaluateRule(rule, context) === undefined &&
     children(set, "nvpair").some(
       ({ attributes: { name, value } }) =>
         name === "resource-stickiness" && parseScore(value) !== 0,

@@ -1,14 +1,14 @@
 /** The lint rule that finds cluster-managed systemd units that systemd can start because of another unit. */
-import { managersIn } from "../../model/managers";
-import { fullName, instancesBehind, type Unit } from "../../model/unit";
+import { listUnitManagers } from "../../model/managers";
+import { fullUnitName, wrappedInstances, type Unit } from "../../model/unit";
 import {
-  describeLink,
+  describeStartLink,
   linksAfterDisable,
-  outsideStart,
-  removalAdvice,
+  findOutsideStart,
+  startLinkRemedy,
   type OutsideStart,
 } from "../../model/unitStarters";
-import type { Remark, Rule } from "../evidence";
+import type { LintProblem, LintRule } from "../evidence";
 
 /** The systemd units of one node, by primary name and by alias. */
 type Units = ReadonlyMap<string, Unit>;
@@ -29,7 +29,7 @@ export const unitStarterRules = {
         ),
       ),
     }));
-    return managersIn(cib, "")
+    return listUnitManagers(cib, "")
       .filter(({ kind }) => kind !== "perhaps")
       .flatMap((manager) => {
         const grouped = new Map<string, UnitStart & { on: Set<string> }>();
@@ -44,7 +44,7 @@ export const unitStarterRules = {
         );
       });
   },
-} satisfies Record<string, Rule>;
+} satisfies Record<string, LintRule>;
 
 /** Returns the ways in which other units can start the named units or their wrappers. */
 function findUnitStarts(names: readonly string[], units: Units): UnitStart[] {
@@ -52,7 +52,7 @@ function findUnitStarts(names: readonly string[], units: Units): UnitStart[] {
   const wrappers = managedUnits.flatMap((unit) =>
     unit.startedBy
       .flatMap((name) => units.get(name) ?? [])
-      .filter((candidate) => instancesBehind(candidate).includes(unit.name)),
+      .filter((candidate) => wrappedInstances(candidate).includes(unit.name)),
   );
   return [...managedUnits, ...wrappers].flatMap((unit) => {
     // A target may uphold an enabled unit because of the unit's own [Install] section. The rule "enabled-unit" reports
@@ -62,8 +62,8 @@ function findUnitStarts(names: readonly string[], units: Units): UnitStart[] {
       .filter((name) => name.endsWith(".target"));
     return linksAfterDisable(unit, targets).flatMap((link) => {
       const starter = units.get(link.by);
-      const start = starter && outsideStart(unit, link, starter);
-      return start ? [{ start, unit: fullName(unit.name) }] : [];
+      const start = starter && findOutsideStart(unit, link, starter);
+      return start ? [{ start, unit: fullUnitName(unit.name) }] : [];
     });
   });
 }
@@ -72,12 +72,12 @@ function formatProblem(
   object: string,
   { start, unit }: UnitStart,
   on: string[],
-): Remark {
+): LintProblem {
   return {
     object,
-    why: `systemd can start it beside the cluster on ${on.join(", ")}: ${describeLink(start, unit)}.`,
+    why: `systemd can start it beside the cluster on ${on.join(", ")}: ${describeStartLink(start, unit)}.`,
     ...(start.disable === undefined
-      ? { otherwise: removalAdvice(start, unit) }
+      ? { otherwise: startLinkRemedy(start, unit) }
       : { command: `systemctl disable ${start.disable}`, on }),
   };
 }

@@ -1,10 +1,10 @@
 /** The files of a health check's OCF agent, as they are installed on the nodes. */
 import { posix } from "node:path";
-import { agentProvider } from "../../model/healthCheck";
+import { ocfProviderName } from "../../model/healthCheck";
 import { runPython } from "../../common/python";
-import { shipped } from "../../common/nodeScripts";
+import { readNodeScript } from "../../common/nodeScripts";
 
-const libraryRoot = `/usr/lib/ocf/lib/${agentProvider}`;
+const libraryRoot = `/usr/lib/ocf/lib/${ocfProviderName}`;
 const modules = ["__main__.py", "cluster.py", "probe.py"];
 
 export interface AgentFiles {
@@ -16,8 +16,8 @@ export interface AgentFiles {
  * Returns the directories and files of the resource agent for the health check with the id `checkId`. Each health check
  * has its own copy, so that stacks can be upgraded and destroyed independently.
  */
-export function agentFiles(checkId: string): AgentFiles {
-  const agentPath = `/usr/lib/ocf/resource.d/${agentProvider}/${checkId}`;
+export function healthCheckAgentFiles(checkId: string): AgentFiles {
+  const agentPath = `/usr/lib/ocf/resource.d/${ocfProviderName}/${checkId}`;
   const libraryFolder = `${libraryRoot}/${checkId}`;
   const launcher = [
     "#!/bin/sh",
@@ -31,7 +31,7 @@ export function agentFiles(checkId: string): AgentFiles {
       ...Object.fromEntries(
         modules.map((name) => [
           `${libraryFolder}/${name}`,
-          { content: shipped(__dirname, name), mode: "0644" },
+          { content: readNodeScript(__dirname, name), mode: "0644" },
         ]),
       ),
       [agentPath]: { content: launcher, mode: "0755" },
@@ -44,7 +44,7 @@ export function agentFiles(checkId: string): AgentFiles {
  * the node joined the cluster without the agent, Pacemaker has recorded it as not installed. The command does nothing
  * if the health check resource does not exist yet.
  */
-export function probeAgain(checkId: string): string[] {
+export function reprobeHealthCheckCommand(checkId: string): string[] {
   const script = `node=$(crm_node --name) && crm_resource --refresh --resource "$1" --node "$node"; exit 0`;
   return ["/bin/sh", "-c", script, "the probe of the health check", checkId];
 }

@@ -1,14 +1,14 @@
 import { PacemakerError } from "../../common/errors";
 import type { ClusterStatus } from "../../model/status";
-import { differences, pythonSetup, type Setup } from "../sync";
-import { pythonCommand } from "../../common/python";
-import { indent, warn } from "../../common/reporter";
 import {
-  asPacemakerError,
-  memberOn,
-  parse,
-  type Cluster,
-} from "../../cluster/nodes/nodeSet";
+  describeSetupDifferences,
+  postfixSetupScript,
+  type PostfixSetup,
+} from "../sync";
+import { pythonCommand } from "../../common/python";
+import { indent } from "../../common/reporter";
+import { asPacemakerError, memberOn, parse } from "../../cluster/nodes/nodeSet";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /** How long a node may take to say what its Postfix works with, in seconds. */
 const lookSeconds = 30;
@@ -18,31 +18,31 @@ const lookSeconds = 30;
  * nothing.
  */
 export async function warnOfDifferences(
-  cluster: Cluster,
+  session: ClusterSession,
   { nodes }: ClusterStatus,
   resource: string,
   instance: string,
 ): Promise<void> {
   const online = nodes.filter((node) => node.online && !node.pending);
-  const setups = new Map<string, Setup>();
+  const setups = new Map<string, PostfixSetup>();
   const unseen: string[] = [];
   await Promise.all(
     online.map(async ({ name }) => {
       try {
-        setups.set(name, await setupOn(cluster, name, instance));
+        setups.set(name, await setupOn(session, name, instance));
       } catch (error) {
         unseen.push(`${name}: ${asPacemakerError(error).message}`);
       }
     }),
   );
   if (unseen.length > 0)
-    warn(
+    session.reporter.warn(
       resource,
       `whether Postfix is set up alike everywhere could not be checked on every node:\n${indent(unseen.sort().join("\n"))}`,
     );
-  const found = differences(setups);
+  const found = describeSetupDifferences(setups);
   if (found.length > 0)
-    warn(
+    session.reporter.warn(
       resource,
       `Postfix is not set up alike on the nodes, so that a failover changes it:\n${indent(found.join("\n"))}\n` +
         `Make it the same by hand, or declare it ("postfix").`,
@@ -50,16 +50,16 @@ export async function warnOfDifferences(
 }
 
 async function setupOn(
-  cluster: Cluster,
+  session: ClusterSession,
   node: string,
   instance: string,
-): Promise<Setup> {
-  const member = await memberOn(cluster, node);
+): Promise<PostfixSetup> {
+  const member = await memberOn(session, node);
   if (!member)
     throw new PacemakerError("connect", `it cannot be reached by ssh`);
   const { code, stdout, stderr } = await member.host.exec(pythonCommand("-"), {
     reads: true,
-    stdin: pythonSetup(instance),
+    stdin: postfixSetupScript(instance),
     timeoutSeconds: lookSeconds,
   });
   if (code === 0)
@@ -67,7 +67,7 @@ async function setupOn(
       member,
       "postconf",
       stdout,
-      (text) => JSON.parse(text) as Setup,
+      (text) => JSON.parse(text) as PostfixSetup,
     );
   throw new PacemakerError(
     "cluster",

@@ -3,12 +3,12 @@ import { connect as connectTcp, type Socket } from "node:net";
 import { connect as connectTls, type TLSSocket } from "node:tls";
 import {
   answerSeconds,
-  isWrapped,
+  usesImplicitTls,
   mostLines,
-  nameToAsk,
+  tlsServerName,
   wantsTls,
   type Dialogue,
-  type Expectations,
+  type SmtpExpectations,
 } from "../dialogue";
 
 /** How long this machine tries to reach the address, in milliseconds: it may have no way there. */
@@ -21,7 +21,7 @@ type Found = { -readonly [Name in keyof Dialogue]: Dialogue[Name] } & {
 /** A dialogue with the service from this machine. It throws nothing. */
 export async function talkFromHere(
   address: string,
-  expected: Expectations,
+  expected: SmtpExpectations,
 ): Promise<Dialogue> {
   const found: Found = {
     ...{ isConnected: false, isEncrypted: false },
@@ -42,13 +42,13 @@ export async function talkFromHere(
 
 async function talk(
   plain: Socket,
-  expected: Expectations,
+  expected: SmtpExpectations,
   found: Found,
 ): Promise<void> {
   let socket: Socket = plain;
   let answers = repliesOf(socket, found);
   const encrypt = async (): Promise<void> => {
-    const wrapped = await encrypted(socket, nameToAsk(expected));
+    const wrapped = await encrypted(socket, tlsServerName(expected));
     found.isEncrypted = true;
     found.certificate = wrapped.getPeerCertificate().raw?.toString("base64");
     socket = wrapped;
@@ -59,7 +59,7 @@ async function talk(
     socket.write(`${text}\r\n`);
     return answers.next();
   };
-  if (isWrapped(expected.port)) {
+  if (usesImplicitTls(expected.port)) {
     answers.leave();
     await encrypt();
   }
@@ -72,7 +72,7 @@ async function talk(
     .map((line) => line.slice(4).split(" ")[0]!.toUpperCase());
   if (
     wantsTls(expected) &&
-    !isWrapped(expected.port) &&
+    !usesImplicitTls(expected.port) &&
     offered.includes("STARTTLS")
   ) {
     const answer = await ask("STARTTLS");

@@ -3,16 +3,17 @@ import { PacemakerError } from "../../common/errors";
 import {
   countDrained,
   drainUnit,
-  endDrain,
-  parseDrain,
-  startDrain,
+  endDrainScript,
+  parseDrainOutput,
+  startDrainScript,
   type DrainCount,
 } from "../drain";
-import { byHand } from "../instance";
-import { withoutState, type Queue, type QueueLook } from "../queues";
+import { formatPostfixCommand } from "../instance";
+import { toQueueCounts, type Queue, type QueueStatus } from "../queues";
 import { indent } from "../../common/reporter";
-import type { Cluster, Member } from "../../cluster/nodes/nodeSet";
+import type { Member } from "../../cluster/nodes/nodeSet";
 import { findNode, readQueue } from "./queues";
+import type { ClusterSession } from "../../session/clusterSession";
 
 export interface Drained extends DrainCount {
   readonly node: string;
@@ -45,21 +46,21 @@ const grace = 30;
  * @throws PacemakerError (conflict) where Postfix or another drain runs there; the transport's where it cannot be reached.
  */
 export async function drain(
-  cluster: Cluster,
+  session: ClusterSession,
   node: string,
   { instance, seconds, tell, signal }: DrainOptions,
 ): Promise<Drained> {
-  const member = await findNode(cluster, node);
-  const before = await readQueue(cluster, member, instance);
+  const member = await findNode(session, node);
+  const before = await readQueue(session, member, instance);
   const runs = runsThere(node, instance, before);
   if (before.runs) throw runs;
   const since = Math.floor(Date.now() / 1000);
   const began = await script(
     member,
     "start",
-    startDrain(instance, seconds + grace),
+    startDrainScript(instance, seconds + grace),
   );
-  const first = parseDrain(began);
+  const first = parseDrainOutput(began);
   if (first.words.has("runs")) throw runs;
   if (first.words.has("busy"))
     throw new PacemakerError(
@@ -70,7 +71,7 @@ export async function drain(
   let endedBy: Drained["endedBy"];
   let lost: unknown;
   try {
-    endedBy = await untilTried(cluster, member, {
+    endedBy = await untilTried(session, member, {
       instance,
       seconds,
       tell,
@@ -79,14 +80,18 @@ export async function drain(
   } catch (error) {
     lost = error;
   }
-  const ended = await script(member, "end", endDrain(instance, since - 60));
+  const ended = await script(
+    member,
+    "end",
+    endDrainScript(instance, since - 60),
+  );
   if (lost) throw lost;
-  const last = parseDrain(ended);
+  const last = parseDrainOutput(ended);
   return {
     ...{ node, folder: before.folder },
     ...countDrained(first, last),
-    before: withoutState(before),
-    after: withoutState(await readQueue(cluster, member, instance)),
+    before: toQueueCounts(before),
+    after: toQueueCounts(await readQueue(session, member, instance)),
     ...(last.words.has("ended")
       ? { endedBy: "postfix" }
       : endedBy && { endedBy }),
@@ -95,7 +100,7 @@ export async function drain(
 
 /** Waits until Postfix has tried each message: then none is active or arriving, twice in a row. */
 async function untilTried(
-  cluster: Cluster,
+  session: ClusterSession,
   member: Member,
   { instance, seconds, tell, signal }: DrainOptions,
 ): Promise<Drained["endedBy"]> {
@@ -104,7 +109,7 @@ async function untilTried(
     if (signal.aborted) return "person";
     if (Date.now() > until) return "time";
     await sleep(1000, undefined, { signal }).catch(() => undefined);
-    const look = await readQueue(cluster, member, instance);
+    const look = await readQueue(session, member, instance);
     if (!look.runs) return "postfix";
     tell(look);
     quiet = look.active + look.incoming === 0 ? quiet + 1 : 0;
@@ -115,11 +120,11 @@ async function untilTried(
 function runsThere(
   node: string,
   instance: string,
-  { folder }: QueueLook,
+  { folder }: QueueStatus,
 ): PacemakerError {
   return new PacemakerError(
     "conflict",
-    `${node}: Postfix runs there, and delivers its queue itself: "${byHand(instance, folder, "postqueue -f")}" there tries all of it at once. ` +
+    `${node}: Postfix runs there, and delivers its queue itself: "${formatPostfixCommand(instance, folder, "postqueue -f")}" there tries all of it at once. ` +
       `A drain is for a node where it does not run. Nothing was changed.`,
   );
 }

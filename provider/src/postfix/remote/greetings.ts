@@ -1,25 +1,25 @@
 /** Connects to the address of each running Postfix stack, from a node. */
-import { within } from "../../common/deferred";
-import { heldAddress, isInNamespace } from "../../model/addresses";
+import { withTimeoutFallback } from "../../common/deferred";
+import { managedIpAddress, isInNetworkNamespace } from "../../model/addresses";
 import type { Primitive } from "../../model/cib";
 import { healthCheckOf } from "../../model/healthCheck";
 import { isLinkLocal } from "../../model/network";
-import { isUnderWay } from "../../model/status";
+import { hasOperationInProgress } from "../../model/status";
 import {
   greetingCommand,
-  greetingSeconds,
+  greetingTimeoutSeconds,
   type Greeting,
   type GreetingRequest,
 } from "../greeting";
-import { postfixStacksIn } from "../stacks";
+import { findPostfixStacks } from "../stacks";
 import {
   asPacemakerError,
   memberOn,
   parse,
-  type Cluster,
   type Member,
 } from "../../cluster/nodes/nodeSet";
-import type { Situation } from "../../diagnosis/inspectCluster";
+import type { ClusterInspection } from "../../diagnosis/inspectCluster";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /** An address at which Pacemaker says that Postfix runs. */
 export interface SmtpTarget extends Omit<GreetingRequest, "isLocal"> {
@@ -41,20 +41,25 @@ const smtpPort = 25;
 const loginPatience = 5000;
 
 /** A stack that has failed or is moving is left out: Pacemaker already says what there is to say of it. */
-export function smtpTargetsIn({ cib, status }: Situation): SmtpTarget[] {
+export function smtpTargetsIn({
+  cib,
+  status,
+}: ClusterInspection): SmtpTarget[] {
   const online = status.nodes.filter((one) => one.online);
   const settledOn = ({ id }: Primitive): readonly string[] => {
     const found = status.resources.get(id);
     return (found?.instances ?? (found ? [found] : []))
-      .filter((one) => one.active && !one.failed && !isUnderWay(one))
+      .filter(
+        (one) => one.active && !one.failed && !hasOperationInProgress(one),
+      )
       .flatMap(({ nodes }) => nodes);
   };
-  return postfixStacksIn(cib).flatMap(({ service, instance, addresses }) =>
+  return findPostfixStacks(cib).flatMap(({ service, instance, addresses }) =>
     addresses.flatMap((address) => {
       const node = online.find(({ name }) =>
         [address, service].every((one) => settledOn(one).includes(name)),
       )?.name;
-      if (node === undefined || isInNamespace(address)) return [];
+      if (node === undefined || isInNetworkNamespace(address)) return [];
       const port = healthCheckOf(cib, service.id)?.options.port;
       return {
         service: service.id,
@@ -70,21 +75,25 @@ export function smtpTargetsIn({ cib, status }: Situation): SmtpTarget[] {
 
 /** A link-local address can be reached only through its interface. */
 function withZone(address: Primitive): string {
-  const ip = heldAddress(address)!;
+  const ip = managedIpAddress(address)!;
   const nic = address.options.nic?.split(":")[0];
   return isLinkLocal(ip) && ip.includes(":") && nic ? `${ip}%${nic}` : ip;
 }
 
 /** Runs one command for each target, all at once. It throws nothing: a test that could not be made has the outcome "unknown". */
 export function probeSmtp(
-  cluster: Cluster,
-  situation: Situation,
+  session: ClusterSession,
+  situation: ClusterInspection,
   targets: readonly SmtpTarget[],
 ): Promise<SmtpProbe[]> {
   const reach = (node: string): Promise<Member | undefined> =>
-    cluster.member?.node === node
-      ? Promise.resolve(cluster.member)
-      : within(loginPatience, memberOn(cluster, node), () => undefined);
+    session.nodes.member?.node === node
+      ? Promise.resolve(session.nodes.member)
+      : withTimeoutFallback(
+          loginPatience,
+          memberOn(session, node),
+          () => undefined,
+        );
   return Promise.all(
     targets.map(async ({ port, instance, ...target }): Promise<SmtpProbe> => {
       const { address, node } = target;
@@ -108,7 +117,7 @@ async function greetingFrom(
     const { code, stdout, stderr } = await member.host.exec(argv, {
       stdin,
       reads: true,
-      timeoutSeconds: greetingSeconds,
+      timeoutSeconds: greetingTimeoutSeconds,
     });
     if (code === 0)
       return parse(

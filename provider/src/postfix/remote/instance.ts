@@ -1,34 +1,34 @@
 import { PacemakerError } from "../../common/errors";
-import { withFollowers, type Cib } from "../../model/cib";
+import { withLaterGroupMembers, type Cib } from "../../model/cib";
 import type { ClusterStatus } from "../../model/status";
 import {
-  boundTo,
-  hotParameters,
-  inSteps,
-  notHotError,
-  parseParameters,
-  whyNotHot,
+  findSettingsBoundTo,
+  hotStandbyParameters,
+  addressChangeAdvice,
+  hotStandbyError,
+  parsePostconfOutput,
+  findHotStandbyProblems,
   type PostfixSettings,
 } from "../hotStandby";
 import {
-  byHand,
-  findFolder,
-  folderOf,
-  instanceFunctions,
-  instanceOf,
-  noNetworks,
-  shortInstance,
-  usualInstance,
+  formatPostfixCommand,
+  findConfigFolderCommand,
+  postfixConfigFolder,
+  instanceShellFunctions,
+  postfixInstanceOfUnit,
+  emptyMynetworksOption,
+  shortInstanceName,
+  defaultPostfixInstance,
 } from "../instance";
 import { expansionArguments } from "../references";
-import { sayNothing, warn } from "../../common/reporter";
+import { ignoreWarning } from "../../common/reporter";
 import {
   asPacemakerError,
   memberOn,
-  type Cluster,
   type Member,
 } from "../../cluster/nodes/nodeSet";
 import { onlineMembers } from "../../cluster/nodes/online";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /**
  * Debian's unit is there for any name: whether there is such an instance of Postfix is asked on every node that can be reached.
@@ -37,22 +37,22 @@ import { onlineMembers } from "../../cluster/nodes/online";
  * @throws PacemakerError (conflict) with the nodes that have none.
  */
 export async function refuseMissingInstance(
-  cluster: Cluster,
+  session: ClusterSession,
   status: ClusterStatus,
   resource: string,
   unit: string,
 ): Promise<void> {
-  const instance = instanceOf(unit);
-  if (instance === undefined || instance === usualInstance) return;
+  const instance = postfixInstanceOfUnit(unit);
+  if (instance === undefined || instance === defaultPostfixInstance) return;
   const { members } = await onlineMembers(
-    cluster,
+    session,
     status,
     resource,
-    sayNothing,
+    ignoreWarning,
   );
   const missing = await Promise.all(
     members.map(async ({ node, host }) => {
-      const argv = findFolder(instance);
+      const argv = findConfigFolderCommand(instance);
       return (await host.exec(argv, { reads: true })).code === 0 ? [] : [node];
     }),
   );
@@ -66,7 +66,7 @@ export function noInstance(
   instance: string,
   nodes: readonly string[],
 ): PacemakerError {
-  const name = `postfix-${shortInstance(instance)}`;
+  const name = `postfix-${shortInstanceName(instance)}`;
   return new PacemakerError(
     "conflict",
     `${resource}: there is no instance "${instance}" of Postfix on ${nodes.join(", ")}. Make it there ("postmulti -e init", ` +
@@ -81,26 +81,28 @@ export function noInstance(
  * @throws PacemakerError (conflict) that says what to set where.
  */
 export async function checkStandsHot(
-  cluster: Cluster,
+  session: ClusterSession,
   status: ClusterStatus,
   resource: string,
   unit: string,
   addresses: readonly string[],
 ): Promise<void> {
-  const instance = instanceOf(unit);
+  const instance = postfixInstanceOfUnit(unit);
   if (instance === undefined || addresses.length === 0) return;
   const { members } = await onlineMembers(
-    cluster,
+    session,
     status,
     resource,
-    sayNothing,
+    ignoreWarning,
   );
   const found = await Promise.all(
     members.map(async (member) => {
-      const settings = await settingsOn(member, instance, hotParameters);
+      const settings = await settingsOn(member, instance, hotStandbyParameters);
       return {
         node: member.node,
-        reasons: addresses.flatMap((ip) => whyNotHot(settings, ip)),
+        reasons: addresses.flatMap((ip) =>
+          findHotStandbyProblems(settings, ip),
+        ),
       };
     }),
   );
@@ -108,7 +110,7 @@ export async function checkStandsHot(
   for (const { node, reasons } of found)
     for (const reason of reasons)
       nodes.set(reason, [...(nodes.get(reason) ?? []), node]);
-  if (nodes.size > 0) throw notHotError(resource, nodes);
+  if (nodes.size > 0) throw hotStandbyError(resource, nodes);
 }
 
 /**
@@ -117,41 +119,41 @@ export async function checkStandsHot(
  * @throws PacemakerError (conflict) that says what names the address, and how to change it.
  */
 export async function refuseNamedAddress(
-  cluster: Cluster,
+  session: ClusterSession,
   { cib, status }: { readonly cib: Cib; readonly status: ClusterStatus },
   resource: string,
   ip: string,
 ): Promise<void> {
-  for (const id of withFollowers(cib, resource)) {
+  for (const id of withLaterGroupMembers(cib, resource)) {
     const agent = cib.primitives.get(id)?.agent ?? "";
-    const instance = instanceOf(agent.replace(/^systemd:/, ""));
+    const instance = postfixInstanceOfUnit(agent.replace(/^systemd:/, ""));
     const [node] = status.resources.get(id)?.nodes ?? [];
     if (instance === undefined || node === undefined) continue;
-    const member = await memberOn(cluster, node);
+    const member = await memberOn(session, node);
     if (!member) continue;
     const settings = await settingsOn(member, instance, [
       "inet_interfaces",
     ]).catch((error: unknown) => {
       // Who logs in may not be allowed to read main.cf.
       const { message } = asPacemakerError(error);
-      warn(
+      session.reporter.warn(
         resource,
         `whether Postfix on ${node} names ${ip}, and would not start without it, is not known: ${message}`,
       );
       return undefined;
     });
-    const names = settings ? boundTo(settings, ip) : [];
+    const names = settings ? findSettingsBoundTo(settings, ip) : [];
     if (names.length > 0)
       throw new PacemakerError(
         "conflict",
-        `${resource}: ${id} would not start again without ${ip}, which its Postfix names on ${node} (${names.join(", ")}). ${inSteps}`,
+        `${resource}: ${id} would not start again without ${ip}, which its Postfix names on ${node} (${names.join(", ")}). ${addressChangeAdvice}`,
       );
   }
 }
 
 /** `ask.sh NAME WORD...`: has postconf say something of an instance. */
 const askInstance = `export PATH=/usr/sbin:/usr/bin:/sbin:/bin
-${instanceFunctions}
+${instanceShellFunctions}
 config=$(configOf "$1") && shift && exec postconf -c "$config" "$@"`;
 
 /** @throws PacemakerError (cluster) where Postfix there does not say. */
@@ -162,7 +164,7 @@ export async function settingsOn(
 ): Promise<PostfixSettings> {
   const ask = async (...words: string[]): Promise<string> => {
     const argv =
-      instance === usualInstance
+      instance === defaultPostfixInstance
         ? ["/usr/sbin/postconf", ...words]
         : ["/bin/sh", "-c", askInstance, "postconf", instance, ...words];
     const { code, stdout, stderr } = await member.host.exec(argv, {
@@ -171,14 +173,14 @@ export async function settingsOn(
     if (code === 0) return stdout;
     throw new PacemakerError(
       "cluster",
-      `"${byHand(instance, folderOf(instance), ["/usr/sbin/postconf", ...words].join(" "))}" on ${member.node} ended with exit code ${code}: ${(stderr || stdout).trim()}. What Postfix ` +
-        `works with there is not known without it. Fix it ("${byHand(instance, folderOf(instance), "postfix check")}" there). Nothing was changed.`,
+      `"${formatPostfixCommand(instance, postfixConfigFolder(instance), ["/usr/sbin/postconf", ...words].join(" "))}" on ${member.node} ended with exit code ${code}: ${(stderr || stdout).trim()}. What Postfix ` +
+        `works with there is not known without it. Fix it ("${formatPostfixCommand(instance, postfixConfigFolder(instance), "postfix check")}" there). Nothing was changed.`,
       member.host.address,
     );
   };
   const [parameters, master] = await Promise.all([
-    ask("-x", noNetworks, ...names),
-    ask("-M", "-x", noNetworks),
+    ask("-x", emptyMynetworksOption, ...names),
+    ask("-M", "-x", emptyMynetworksOption),
   ]);
   const services = master.split("\n").filter((line) => line.trim() !== "");
   const expandedNames = await Promise.all(
@@ -186,12 +188,15 @@ export async function settingsOn(
       .map((line) => line.split(/\s/)[0]!)
       .filter((name) => name.includes("$"))
       .map(async (name) => {
-        const expanded = await ask(noNetworks, ...expansionArguments(name));
+        const expanded = await ask(
+          emptyMynetworksOption,
+          ...expansionArguments(name),
+        );
         return [name, expanded.trim()] as const;
       }),
   );
   return {
-    parameters: parseParameters(parameters),
+    parameters: parsePostconfOutput(parameters),
     services,
     expandedNames: new Map(expandedNames),
   };

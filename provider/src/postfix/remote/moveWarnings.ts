@@ -1,16 +1,16 @@
 import type { Cib } from "../../model/cib";
-import { standbyOf } from "../../model/hotStandby";
-import { greetingOf, greetingParameters, whyNotListening } from "../hotStandby";
-import { instanceOf } from "../instance";
+import { findHotStandby } from "../../model/hotStandby";
 import {
-  asPacemakerError,
-  memberOn,
-  type Cluster,
-} from "../../cluster/nodes/nodeSet";
+  smtpBannerOf,
+  greetingParameters,
+  findListeningProblems,
+} from "../hotStandby";
+import { postfixInstanceOfUnit } from "../instance";
+import { asPacemakerError, memberOn } from "../../cluster/nodes/nodeSet";
 import { settingsOn } from "./instance";
 import { unitIn } from "./strandedMail";
-import { tellForesight, warn } from "../../common/reporter";
 import type { Foresight } from "../../preview/transitionDiff";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /** Postfix, or the address before it, goes to another node. */
 export interface Move {
@@ -25,10 +25,10 @@ export interface Move {
 /** The moves of Postfix among what a change makes the cluster do, but for those that it would make anyhow. */
 export function movesOf(cib: Cib, { before, after }: Foresight): Move[] {
   return [...cib.primitives.values()].flatMap(({ id, group }) => {
-    const instance = instanceOf(unitIn(cib, id) ?? "");
+    const instance = postfixInstanceOfUnit(unitIn(cib, id) ?? "");
     if (instance === undefined) return [];
     const members = cib.groups.get(group ?? "")?.members ??
-      standbyOf(cib, id)?.addresses ?? [id];
+      findHotStandby(cib, id)?.addresses ?? [id];
     const addresses = members.flatMap((member) => {
       const found = cib.primitives.get(member);
       return found?.agent === "ocf:heartbeat:IPaddr2"
@@ -50,46 +50,50 @@ export function movesOf(cib: Cib, { before, after }: Foresight): Move[] {
  * greets as somebody else, that is told before. It throws nothing.
  */
 export async function tellOfMoves(
-  cluster: Cluster,
+  session: ClusterSession,
   cib: Cib,
   foresight: Foresight,
 ): Promise<void> {
   await Promise.all(
     movesOf(cib, foresight).map(async (move) => {
       try {
-        await tellOf(cluster, move);
+        await tellOf(session, move);
       } catch (error) {
-        tellUnseen(move, asPacemakerError(error).message);
+        tellUnseen(session, move, asPacemakerError(error).message);
       }
     }),
   );
 }
 
-async function tellOf(cluster: Cluster, move: Move): Promise<void> {
+async function tellOf(session: ClusterSession, move: Move): Promise<void> {
   const { service, instance, addresses, from, to } = move;
   const settings = async (node: string) => {
-    const member = await memberOn(cluster, node);
+    const member = await memberOn(session, node);
     return member && settingsOn(member, instance, greetingParameters);
   };
   const [here, there] = await Promise.all([settings(from), settings(to)]);
-  if (!there) return tellUnseen(move, "no answer by ssh");
-  const reasons = addresses.flatMap((ip) => whyNotListening(there, ip));
+  if (!there) return tellUnseen(session, move, "no answer by ssh");
+  const reasons = addresses.flatMap((ip) => findListeningProblems(there, ip));
   if (reasons.length > 0)
-    warn(
+    session.reporter.warn(
       service,
       `goes to ${to} with this change, and would not answer there: ${reasons.join("; ")}. Fix that there first, or declare it ` +
         `("postfix").`,
     );
-  const [now, then] = [here && greetingOf(here), greetingOf(there)];
+  const [now, then] = [here && smtpBannerOf(here), smtpBannerOf(there)];
   if (now !== undefined && now !== then)
-    tellForesight(
+    session.reporter.preview(
       service,
       `on ${to} Postfix greets with "${then}", on ${from} with "${now}".`,
     );
 }
 
-function tellUnseen({ service, from, to }: Move, why: string): void {
-  warn(
+function tellUnseen(
+  session: ClusterSession,
+  { service, from, to }: Move,
+  why: string,
+): void {
+  session.reporter.warn(
     service,
     `goes to ${to} with this change; whether Postfix would answer there as on ${from} could not be checked: ${why}`,
   );

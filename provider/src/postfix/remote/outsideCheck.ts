@@ -1,26 +1,23 @@
 import { PacemakerError } from "../../common/errors";
 import type { ClusterStatus } from "../../model/status";
 import {
-  judge,
+  findDialogueProblems,
   dialogueRequest,
-  pythonDialogue,
+  smtpDialogueScript,
   type Dialogue,
-  type Expectations,
+  type SmtpExpectations,
 } from "../dialogue";
 import { pythonCommand } from "../../common/python";
-import {
-  memberOn,
-  type Cluster,
-  type Member,
-} from "../../cluster/nodes/nodeSet";
-import { indent, warn } from "../../common/reporter";
+import { memberOn, type Member } from "../../cluster/nodes/nodeSet";
+import { indent } from "../../common/reporter";
 import { talkFromHere } from "./dialogue";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /** From where a service is looked at: another node than the one that runs it, the machine that runs Pulumi. */
 export type Viewpoint = "passive" | "pulumi";
 
 /** What a mail service must show at its addresses, and to whom. */
-export interface Verification extends Expectations {
+export interface Verification extends SmtpExpectations {
   readonly from?: readonly Viewpoint[];
 }
 
@@ -46,12 +43,12 @@ interface View {
  * @throws PacemakerError (cluster) with what is not as expected, and what was said on the wire.
  */
 export async function checkFromOutside(
-  cluster: Cluster,
+  session: ClusterSession,
   status: ClusterStatus,
   service: Service,
   verification: Verification,
 ): Promise<void> {
-  const wrong = await wrongViews(cluster, status, service, verification);
+  const wrong = await wrongViews(session, status, service, verification);
   if (wrong.length === 0) return;
   throw new PacemakerError(
     "cluster",
@@ -66,14 +63,14 @@ export async function checkFromOutside(
  * @returns whether all is as expected
  */
 export async function isStillSeen(
-  cluster: Cluster,
+  session: ClusterSession,
   status: ClusterStatus,
   service: Service,
   verification: Verification,
 ): Promise<boolean> {
-  const wrong = await wrongViews(cluster, status, service, verification);
+  const wrong = await wrongViews(session, status, service, verification);
   if (wrong.length === 0) return true;
-  warn(
+  session.reporter.warn(
     service.resource,
     `is Started on ${service.node}, but seen from outside it does not answer as "verify" says:\n` +
       `${inWords(wrong, verification)}\nFix the service's configuration; the next "pulumi up" looks again.`,
@@ -92,7 +89,7 @@ function inWords(wrong: readonly View[], { port }: Verification): string {
 }
 
 async function wrongViews(
-  cluster: Cluster,
+  session: ClusterSession,
   status: ClusterStatus,
   { resource, node, addresses }: Service,
   verification: Verification,
@@ -100,7 +97,7 @@ async function wrongViews(
   const from = verification.from ?? ["passive", "pulumi"];
   const now = new Date();
   const member = from.includes("passive")
-    ? await lookout(cluster, status, resource, node)
+    ? await lookout(session, status, resource, node)
     : undefined;
   const views = addresses.flatMap((address) => {
     const seen = async (
@@ -110,7 +107,7 @@ async function wrongViews(
     ): Promise<View[]> => {
       const dialogue = await talk;
       if (mayBeCutOff && !dialogue.isConnected) return [];
-      const problems = judge(dialogue, verification, now);
+      const problems = findDialogueProblems(dialogue, verification, now);
       return [{ from: place, address, problems, wire: dialogue.wire }];
     };
     return [
@@ -136,7 +133,7 @@ async function wrongViews(
 
 /** The node to look from: a passive one that can be reached; where there is none, the active one itself. */
 async function lookout(
-  cluster: Cluster,
+  session: ClusterSession,
   { nodes }: ClusterStatus,
   resource: string,
   active: string,
@@ -147,10 +144,10 @@ async function lookout(
     )
     .map(({ name }) => name);
   for (const name of [...passive, active]) {
-    const member = await memberOn(cluster, name);
+    const member = await memberOn(session, name);
     if (member) return member;
   }
-  warn(
+  session.reporter.warn(
     resource,
     `whether it answers could not be checked from another node: none of them can be reached by ssh.`,
   );
@@ -163,13 +160,13 @@ const dialogueSeconds = 100;
 async function talkFrom(
   { host, node }: Member,
   address: string,
-  expected: Expectations,
+  expected: SmtpExpectations,
 ): Promise<Dialogue> {
   const { port } = expected;
   const given = dialogueRequest(address, expected);
   const argv = pythonCommand("-", given);
   const { code, stdout, stderr } = await host.exec(argv, {
-    ...{ reads: true, stdin: pythonDialogue() },
+    ...{ reads: true, stdin: smtpDialogueScript() },
     timeoutSeconds: dialogueSeconds,
   });
   if (code === 0) return JSON.parse(stdout) as Dialogue;

@@ -1,21 +1,21 @@
 import { once } from "node:events";
 import { PacemakerError } from "../../common/errors";
 import {
-  deniedIn,
+  parseQueueDenial,
   parseQueue,
-  placeIn,
-  queueCommand,
-  type QueueLook,
+  parseQueueDirectory,
+  countQueueCommand,
+  type QueueStatus,
 } from "../queues";
 import { indent } from "../../common/reporter";
 import {
   asPacemakerError,
   parse,
   reachEach,
-  type Cluster,
   type Member,
   type Reach,
 } from "../../cluster/nodes/nodeSet";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /** A host of which the queue could not be read. */
 export interface UnknownQueue {
@@ -28,7 +28,7 @@ export interface UnknownQueue {
 /** The queues by node, and the hosts where they could not be read. */
 export interface Queues {
   readonly instance: string;
-  readonly found: ReadonlyMap<string, QueueLook>;
+  readonly found: ReadonlyMap<string, QueueStatus>;
   readonly unknown: readonly UnknownQueue[];
 }
 
@@ -45,19 +45,19 @@ const grace = 300;
  * @param online the nodes that are known to be online: once these have answered, the others are hardly waited for
  */
 export async function readQueues(
-  cluster: Cluster,
+  session: ClusterSession,
   instance: string,
   online?: readonly string[],
 ): Promise<Queues> {
   const enough = new AbortController();
   const late = once(enough.signal, "abort");
   const timer = setTimeout(() => enough.abort(), patience);
-  const { hosts } = cluster.connection;
-  const found = new Map<string, QueueLook>();
+  const { hosts } = session.connection;
+  const found = new Map<string, QueueStatus>();
   const unknown: UnknownQueue[] = [];
   const heard = new Set<string>();
   await Promise.all(
-    reachEach(cluster).map(async (reaching, index) => {
+    reachEach(session).map(async (reaching, index) => {
       const address = hosts[index]!;
       const reach = await Promise.race([reaching, late.then(() => undefined)]);
       const member = reach && (await memberOf(reach));
@@ -71,7 +71,7 @@ export async function readQueues(
       if (online?.every((one) => heard.has(one)))
         setTimeout(() => enough.abort(), grace).unref();
       try {
-        found.set(node, await readQueue(cluster, member, instance));
+        found.set(node, await readQueue(session, member, instance));
       } catch (error) {
         unknown.push({ address, node, error: asPacemakerError(error) });
       }
@@ -83,17 +83,17 @@ export async function readQueues(
 
 /** The same, of members that have answered. */
 export async function readQueuesOf(
-  cluster: Cluster,
+  session: ClusterSession,
   members: readonly Member[],
   instance: string,
 ): Promise<Queues> {
-  const found = new Map<string, QueueLook>();
+  const found = new Map<string, QueueStatus>();
   const unknown: UnknownQueue[] = [];
   await Promise.all(
     members.map(async (member) => {
       const { node, host } = member;
       try {
-        found.set(node, await readQueue(cluster, member, instance));
+        found.set(node, await readQueue(session, member, instance));
       } catch (error) {
         const { address } = host;
         unknown.push({ address, node, error: asPacemakerError(error) });
@@ -128,11 +128,11 @@ async function memberOf(reach: Reach): Promise<Member | undefined> {
  * @throws PacemakerError where there is none that answers.
  */
 export async function findNode(
-  cluster: Cluster,
+  session: ClusterSession,
   name: string,
 ): Promise<Member> {
   const reached = await Promise.all(
-    reachEach(cluster).map(async (reaching) => {
+    reachEach(session).map(async (reaching) => {
       const reach = await reaching;
       return { reach, member: await memberOf(reach) };
     }),
@@ -167,21 +167,21 @@ function silent(address: string): PacemakerError {
 
 /** Reads the mail queue on a node. @throws PacemakerError where it cannot be read. */
 export async function readQueue(
-  cluster: Cluster,
+  session: ClusterSession,
   member: Member,
   instance: string,
-): Promise<QueueLook> {
-  const { sudo, user } = cluster.connection;
+): Promise<QueueStatus> {
+  const { sudo, user } = session.connection;
   const result = await member.host.exec(
-    queueCommand(instance, sudo !== false),
+    countQueueCommand(instance, sudo !== false),
     { reads: true },
   );
-  const denied = deniedIn(result.stdout);
+  const denied = parseQueueDenial(result.stdout);
   if (denied !== undefined)
     throw new PacemakerError(
       "rights",
       `the mail queue on ${member.node} (${member.host.label}) may not be read by "${user}": ${denied}. Allow it there by a line in ` +
-        `sudoers: ${user} ALL=(root) NOPASSWD: /usr/bin/find ${placeIn(result.stdout, "queue")} -type f -printf %P\\ %B@\\ %C@\\\\\\\\n`,
+        `sudoers: ${user} ALL=(root) NOPASSWD: /usr/bin/find ${parseQueueDirectory(result.stdout, "queue")} -type f -printf %P\\ %B@\\ %C@\\\\\\\\n`,
       member.host.address,
     );
   if (result.code !== 0)

@@ -1,37 +1,35 @@
 /** Mail that no Postfix delivers, or would deliver after a change. */
 import { PacemakerError } from "../../common/errors";
 import type { Cib } from "../../model/cib";
-import { shortName } from "../../model/unit";
-import { byHand, instanceOf, instanceOption } from "../instance";
+import { shortUnitName } from "../../model/unit";
+import {
+  formatPostfixCommand,
+  postfixInstanceOfUnit,
+  instanceOption,
+} from "../instance";
 import {
   describeQueue,
-  sizeOf,
-  withoutState,
+  countQueuedMessages,
+  toQueueCounts,
   type Queue,
-  type QueueLook,
+  type QueueStatus,
 } from "../queues";
-import { warn } from "../../common/reporter";
-import type { Cluster } from "../../cluster/nodes/nodeSet";
 import { readQueues, type Queues } from "./queues";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /** What becomes of mail that a change would leave in a queue without a Postfix: refused unless told to leave it. */
 export type StrandedMail = "leave";
 
-const warned = new WeakMap<Cluster, Set<string>>();
-
 /** Names the nodes where mail lies and Postfix does not run, each once as long as this process lives. */
 export function warnOfStranded(
-  cluster: Cluster,
+  session: ClusterSession,
   resource: string,
   { instance, found }: Queues,
 ): void {
-  const told = warned.get(cluster) ?? new Set<string>();
-  warned.set(cluster, told);
   for (const [node, look] of found) {
-    if (look.runs || sizeOf(look) === 0 || told.has(`${node} ${instance}`))
-      continue;
-    told.add(`${node} ${instance}`);
-    warn(
+    if (look.runs || countQueuedMessages(look) === 0) continue;
+    if (!session.reporter.isFirst("stranded mail", node, instance)) continue;
+    session.reporter.warn(
       resource,
       `mail lies on ${node}, where Postfix does not run: ${describeQueue(look)}. It stays there until Postfix runs there ` +
         `again; "${drainOf(node, instance)}" delivers it.`,
@@ -39,29 +37,18 @@ export function warnOfStranded(
   }
 }
 
-/** By cluster: whose mail its group has looked at, before it stopped all of its members for good. */
-const looked = new WeakMap<Cluster, Set<string>>();
-
-export function noteLooked(cluster: Cluster, members: readonly string[]): void {
-  looked.set(cluster, new Set([...(looked.get(cluster) ?? []), ...members]));
-}
-
-export function wasLooked(cluster: Cluster, id: string): boolean {
-  return looked.get(cluster)?.has(id) === true;
-}
-
 /** Names the nodes whose queue is left without a Postfix. */
 export async function warnOfLeft(
-  cluster: Cluster,
+  session: ClusterSession,
   resource: string,
   unit: string,
 ): Promise<void> {
-  const instance = instanceOf(unit);
+  const instance = postfixInstanceOfUnit(unit);
   if (instance === undefined) return;
-  const { found } = await readQueues(cluster, instance);
+  const { found } = await readQueues(session, instance);
   for (const [node, look] of found)
-    if (!look.runs && sizeOf(look) > 0)
-      warn(
+    if (!look.runs && countQueuedMessages(look) > 0)
+      session.reporter.warn(
         resource,
         `leaves mail on ${node}, which no Postfix delivers now: ${describeQueue(look)}. ` +
           `"${drainOf(node, instance)}" delivers it.`,
@@ -76,15 +63,15 @@ export async function warnOfLeft(
  * @throws PacemakerError (conflict) that names the nodes, what lies there and what to do; (rights) where it may not look.
  */
 export async function refuseToStrand(
-  cluster: Cluster,
+  session: ClusterSession,
   resource: string,
   unit: string,
   strandedMail: StrandedMail | undefined,
   nodes: (node: string) => boolean = () => true,
 ): Promise<void> {
-  const instance = instanceOf(unit);
+  const instance = postfixInstanceOfUnit(unit);
   if (instance === undefined || strandedMail === "leave") return;
-  const { found, unknown } = await readQueues(cluster, instance);
+  const { found, unknown } = await readQueues(session, instance);
   const forbidden = unknown.find(({ error }) => error.kind === "rights");
   if (forbidden)
     throw new PacemakerError(
@@ -94,7 +81,7 @@ export async function refuseToStrand(
       forbidden.address,
     );
   const stranded = [...found].filter(
-    ([node, look]) => nodes(node) && sizeOf(look) > 0,
+    ([node, look]) => nodes(node) && countQueuedMessages(look) > 0,
   );
   if (stranded.length > 0)
     throw new PacemakerError(
@@ -110,7 +97,7 @@ export async function refuseToStrand(
     ({ node }) => node === undefined || nodes(node),
   );
   if (unread.length > 0)
-    warn(
+    session.reporter.warn(
       resource,
       `whether mail lies on ${unread.map(({ node, address }) => node ?? address).join(", ")} could not be checked: ` +
         `${unread.map(({ error }) => error.message).join("; ")} It stays in the queue there.`,
@@ -123,10 +110,10 @@ const drainOf = (node: string, instance: string): string =>
 
 function wayOut(
   instance: string,
-  stranded: readonly (readonly [string, QueueLook])[],
+  stranded: readonly (readonly [string, QueueStatus])[],
 ): string {
   const typed = (folder: string, command: string): string =>
-    byHand(instance, folder, command);
+    formatPostfixCommand(instance, folder, command);
   const words = stranded.map(([node, { runs, folder }]) =>
     runs
       ? `run "${typed(folder, "postqueue -f")}" on ${node} and wait until "${typed(folder, "postqueue -p")}" shows nothing there`
@@ -145,7 +132,7 @@ function wayOut(
 export function unitIn(cib: Cib, id: string): string | undefined {
   const [, unit] =
     /^systemd:(.+)$/.exec(cib.primitives.get(id)?.agent ?? "") ?? [];
-  return unit === undefined ? undefined : shortName(unit);
+  return unit === undefined ? undefined : shortUnitName(unit);
 }
 
 /** The queues as an output: a node whose queue could not be read is not in it. */
@@ -153,6 +140,6 @@ export function queuesOutput({ found }: Queues): Record<string, Queue> {
   return Object.fromEntries(
     [...found]
       .sort(([one], [other]) => (one < other ? -1 : 1))
-      .map(([node, look]) => [node, withoutState(look)]),
+      .map(([node, look]) => [node, toQueueCounts(look)]),
   );
 }

@@ -1,8 +1,8 @@
 /** Defines the trial that tests a new Postfix configuration with SMTP sessions, before and after it goes live. */
 import type { Finding, Trial } from "../../cluster/files/trial";
-import type { Tell } from "../../common/reporter";
+import type { Warn } from "../../common/reporter";
 import { pythonCommand } from "../../common/python";
-import { shipped } from "../../common/nodeScripts";
+import { readNodeScript } from "../../common/nodeScripts";
 
 /**
  * A Python program that loads the sources in its first argument as modules, and calls `main` of the last one. Nothing
@@ -21,7 +21,7 @@ module.main()`;
  */
 function trialCommand(...modules: readonly string[]): string[] {
   const sources = ["findings", "configuration", "session", ...modules].map(
-    (name) => [name, shipped(__dirname, `${name}.py`)],
+    (name) => [name, readNodeScript(__dirname, `${name}.py`)],
   );
   return pythonCommand("-c", loader, JSON.stringify(sources));
 }
@@ -61,7 +61,7 @@ export interface TrialOptions {
   readonly paths: readonly string[];
   /** The paths of the files that other resources of the program install on the nodes. */
   readonly pathsOfOthers: readonly string[];
-  readonly warn: Tell;
+  readonly warn: Warn;
 }
 
 /**

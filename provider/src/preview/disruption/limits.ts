@@ -1,31 +1,21 @@
 /** How much the resources of a program let themselves be disturbed, whoever does it. */
-import type { Cluster } from "../../cluster/nodes/nodeSet";
 import {
   disruptions,
   isBeyond,
   type Disruption,
   type Effect,
 } from "../effects";
-import { isDestroy } from "../../pulumi/engine";
 import type { Cib } from "../../model/cib";
 import { mostFor, type Excess } from "./error";
-
-/** By id: `maxDisruption`. */
-export type Limits = Readonly<Record<string, Disruption>>;
-
-const limits = new WeakMap<Cluster, Limits>();
-
-export function noteLimits(cluster: Cluster, declared: Limits): void {
-  limits.set(cluster, declared);
-}
+import type { ClusterSession } from "../../session/clusterSession";
 
 /** What counts for the others when these are changed. A destroy takes away what has a limit, and asks nobody. */
 export function limitsBeside(
-  cluster: Cluster,
+  session: ClusterSession,
   changed: readonly string[],
 ): (readonly [id: string, most: Disruption])[] {
-  const all = Object.entries(limits.get(cluster) ?? {});
-  if (all.length === 0 || isDestroy()) return [];
+  const all = Object.entries(session.program.limits);
+  if (all.length === 0 || session.pulumi.isDestroy()) return [];
   return all.flatMap(([id, declared]) => {
     const most = mostFor(declared)!;
     return changed.includes(id) || most === disruptions.at(-1)

@@ -1,21 +1,21 @@
 /** Right before the cluster is touched, a change that may not disturb everything is rehearsed once more: the preview is of an earlier time. */
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { clusterOf, type Cluster } from "../../cluster/nodes/nodeSet";
-import { withoutWords } from "../../common/reporter";
 import { untilBegun } from "../../cluster/transaction/batchWindow";
-import { forgetObservations, observeShared } from "../../cluster/cibReader";
+import { observeShared } from "../../cluster/cibReader";
 import { isBeyond, type Effect } from "../effects";
-import type { Connection } from "../../common/connection";
-import type { Properties } from "../../lifecycle/boundary";
 import { beyondGate, type Excess } from "./error";
 import { excessesOf, isGated } from "./violations";
 import { excessesBeside, limitsBeside } from "./limits";
-import type { CommonInputs } from "../../lifecycle/handlers";
-import { isDeclared } from "../../manifest/manifest";
-import { effectsOfProgram, ofFiles, type Operation } from "../dryRun";
-import type { ProviderName } from "../../sdk/providerText";
+import { effectsOfProgram, type Operation } from "../dryRun";
+import type { ClusterSession } from "../../session/clusterSession";
+import type {
+  Properties,
+  Inputs,
+  ResourceType,
+} from "../../lifecycle/resourceType";
+import { isDeclared } from "../../manifest/queries";
 
-interface Batch {
+export interface GateBatch {
   readonly changes: Change[];
   readonly found: Promise<Found>;
 }
@@ -32,16 +32,13 @@ interface Change {
   readonly operations: readonly Operation[];
 }
 
-/** By cluster: the changes that are about to be looked at together, as they will be made together. */
-const gathering = new WeakMap<Cluster, Batch>();
-
 /** What is about to be made of a resource. */
 interface Coming {
-  readonly inputs: object;
+  readonly inputs: Inputs;
   /** What the state has of it, where it is changed. */
   readonly previous?: Properties;
   /** What it takes the place of. */
-  readonly replaced?: object;
+  readonly replaced?: Inputs;
   /** Whether it is deleted, and nothing takes its place. */
   readonly isGone?: true;
 }
@@ -51,17 +48,17 @@ interface Coming {
  *
  * @throws PacemakerError with all that it would do, or why nobody could look.
  */
-export async function refuseBeyond(
-  kind: ProviderName,
+export async function enforceMaxDisruption(
+  session: ClusterSession,
+  type: ResourceType,
   coming: Coming,
 ): Promise<void> {
-  const operations = operationsOf(kind, coming);
-  const { connection, resourceId } = coming.inputs as CommonInputs;
-  const cluster = clusterOf(connection);
+  const operations = operationsOf(type, coming);
+  const { resourceId } = coming.inputs;
   const isLimited =
-    isGated(operations) || limitsBeside(cluster, [resourceId]).length > 0;
-  if (!isLimited || ofFiles.includes(kind)) return;
-  const batch = gathering.get(cluster) ?? gather(cluster, connection);
+    isGated(operations) || limitsBeside(session, [resourceId]).length > 0;
+  if (!isLimited || type.traits.managesFiles) return;
+  const batch = session.preview.gateBatch ?? gather(session);
   const change = { coming, operations };
   batch.changes.push(change);
   const { excesses, beside } = await batch.found;
@@ -71,7 +68,7 @@ export async function refuseBeyond(
   if (!excess) return;
   const isAllowed = excess.effects.every(
     (effect) =>
-      !isBeyond({ what: meantBy(effect, coming, cluster) }, excess.most),
+      !isBeyond({ what: meantBy(effect, coming, session) }, excess.most),
   );
   if (!isAllowed) throw beyondGate([excess]);
 }
@@ -80,28 +77,28 @@ export async function refuseBeyond(
 function meantBy(
   { what, resource }: Effect,
   { inputs, previous, replaced }: Coming,
-  cluster: Cluster,
+  session: ClusterSession,
 ): Effect["what"] {
   if (what !== "stops") return what;
   // The group starts what takes the place of a member, and what had to stop with the old one.
   if (replaced !== undefined && "group" in inputs && inputs.group !== undefined)
     return "restarts";
   // Who leaves a group, and is declared still, stands alone or in another one.
-  const [before, after] = [previous, inputs as Properties].map((one) =>
+  const [before, after] = [previous, inputs].map((one) =>
     Array.isArray(one?.members) ? (one.members as unknown[]) : [],
   ) as [unknown[], unknown[]];
   const hasLeft = before.includes(resource) && !after.includes(resource);
-  return hasLeft && isDeclared(cluster, resource) ? "moves" : what;
+  return hasLeft && isDeclared(session.program, resource) ? "moves" : what;
 }
 
 function operationsOf(
-  kind: ProviderName,
+  type: ResourceType,
   { inputs, previous, replaced, isGone }: Coming,
 ): Operation[] {
-  const { resourceId } = inputs as CommonInputs;
+  const { resourceId } = inputs;
   const common = {
-    ...{ urn: `${kind} ${resourceId}`, name: resourceId, kind },
-    ...{ inputs: inputs as Properties, after: [] },
+    ...{ urn: `${type.name} ${resourceId}`, name: resourceId, type },
+    ...{ inputs, after: [] },
     isReplacement: replaced !== undefined,
   };
   if (isGone) return [{ ...common, verb: "delete" }];
@@ -112,7 +109,7 @@ function operationsOf(
           {
             ...common,
             verb: "delete" as const,
-            inputs: replaced as Properties,
+            inputs: replaced,
           },
         ]
       : []),
@@ -120,41 +117,39 @@ function operationsOf(
   ];
 }
 
-function gather(cluster: Cluster, connection: Connection): Batch {
+function gather(session: ClusterSession): GateBatch {
   const changes: Change[] = [];
   const found = nextTurn().then(async (): Promise<Found> => {
-    await untilBegun(cluster);
-    gathering.delete(cluster);
-    forgetObservations(cluster);
+    await untilBegun(session);
+    delete session.preview.gateBatch;
+    session.cibCache.invalidate();
     const operations = changes.flatMap((change) => change.operations);
     const rehearse = (some: readonly Operation[]) =>
-      effectsOfProgram(connection, some);
-    return withoutWords(async () => {
-      const effects = await rehearse(operations);
-      return {
-        excesses: await excessesOf(operations, effects, rehearse),
-        beside: await lookBeside(cluster, changes, effects, rehearse),
-      };
-    });
+      effectsOfProgram(session, some);
+
+    const effects = await rehearse(operations);
+    return {
+      excesses: await excessesOf(operations, effects, rehearse),
+      beside: await lookBeside(session, changes, effects, rehearse),
+    };
   });
   const batch = { changes, found };
-  gathering.set(cluster, batch);
+  session.preview.gateBatch = batch;
   return batch;
 }
 
 /** Finds the changes that disturb others of the program too much. */
 async function lookBeside(
-  cluster: Cluster,
+  session: ClusterSession,
   changes: readonly Change[],
   effects: readonly Effect[],
   rehearse: (operations: readonly Operation[]) => Promise<readonly Effect[]>,
 ): Promise<Found["beside"]> {
   const found = new Map<Change, readonly Excess[]>();
-  const idOf = ({ coming }: Change) =>
-    (coming.inputs as CommonInputs).resourceId;
-  const all = limitsBeside(cluster, []);
+  const idOf = ({ coming }: Change) => coming.inputs.resourceId;
+  const all = limitsBeside(session, []);
   if (all.length === 0) return found;
-  const { cib } = await observeShared(cluster);
+  const { cib } = await observeShared(session);
   const excessesIn = (
     limits: typeof all,
     some: readonly Effect[],
@@ -175,7 +170,7 @@ async function lookBeside(
       change,
       excessesIn(
         // Its own is judged by itself.
-        limitsBeside(cluster, [idOf(change)]),
+        limitsBeside(session, [idOf(change)]),
         changes.length === 1 ? effects : await rehearse(change.operations),
         [change],
       ),

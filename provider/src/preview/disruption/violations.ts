@@ -6,7 +6,7 @@ import {
   type Effect,
 } from "../effects";
 import { mostFor, type Excess } from "./error";
-import { ofFiles, type Operation } from "../dryRun";
+import type { Operation } from "../dryRun";
 
 interface Gated {
   readonly operation: Operation;
@@ -22,9 +22,9 @@ export function isGated(operations: readonly Operation[]): boolean {
 
 function gatedOf(operations: readonly Operation[]): Gated[] {
   return operations.flatMap((operation): Gated[] => {
-    const { verb, inputs, kind } = operation;
+    const { verb, inputs, type } = operation;
     // A rollout of files is judged when its nodes have said what it comes to.
-    const isJudged = verb !== "delete" && !ofFiles.includes(kind);
+    const isJudged = verb !== "delete" && !type.traits.managesFiles;
     const most = isJudged ? mostFor(inputs.maxDisruption) : undefined;
     // What may do everything needs no look.
     if (most === undefined || most === disruptions.at(-1)) return [];

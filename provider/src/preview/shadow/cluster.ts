@@ -5,25 +5,21 @@
  * does not run.
  */
 import { randomBytes } from "node:crypto";
-import type { Connection } from "../../common/connection";
 import { PacemakerError } from "../../common/errors";
 import { createMemo } from "../../model/lookup";
-import { halves, withoutGone } from "../../model/resourceHistory";
 import {
-  parseSimulation,
+  splitStatusSection,
+  dropOrphanHistory,
+} from "../../model/resourceHistory";
+import {
+  parseSimulatedActions,
   type SimulatedAction,
 } from "../../model/simulatedActions";
 import { parseStatus, type ClusterStatus } from "../../model/status";
 import type { ExecOptions, ExecResult, Host } from "../../ssh";
-import {
-  clusterOf,
-  introduce,
-  parse,
-  type Cluster,
-  type Member,
-} from "../../cluster/nodes/nodeSet";
+import { parse, type Member, type OpenHost } from "../../cluster/nodes/nodeSet";
 import { indent } from "../../common/reporter";
-import { observeShared, type Observation } from "../../cluster/cibReader";
+import { observeShared } from "../../cluster/cibReader";
 import { continued } from "../../cluster/transaction/stage";
 import {
   advanceScript,
@@ -34,6 +30,7 @@ import {
 } from "./scheduler";
 import { withAssumedScores } from "./promotion";
 import { endedOn, rewriteShown, type Aside } from "./systemd";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /** How things stand on it at one moment. */
 export interface Moment {
@@ -45,9 +42,8 @@ export interface Moment {
 }
 
 export interface Paper {
-  /** Leads to the copy: handlers that are given it work on that, and on nothing else. */
-  readonly connection: Connection;
-  readonly cluster: Cluster;
+  /** Handlers that are given this session work on the copy, and on nothing else. */
+  readonly session: ClusterSession;
   /** What the cluster is about to do in any case. */
   readonly pending: readonly SimulatedAction[];
   /** How things stand once it has done that. */
@@ -67,35 +63,34 @@ export interface Paper {
 /** How long the simulation of one change may take, in seconds. */
 const simulationSeconds = 120;
 
-let papers = 0;
-
 /**
  * Copies a cluster, as this process has read it for others a moment ago, or reads it now.
  *
  * @throws PacemakerError where no member of the quorate partition answers.
  */
-export async function paperOf(connection: Connection): Promise<Paper> {
-  const real = clusterOf(connection);
+export async function paperOf(
+  real: ClusterSession,
+  isMuted: boolean,
+): Promise<Paper> {
   const { member, began } = await begin(real);
-  return paperFrom(connection, real, member, await began);
+  return paperFrom(real, isMuted, member, await began);
 }
-
-const begun = new WeakMap<Observation, Promise<Advance>>();
 
 /** Has a node compute what the cluster is about to do in any case; of what was read once, once. */
 export async function begin(
-  cluster: Cluster,
+  session: ClusterSession,
 ): Promise<{ readonly member: Member; readonly began: Promise<Advance> }> {
-  const seen = await observeShared(cluster);
-  const began = begun.get(seen) ?? advance(seen.member, seen.whole);
-  begun.set(seen, began);
-  began.catch(() => begun.delete(seen));
+  const seen = await observeShared(session);
+  const began =
+    session.preview.baselines.get(seen) ?? advance(seen.member, seen.whole);
+  session.preview.baselines.set(seen, began);
+  began.catch(() => session.preview.baselines.delete(seen));
   return { member: seen.member, began };
 }
 
 function paperFrom(
-  connection: Connection,
-  real: Cluster,
+  real: ClusterSession,
+  isMuted: boolean,
   member: Member,
   began: Advance,
 ): Paper {
@@ -213,28 +208,22 @@ function paperFrom(
       : result;
   };
 
-  papers += 1;
-  const cluster: Cluster = {
-    key: `paper ${papers} of ${real.key}`,
-    isPaper: true,
-    // No two of the same cluster are mixed up.
-    connection: { ...connection, paper: papers } as Connection,
-    async open(_connection, address) {
-      const host = await real.open(connection, address);
-      return {
-        ...host,
-        exec: async (argv, options = {}) =>
-          answer(host, (await real.names.get(address)) ?? "", argv, options),
-      };
-    },
-    names: real.names,
-    setBack: new Set(),
-    unitNames: real.unitNames,
+  const open: OpenHost = async (connection, address) => {
+    const host = await real.nodes.open(connection, address);
+    return {
+      ...host,
+      exec: async (argv, options = {}) =>
+        answer(
+          host,
+          (await real.nodes.names.get(address)) ?? "",
+          argv,
+          options,
+        ),
+    };
   };
-  introduce(cluster);
+  const session = real.fork(open, { isMuted });
   return {
-    connection: cluster.connection,
-    cluster,
+    session,
     pending: began.actions,
     first: began.moment,
     now: () => now,
@@ -242,8 +231,8 @@ function paperFrom(
     asides,
     lose: async (nodes, isQuorate) =>
       paperFrom(
-        connection,
         real,
+        isMuted,
         member,
         await advance(member, withLost(now.text, nodes, isQuorate)),
       ),
@@ -252,7 +241,7 @@ function paperFrom(
 
 const ok = (stdout = ""): ExecResult => ({ code: 0, stdout, stderr: "" });
 
-interface Advance {
+export interface Advance {
   readonly moment: Moment;
   readonly actions: readonly SimulatedAction[];
   /** Where the patch was refused: in cibadmin's words. */
@@ -281,7 +270,7 @@ function comingOf(
 
 /** Whether a script works on the configuration of this moment. */
 const isOf = (script = "", { text }: Moment): boolean =>
-  script !== "" && script.includes(`${halves(text)[0]}<status/>`);
+  script !== "" && script.includes(`${splitStatusSection(text)[0]}<status/>`);
 
 const newBoundary = (): string => `paper-${randomBytes(12).toString("hex")}`;
 
@@ -317,14 +306,14 @@ function advanceIn(
   const advanced = readAdvanced(stdout, boundary);
   if (!advanced) return undefined;
   const moment: Moment = {
-    text: withoutGone(advanced.cib),
+    text: dropOrphanHistory(advanced.cib),
     status: parse(member, "crm_mon", advanced.mon, parseStatus),
     printed: advanced.mon,
   };
   return {
     moment,
     actions: advanced.simulations.flatMap((one) =>
-      parse(member, "crm_simulate", one, parseSimulation),
+      parse(member, "crm_simulate", one, parseSimulatedActions),
     ),
     ...(advanced.refused ? { refused: advanced.refused } : {}),
   };

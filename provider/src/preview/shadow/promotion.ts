@@ -3,20 +3,23 @@
  * promotable clone that the rehearsal starts would never be promoted, and nothing that depends on the promotion would start. The
  * rehearsal therefore assumes scores, and leaves all other conditions of a promotion to Pacemaker's scheduler.
  */
-import { isClone } from "../../model/inherited";
-import { halves } from "../../model/resourceHistory";
+import { isCloneOrBundle } from "../../model/inherited";
+import { splitStatusSection } from "../../model/resourceHistory";
 import {
-  chainOf,
+  resourceAndAncestors,
   parsePlacement,
   primitivesIn,
-  resolve,
+  resolveResourceIds,
   type Placement,
 } from "../../model/placement";
-import { infinity } from "../../model/score";
+import { infinityScore } from "../../model/score";
 import type { ResourceStatus } from "../../model/status";
-import { roleOf } from "../../model/values";
+import { normalizeRole } from "../../model/values";
 import { renderXml } from "../../model/xml";
-import { colocations, orders } from "../../diagnosis/causes/dependencies";
+import {
+  listColocations,
+  listMandatoryOrders,
+} from "../../diagnosis/causes/dependencies";
 import type { Effect } from "../effects";
 import type { Moment } from "./cluster";
 
@@ -70,7 +73,7 @@ export function withAssumedScores(
       ),
     );
   if (isCurrent) return undefined;
-  const [configuration, status] = halves(now.text);
+  const [configuration, status] = splitStatusSection(now.text);
   return (
     configuration +
     status
@@ -143,7 +146,7 @@ function assumedPromotions(first: Moment, now: Moment): AssumedPromotion[] {
   ]);
   const byClone = new Map<string, string[]>();
   for (const [id, { instances = [] }] of started) {
-    const clone = chainOf(placement, id).find(isClone)?.id;
+    const clone = resourceAndAncestors(placement, id).find(isCloneOrBundle)?.id;
     if (clone === undefined) continue;
     // Each instance of a globally unique clone has a score of its own.
     const names = [id, ...instances.map((_, index) => `${id}:${index}`)].map(
@@ -164,7 +167,7 @@ function assumedPromotions(first: Moment, now: Moment): AssumedPromotion[] {
 
 function runsAsPromotable(resource: ResourceStatus | undefined): boolean {
   return (resource ? (resource.instances ?? [resource]) : []).some(({ role }) =>
-    ["promoted", "unpromoted"].includes(roleOf(role)),
+    ["promoted", "unpromoted"].includes(normalizeRole(role)),
   );
 }
 
@@ -174,16 +177,18 @@ function dependentsOfPromotion(
   clone: string,
 ): Set<string> {
   const primitives = (reference: string): string[] =>
-    resolve(placement, reference).flatMap((id) => primitivesIn(placement, id));
+    resolveResourceIds(placement, reference).flatMap((id) =>
+      primitivesIn(placement, id),
+    );
   const links = [
-    ...colocations(placement)
-      .filter(({ score }) => score >= infinity)
+    ...listColocations(placement)
+      .filter(({ score }) => score >= infinityScore)
       .map(({ primary, primaryRole = "", dependent }) => ({
         on: primitives(primary),
-        needsPromotion: roleOf(primaryRole) === "promoted",
+        needsPromotion: normalizeRole(primaryRole) === "promoted",
         dependents: primitives(dependent),
       })),
-    ...orders(placement).map(({ first, role, then }) => ({
+    ...listMandatoryOrders(placement).map(({ first, role, then }) => ({
       on: primitives(first),
       needsPromotion: role === "promote",
       dependents: primitives(then),

@@ -1,7 +1,10 @@
 /** The script that has a node compute what becomes of a CIB, and what it prints. */
 import { runPython } from "../../common/python";
-import { shipped } from "../../common/nodeScripts";
-import { halves, memories } from "../../model/resourceHistory";
+import { readNodeScript } from "../../common/nodeScripts";
+import {
+  splitStatusSection,
+  resourceHistoryPattern,
+} from "../../model/resourceHistory";
 import type { ExecResult } from "../../ssh";
 import { file, ownFolder, sectionsOf } from "../../cluster/transaction/script";
 
@@ -39,7 +42,7 @@ export function advanceScript(
  * configuration of this CIB, without its status.
  */
 export function advanceStaged(cib: string, boundary: string): string[] {
-  const [configuration, status] = halves(cib);
+  const [configuration, status] = splitStatusSection(cib);
   const epoch = Number(/ epoch="(\d+)"/.exec(configuration)?.[1]);
   return [
     `[ "$code" -eq 1 ] || exit 0`,
@@ -76,7 +79,11 @@ const shows = `CIB_file="$work/cib.xml" crm_mon --output-as=xml --inactive`;
 /** @param rests a command that succeeds where nothing is left to do to begin with */
 function transitionLines(boundary: string, rests = "false"): string[] {
   return [
-    ...file("transition.py", shipped(__dirname, "transition.py"), boundary),
+    ...file(
+      "transition.py",
+      readNodeScript(__dirname, "transition.py"),
+      boundary,
+    ),
     `transition() { ${runPython} "$work/transition.py" "$@"; }`,
     "shown=",
     `if ${rests}; then turn=${transitions}; else turn=0; fi`,
@@ -142,12 +149,12 @@ export function readAdvanced(
 /** What a cleanup forgets: the failed operations of a resource, and how often it failed. */
 export function withoutFailures(text: string, ...ids: string[]): string {
   const cleaned = new Set(ids);
-  const [configuration, status] = halves(text);
+  const [configuration, status] = splitStatusSection(text);
   const isOf = (name: string) => cleaned.has(name.split(/[:#]/)[0]!);
   return (
     configuration +
     status
-      .replace(memories, (memory, name: string) =>
+      .replace(resourceHistoryPattern, (memory, name: string) =>
         isOf(name)
           ? memory.replace(/<lrm_rsc_op [^>]*\/>/g, (operation) =>
               /_last_failure_0"|op-status="[1-9]/.test(operation)

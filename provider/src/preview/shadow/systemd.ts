@@ -1,5 +1,5 @@
 import type { ClusterStatus } from "../../model/status";
-import { fullName, shortName } from "../../model/unit";
+import { fullUnitName, shortUnitName } from "../../model/unit";
 import type { Effect } from "../effects";
 
 /** What would run on a node, and is no look. */
@@ -23,7 +23,7 @@ export function endedOn(
 const unitsOn = ({ resources }: ClusterStatus, node: string): string[] =>
   [...resources.values()].flatMap(({ agent, nodes }) =>
     agent.startsWith("systemd:") && nodes.includes(node)
-      ? [fullName(shortName(agent.slice("systemd:".length)))]
+      ? [fullUnitName(shortUnitName(agent.slice("systemd:".length)))]
       : [],
   );
 

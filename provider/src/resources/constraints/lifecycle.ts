@@ -1,12 +1,9 @@
 /** The life of every kind that is one constraint of the cluster: the declared one against the one that is there. */
 import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
-import { clusterOf, type Cluster } from "../../cluster/nodes/nodeSet";
-import { leaveToResource } from "../../operations/references";
-import { noteOrders } from "../../operations/deleteOrder";
-import { lookForCauses } from "../../diagnosis/collectEvidence";
+import { collectEvidence } from "../../diagnosis/collectEvidence";
 import { cloneSettles } from "../../cluster/await/clone";
-import { explainNotStarted } from "../../diagnosis/explain";
+import { diagnoseNotStarted } from "../../diagnosis/explain";
 import { startBound, startedOn } from "../../cluster/await/start";
 import type { ClusterStatus } from "../../model/status";
 import { refuseLost } from "../../cluster/await/startFailures";
@@ -14,14 +11,12 @@ import { waitFor } from "../../cluster/await/wait";
 import { foretell } from "../../preview/changePreview";
 import { observeRecent, observeShared } from "../../cluster/cibReader";
 import { transact } from "../../cluster/transaction/transact";
-import { warn } from "../../common/reporter";
-import { previewWasSeen } from "../../pulumi/engine";
 import { PacemakerError } from "../../common/errors";
 import type { Cib, Constraint } from "../../model/cib";
 import {
   parsePlacement,
   primitivesIn,
-  resolve,
+  resolveResourceIds,
   type Placement,
 } from "../../model/placement";
 import {
@@ -29,22 +24,21 @@ import {
   holdsWaitingFor,
   removeHolds,
 } from "../../model/holds";
-import { isDisabled, isStaged } from "../../model/staging";
+import { isDisabled, hasStagedMark } from "../../model/staging";
 import { parseBoolean } from "../../model/values";
-import { released, waitingOn } from "../../model/waitingMark";
+import { releaseWaitersCommands, idsWaitingFor } from "../../model/waitingMark";
 import {
-  constraintTakenOver,
-  missingFor,
-  namedBy,
+  adoptedConstraintBaseline,
+  missingConstraintResources,
+  constraintResourceIds,
   planConstraint,
-  planNoConstraint,
-  asSeen,
+  planConstraintDeletion,
+  constraintForRefresh,
   readConstraint,
-  stopOrders,
+  stopOrderPairs,
   type DeclaredConstraint,
   type PreviousConstraint,
 } from "../../plan/constraint";
-import { noteAhead, wasMadeAhead } from "./createdDuringDelete";
 import { constraintInputs, declaredConstraint, setInputs } from "./inputs";
 import {
   fateOf,
@@ -54,15 +48,20 @@ import {
 } from "./ownership";
 import { planHoldsOnWrite, planRemoval, type Removal } from "./removal";
 import { adopt, connection, flag, id, wrong } from "../../lifecycle/schema";
-import type { CommonInputs, Kind, Properties } from "../../lifecycle/handlers";
-import { declaredAs, isAwaited, noteArrived } from "../../manifest/manifest";
 import {
-  askedAsNew,
-  replacementOf,
   sameObject,
   withoutReplaced,
+  successorOf,
 } from "../../lifecycle/replacements";
 import { thereSeconds, transactWhenThere } from "../../operations/dependencies";
+import type { ClusterSession } from "../../session/clusterSession";
+import type {
+  CommonInputs,
+  Properties,
+  ResourceType,
+} from "../../lifecycle/resourceType";
+import { constraintTraits } from "../../manifest/traits";
+import { declaredAs } from "../../manifest/queries";
 
 /** The schema of what every constraint takes. */
 export const constraintSchema = {
@@ -160,21 +159,22 @@ interface ConstraintInputs extends CommonInputs {
 }
 
 type Life =
-  | "examine"
+  | "preflight"
   | "apply"
-  | "foretell"
-  | "settle"
-  | "placed"
-  | "isWaitedFor"
+  | "previewChange"
+  | "awaitReady"
+  | "placedResources"
+  | "blocksStart"
   | "read"
-  | "remove"
+  | "delete"
   | "record"
   | "isRecordOutdated"
-  | "normalise";
+  | "normalize"
+  | "traits";
 
 export function constraintLife<Inputs extends ConstraintInputs>(
   kind: Constraint["kind"],
-): Pick<Kind<Inputs, Ownership>, Life> {
+): Pick<ResourceType<Inputs, Ownership>, Life> {
   const { attributes } = constraintInputs[kind];
   const declared = (inputs: Inputs): DeclaredConstraint =>
     declaredConstraint(kind, inputs as unknown as Properties);
@@ -189,14 +189,18 @@ export function constraintLife<Inputs extends ConstraintInputs>(
       : // A constraint whose removal an earlier run deferred is still the program's own.
         inputs.adopt === "update" ||
           (cib && deferredConstraints(cib).has(inputs.resourceId))
-        ? constraintTakenOver
+        ? adoptedConstraintBaseline
         : undefined;
 
   /** Whether a constraint in the cluster is the program's own, and is to say something else: Pulumi changes it at any time. */
-  const movesOn = (cluster: Cluster, wanted: DeclaredConstraint, cib: Cib) => {
+  const movesOn = (
+    session: ClusterSession,
+    wanted: DeclaredConstraint,
+    cib: Cib,
+  ) => {
     const deferred = deferredConstraints(cib);
     return (id: string): boolean => {
-      const next = declaredAs(cluster, `${kind}Constraint`, id);
+      const next = declaredAs(session.program, `${kind}Constraint`, id);
       // One that Pulumi has not asked about yet may say the same twice.
       return next === undefined
         ? deferred.has(id)
@@ -207,47 +211,48 @@ export function constraintLife<Inputs extends ConstraintInputs>(
     };
   };
 
-  /** How things stood right before it was made or changed. */
-  const seen = new WeakMap<Inputs, ClusterStatus>();
-
-  /** The same of what was made ahead, by cluster and id: when its own creation comes, the cluster has begun to act on it. */
-  const seenAhead = new WeakMap<Cluster, Map<string, ClusterStatus>>();
-
   return {
+    traits: constraintTraits,
+
     // Pacemaker keeps texts: a score that is given as a number is the same as its text.
-    normalise: (inputs) =>
+    normalize: (inputs) =>
       typeof inputs.score === "number"
         ? { ...inputs, score: String(inputs.score) }
         : inputs,
 
-    async examine(inputs, previous) {
-      const cluster = clusterOf(inputs.connection);
-      const { cib: seen } = await observeShared(cluster);
+    async preflight({ session, inputs, previous }) {
+      const { cib: seen } = await observeShared(session);
       const known = sameObject(inputs, previous);
       const wanted = declared(inputs);
       const cib = withMissing(
         withoutReplaced(seen, inputs, previous),
-        missingFor(seen, wanted),
+        missingConstraintResources(seen, wanted),
       );
       planConstraint(
         cib,
         wanted,
         last(inputs, known, seen),
-        movesOn(cluster, wanted, seen),
+        movesOn(session, wanted, seen),
       );
       // Of a new one, Pulumi asks nothing else in preview.
-      if (!known && missingFor(seen, wanted).length === 0 && !previewWasSeen())
-        await foretellChange(cluster, inputs, last(inputs, undefined, seen));
+      if (
+        !known &&
+        missingConstraintResources(seen, wanted).length === 0 &&
+        !session.pulumi.previewWasShown()
+      )
+        await foretellChange(session, inputs, last(inputs, undefined, seen));
     },
 
-    async apply(inputs, previous) {
-      const cluster = clusterOf(inputs.connection);
+    async apply({ session, inputs, previous }) {
       const wanted = declared(inputs);
       // What has stayed for it, or was made ahead, is its own.
       const known =
-        previous ?? (wasMadeAhead(cluster, wanted.id) ? inputs : undefined);
+        previous ??
+        (session.journal.replacements.createdDuringDelete.has(wanted.id)
+          ? inputs
+          : undefined);
       const { cib: before, status } = await transactWhenThere(
-        cluster,
+        session,
         wanted.id,
         (observation, coming) => {
           const { cib } = observation;
@@ -255,102 +260,100 @@ export function constraintLife<Inputs extends ConstraintInputs>(
             ...planConstraint(
               withMissing(
                 cib,
-                missingFor(cib, wanted).filter((one) => coming.has(one)),
+                missingConstraintResources(cib, wanted).filter((one) =>
+                  coming.has(one),
+                ),
               ),
               wanted,
               last(inputs, known, cib),
-              movesOn(cluster, wanted, cib),
+              movesOn(session, wanted, cib),
             ),
-            ...planHoldsOnWrite(cluster, observation, wanted, previous),
+            ...planHoldsOnWrite(session, observation, wanted, previous),
           ];
         },
         {
           makes: wanted.id,
-          needs: (cib) => missingFor(cib, wanted),
+          needs: (cib) => missingConstraintResources(cib, wanted),
           tooLate: (missing) => neverThere(wanted.id, missing),
         },
       );
-      const ahead = seenAhead.get(cluster);
-      seen.set(inputs, ahead?.get(wanted.id) ?? status);
-      ahead?.delete(wanted.id);
-      const waiting = waitingOn(before, wanted.id);
+      const { statusBeforeDelete } = session.journal.replacements;
+      const statusBefore = statusBeforeDelete.get(wanted.id) ?? status;
+      statusBeforeDelete.delete(wanted.id);
+      const waiting = idsWaitingFor(before, wanted.id);
       // Of constraints that are made at the same moment, none has seen the others.
       if (waiting.length > 0)
         await transact(
-          cluster,
+          session,
           `start what waits for ${wanted.id}`,
-          ({ cib }) => released(cib, wanted.id),
+          ({ cib }) => releaseWaitersCommands(cib, wanted.id),
         );
-      noteArrived(cluster, wanted.id);
+      session.journal.reconcile.startBlockers.delete(wanted.id);
       // What a constraint released that was made ahead has been noted then.
-      if (waiting.length > 0) noteReleased(cluster, wanted.id, waiting);
+      if (waiting.length > 0)
+        session.journal.reconcile.released.set(wanted.id, waiting);
       return {
         existed:
-          !wasMadeAhead(cluster, wanted.id) &&
+          !session.journal.replacements.createdDuringDelete.has(wanted.id) &&
           before.constraints.some(({ id }) => id === wanted.id),
-        outputs: ownershipOf(cluster, namedBy(wanted), previous),
+        statusBefore,
+        outputs: ownershipOf(session, constraintResourceIds(wanted), previous),
       };
     },
 
-    record: (inputs, previous) =>
-      ownershipOf(
-        clusterOf(inputs.connection),
-        namedBy(declared(inputs)),
-        previous,
-      ),
+    record: ({ session, inputs, previous }) =>
+      ownershipOf(session, constraintResourceIds(declared(inputs)), previous),
 
-    isRecordOutdated: (inputs, previous) =>
+    isRecordOutdated: ({ session, inputs, previous }) =>
       isOwnershipOutdated(
-        clusterOf(inputs.connection),
+        session,
         inputs.resourceId,
-        namedBy(declared(inputs)),
+        constraintResourceIds(declared(inputs)),
         previous,
       ),
 
-    foretell(inputs, previous, isReplacement) {
+    previewChange({ session, inputs, previous, isReplacement }) {
       // Under the same id, it is changed where it stands.
       const goes = isReplacement && previous.resourceId !== inputs.resourceId;
       return foretellChange(
-        clusterOf(inputs.connection),
+        session,
         inputs,
         goes ? undefined : declared(previous),
         goes ? previous : undefined,
       );
     },
 
-    async settle(inputs) {
-      const cluster = clusterOf(inputs.connection);
-      const { cib } = await observeRecent(cluster);
-      const starting = releasedBy(cluster, inputs.resourceId).filter((one) =>
-        isToStart(cib, one),
-      );
+    async awaitReady({ session, inputs, applied }) {
+      const { cib } = await observeRecent(session);
+      const starting = (
+        session.journal.reconcile.released.get(inputs.resourceId) ?? []
+      ).filter((one) => isToStart(cib, one));
       const clones = new Set(
         starting.flatMap((one) => cib.primitives.get(one)?.parent?.id ?? []),
       );
-      for (const one of clones) await cloneSettles(cluster, one);
+      for (const one of clones) await cloneSettles(session, one);
       const alone = starting.filter((one) => !cib.primitives.get(one)?.parent);
       for (const together of byGroup(cib, alone))
-        await startedOn(cluster, inputs.resourceId, together);
+        await startedOn(session, inputs.resourceId, together);
       const { resourceId } = inputs;
-      const named = namedBy(declared(inputs));
-      await settled(cluster, cib, resourceId, named, seen.get(inputs));
+      const named = constraintResourceIds(declared(inputs));
+      await settled(session, cib, resourceId, named, applied.statusBefore);
       return {};
     },
 
-    isWaitedFor: ({ connection, resourceId }) =>
-      isAwaited(clusterOf(connection), resourceId),
+    blocksStart: ({ session, inputs: { resourceId } }) =>
+      session.journal.reconcile.startBlockers.has(resourceId),
 
-    placed: () => [],
+    placedResources: () => [],
 
-    async read(state) {
-      const cluster = clusterOf(state.connection);
-      const { cib } = await observeShared(cluster);
+    async read({ session, state }) {
+      const { cib } = await observeShared(session);
       const found = cib.constraints.find(
         (one) => one.id === state.resourceId && one.kind === kind,
       );
       if (!found) return undefined;
       const there = readConstraint(
-        asSeen(cib, found, declared(state)),
+        constraintForRefresh(cib, found, declared(state)),
         declared(state),
       );
       const values = { ...there.attributes, ...there.rule?.attributes };
@@ -394,33 +397,31 @@ export function constraintLife<Inputs extends ConstraintInputs>(
       } as Inputs;
     },
 
-    async remove(state, undoes = false) {
-      const { connection, resourceId } = state;
-      const cluster = clusterOf(connection);
-      const next = (
-        undoes ? undefined : (replacementOf(state) ?? askedAsNew(state))
-      ) as Inputs | undefined;
+    async delete({ session, state, isRollback: undoes, urn }) {
+      const { resourceId } = state;
+      const next = (undoes ? undefined : successorOf(session, state)) as
+        Inputs | undefined;
       // Under the same id, it is changed where it stands.
       const stays = next?.resourceId === resourceId;
       let isReplaced = false;
       let removal: Removal | undefined;
       const { cib, status } = await transact(
-        cluster,
+        session,
         `delete ${resourceId}`,
         (observation) => {
           const { cib: current } = observation;
-          const gone = planNoConstraint(current, kind, resourceId);
+          const gone = planConstraintDeletion(current, kind, resourceId);
           const wanted = next && declared(next);
           isReplaced =
             gone.length > 0 &&
             wanted !== undefined &&
             (stays || !current.ids.has(wanted.id)) &&
-            missingFor(current, wanted).length === 0;
+            missingConstraintResources(current, wanted).length === 0;
           removal =
             next || undoes
               ? undefined
               : planRemoval(observation, declared(state), (id) =>
-                  fateOf(cluster, state, id),
+                  fateOf(session, { ...state, urn }, id),
                 );
           if (removal) return removal.commands;
           // Between the two, what the constraint is about would go where neither of them has it.
@@ -431,9 +432,9 @@ export function constraintLife<Inputs extends ConstraintInputs>(
                   withoutReplaced(current, next!, state),
                   wanted!,
                   last(next!, stays ? state : undefined),
-                  movesOn(cluster, wanted!, current),
+                  movesOn(session, wanted!, current),
                 ),
-                ...planHoldsOnWrite(cluster, observation, wanted!, state),
+                ...planHoldsOnWrite(session, observation, wanted!, state),
                 ...(stays
                   ? []
                   : removeHolds(holdsWaitingFor(current, resourceId))),
@@ -449,21 +450,22 @@ export function constraintLife<Inputs extends ConstraintInputs>(
       // Its own creation comes next, and waits for what comes of it.
       if (isReplaced) {
         const { resourceId: id } = next!;
-        const ahead =
-          seenAhead.get(cluster) ?? new Map<string, ClusterStatus>();
-        seenAhead.set(cluster, ahead.set(id, status));
-        noteReleased(cluster, id, waitingOn(cib, id));
-        return noteAhead(cluster, id);
+        session.journal.replacements.statusBeforeDelete.set(id, status);
+        session.journal.reconcile.released.set(id, idsWaitingFor(cib, id));
+        session.journal.replacements.createdDuringDelete.add(id);
+        return;
       }
-      noteOrders(cluster, stopOrders(declared(state)));
+      session.journal.removed.startOrders.push(
+        ...stopOrderPairs(declared(state)),
+      );
       if (removal?.isDeferred) {
-        leaveToResource(cluster, resourceId);
-        return warnOfUncertain(resourceId, removal.uncertain);
+        session.journal.removed.deferredConstraints.add(resourceId);
+        return warnOfUncertain(session, resourceId, removal.uncertain);
       }
       const named = cib.references.find(
         ({ id, kind }) => id === resourceId && kind === "constraint",
       );
-      await settled(cluster, cib, resourceId, [
+      await settled(session, cib, resourceId, [
         ...(named?.resources ?? []),
         ...holdsWaitingFor(cib, resourceId).map(({ resource }) => resource),
       ]);
@@ -471,23 +473,25 @@ export function constraintLife<Inputs extends ConstraintInputs>(
   };
 
   function foretellChange(
-    cluster: Cluster,
+    session: ClusterSession,
     inputs: Inputs,
     before: PreviousConstraint | undefined,
     replaced?: Inputs,
   ): Promise<void> {
     const wanted = declared(inputs);
-    return foretell(cluster, {
+    return foretell(session, {
       what: wanted.id,
-      resources: namedBy(wanted),
+      resources: constraintResourceIds(wanted),
       step: ({ cib }) => ({
         commands: [
-          ...(replaced ? planNoConstraint(cib, kind, replaced.resourceId) : []),
+          ...(replaced
+            ? planConstraintDeletion(cib, kind, replaced.resourceId)
+            : []),
           ...planConstraint(
             replaced ? withoutReplaced(cib, inputs, replaced) : cib,
             wanted,
             before,
-            movesOn(cluster, wanted, cib),
+            movesOn(session, wanted, cib),
           ),
         ],
       }),
@@ -496,12 +500,13 @@ export function constraintLife<Inputs extends ConstraintInputs>(
 }
 
 function warnOfUncertain(
+  session: ClusterSession,
   constraint: string,
   resources: readonly string[],
 ): void {
   if (resources.length === 0) return;
   const names = resources.join(", ");
-  warn(
+  session.reporter.warn(
     constraint,
     `stays in the cluster until ${names} is deleted, so that nothing starts where the constraint forbids it. ` +
       `If this run does not delete ${names}, remove the constraint with "pcs constraint delete ${constraint}".`,
@@ -536,22 +541,6 @@ function neverThere(id: string, missing: string): PacemakerError {
   );
 }
 
-/** By constraint: what waited for it when it was made. */
-const releases = new WeakMap<Cluster, Map<string, readonly string[]>>();
-
-function noteReleased(
-  cluster: Cluster,
-  id: string,
-  resources: readonly string[],
-): void {
-  const all = releases.get(cluster) ?? new Map<string, readonly string[]>();
-  releases.set(cluster, all.set(id, resources));
-}
-
-function releasedBy(cluster: Cluster, id: string): readonly string[] {
-  return releases.get(cluster)?.get(id) ?? [];
-}
-
 /** Where a ticket is in another cluster's hands, what needs it does not start here, and that is as it shall be. */
 function isToStart(cib: Cib, id: string): boolean {
   const found = cib.primitives.get(id);
@@ -567,7 +556,7 @@ function isToStart(cib: Cib, id: string): boolean {
   );
   return (
     found !== undefined &&
-    !isStaged(found) &&
+    !hasStagedMark(found) &&
     !isDisabled(found) &&
     !needsTicket
   );
@@ -593,7 +582,7 @@ function byGroup(cib: Cib, ids: readonly string[]): string[][] {
  * @param before as things stood right before it: what ran then is to run
  */
 async function settled(
-  cluster: Cluster,
+  session: ClusterSession,
   cib: Cib,
   what: string,
   named: readonly string[],
@@ -605,22 +594,29 @@ async function settled(
     .flatMap((id) => primitivesNamed(placement, id))
     .filter((id) => {
       const found = cib.primitives.get(id);
-      return found === undefined || !isStaged(found);
+      return found === undefined || !hasStagedMark(found);
     });
   if (resources.length === 0) return;
-  const after = await waitFor(cluster, {
+  const after = await waitFor(session, {
     what: `what ${what} moves to settle`,
     resources,
     timeoutSeconds: startBound(cib, resources),
     reached: (now) => now,
     untilSettled: true,
     explain: async (status) =>
-      explainNotStarted(status, cib, resources, await lookForCauses(cluster)),
+      diagnoseNotStarted(
+        status,
+        cib,
+        resources,
+        await collectEvidence(session),
+      ),
   });
-  if (before) await refuseLost(cluster, what, cib, before, after);
+  if (before) await refuseLost(session, what, cib, before, after);
 }
 
 /** The primitives that an id stands for: itself, those of the group, the clone, the template or the tag. */
 function primitivesNamed(placement: Placement, id: string): string[] {
-  return resolve(placement, id).flatMap((one) => primitivesIn(placement, one));
+  return resolveResourceIds(placement, id).flatMap((one) =>
+    primitivesIn(placement, one),
+  );
 }

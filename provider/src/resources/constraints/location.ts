@@ -11,6 +11,8 @@ import {
 } from "./lifecycle";
 import { define, inputsOf } from "../../lifecycle/define";
 import { id, text, wrong } from "../../lifecycle/schema";
+import { locationNodes } from "../nodeInputs";
+import { wrongRule } from "./ruleValues";
 
 const rule = z
   .string({
@@ -75,10 +77,12 @@ const life = constraintLife<Inputs>("location");
 export const locationConstraint = define()({
   name: "locationConstraint",
   schema,
+  nodeInputs: locationNodes,
+  validate: wrongRule,
   ...life,
   // The schema cannot have this default, because it applies only without a score attribute.
-  normalise: (inputs) =>
-    life.normalise(
+  normalize: (inputs) =>
+    life.normalize(
       inputs.score === undefined && inputs.scoreAttribute === undefined
         ? { ...inputs, score: "INFINITY" }
         : inputs,

@@ -4,18 +4,13 @@
  * owns, and the delete handler derives from that what happens to each.
  */
 import { isDeepStrictEqual } from "node:util";
-import type { Cluster } from "../../cluster/nodes/nodeSet";
+import type { ClusterSession } from "../../session/clusterSession";
 import {
-  isPartOnly,
-  leavesConstrainedResourcesOut,
-  urnOf,
-} from "../../pulumi/engine";
-import {
-  declaredAs,
   isDeclared,
   lifetimeOf,
   staysInProgram,
-} from "../../manifest/manifest";
+  declaredAs,
+} from "../../manifest/queries";
 
 /** Outputs of a constraint that only the provider reads. */
 export interface Ownership {
@@ -32,20 +27,20 @@ export type Fate = "deleted" | "kept" | "unknown";
 
 /** @param named the ids that the constraint names, tags included */
 export function ownershipOf(
-  cluster: Cluster,
+  session: ClusterSession,
   named: readonly string[],
   previous: Ownership = {},
 ): Required<Pick<Ownership, "ownResources">> & Ownership {
   const before = previous.ownResources ?? [];
-  const ownResources = withTaggedResources(cluster, named).filter((id) => {
-    const lifetime = lifetimeOf(cluster, id);
+  const ownResources = withTaggedResources(session, named).filter((id) => {
+    const lifetime = lifetimeOf(session.program, id);
     // A run with targets may not tell the provider about a resource that the program still declares.
     return lifetime === undefined
       ? before.includes(id)
       : lifetime !== "retained";
   });
   const protectedResources = ownResources.filter(
-    (id) => lifetimeOf(cluster, id) === "protected",
+    (id) => lifetimeOf(session.program, id) === "protected",
   );
   return {
     ownResources,
@@ -56,20 +51,20 @@ export function ownershipOf(
 
 /** Whether the state has to be updated to record the ownership. Such an update does not touch the cluster. */
 export function isOwnershipOutdated(
-  cluster: Cluster,
+  session: ClusterSession,
   constraint: string,
   named: readonly string[],
   stored: Ownership,
 ): boolean {
   // A refresh also calls diff, but does not run the program.
-  if (!isDeclared(cluster, constraint)) return false;
+  if (!isDeclared(session.program, constraint)) return false;
   if (stored.isImported && stored.ownResources === undefined) return false;
-  const current = ownershipOf(cluster, named, stored);
+  const current = ownershipOf(session, named, stored);
   // Without a record, the constraint waits for its resources to be deleted, which is right if the program owns them all.
-  const recorded = stored.ownResources ?? withTaggedResources(cluster, named);
+  const recorded = stored.ownResources ?? withTaggedResources(session, named);
   return (
     !current.ownResources.every((id) => recorded.includes(id)) ||
-    withTaggedResources(cluster, named).some(
+    withTaggedResources(session, named).some(
       (id) => recorded.includes(id) && !current.ownResources.includes(id),
     ) ||
     (stored.ownResources !== undefined &&
@@ -80,18 +75,22 @@ export function isOwnershipOutdated(
 /**
  * What the run that deletes a constraint does with one of the constraint's resources.
  *
- * @param state the constraint's state, as the delete handler received it
+ * @param state the constraint's state, with its URN if that is known
  */
 export function fateOf(
-  cluster: Cluster,
-  state: Ownership & { readonly resourceId: string },
+  session: ClusterSession,
+  state: Ownership & {
+    readonly resourceId: string;
+    readonly urn?: string | undefined;
+  },
   id: string,
 ): Fate {
-  if (staysInProgram(cluster, id)) return "kept";
-  const isOwn = state.ownResources?.includes(id) ?? isParentOf(state, id);
+  if (staysInProgram(session.program, id)) return "kept";
+  const isOwn =
+    state.ownResources?.includes(id) ?? isParentOf(state, state.urn, id);
   if (isOwn === false) return "kept";
-  if (isPartOnly())
-    return leavesConstrainedResourcesOut(state.resourceId) ||
+  if (session.pulumi.isTargeted())
+    return session.pulumi.excludesConstrainedResources(state.resourceId) ||
       state.protectedResources?.includes(id)
       ? "kept"
       : "unknown";
@@ -99,9 +98,13 @@ export function fateOf(
 }
 
 /** True if the resource's `prefers`, `avoids`, `with` or `after` input made the constraint. Otherwise it is not known. */
-function isParentOf(state: object, id: string): true | undefined {
+function isParentOf(
+  state: object,
+  urn: string | undefined,
+  id: string,
+): true | undefined {
   const { then, resource = then } = state as Record<string, unknown>;
-  const [, , types, name = ""] = urnOf(state)?.split("::") ?? [];
+  const [, , types, name = ""] = urn?.split("::") ?? [];
   const [, parentType = ""] = types?.split("$").reverse() ?? [];
   const isChild =
     /-(prefers|avoids|with|after)-/.test(name) &&
@@ -113,11 +116,11 @@ function isParentOf(state: object, id: string): true | undefined {
 
 /** Replaces each tag of the program by the resources that it names. */
 function withTaggedResources(
-  cluster: Cluster,
+  session: ClusterSession,
   named: readonly string[],
 ): string[] {
   const ids = named.flatMap((id) => {
-    const tag = declaredAs(cluster, "tag", id) as
+    const tag = declaredAs(session.program, "tag", id) as
       { readonly resources: readonly string[] } | undefined;
     return tag?.resources ?? [id];
   });

@@ -1,18 +1,17 @@
 /** Removes a constraint, or a resource from a constraint, without releasing a resource that is about to be deleted. */
 import { constrainedObjects, holdInPlace } from "../../operations/holdInPlace";
-import type { Cluster } from "../../cluster/nodes/nodeSet";
 import type { Observation } from "../../cluster/cibReader";
-import { isPartOnly } from "../../pulumi/engine";
 import type { Cib } from "../../model/cib";
 import { holdsIn, holdsWaitingFor, removeHolds } from "../../model/holds";
 import type { PcsCommand } from "../../pcs/commands";
 import {
-  namedBy,
-  planNoConstraint,
+  constraintResourceIds,
+  planConstraintDeletion,
   type DeclaredConstraint,
 } from "../../plan/constraint";
 import type { Fate, Ownership } from "./ownership";
-import { hasLeftProgram } from "../../manifest/manifest";
+import type { ClusterSession } from "../../session/clusterSession";
+import { hasLeftProgram } from "../../manifest/queries";
 
 export interface Removal {
   readonly commands: readonly PcsCommand[];
@@ -33,15 +32,15 @@ export function planRemoval(
 ): Removal {
   const { cib } = observation;
   const { id, kind } = constraint;
-  const deleted = expandTags(cib, namedBy(constraint)).filter(
+  const deleted = expandTags(cib, constraintResourceIds(constraint)).filter(
     (resource) => fateOf(resource) === "deleted",
   );
   const restricted = restrictedBy(constraint).filter((one) => cib.ids.has(one));
-  const removal = planNoConstraint(cib, kind, id);
+  const removal = planConstraintDeletion(cib, kind, id);
   const isDeferred =
     removal.length > 0 &&
     // Pulumi deletes a tag before its resources, and a tag cannot be deleted while a constraint names it.
-    !namedBy(constraint).some((one) => isTag(cib, one)) &&
+    !constraintResourceIds(constraint).some((one) => isTag(cib, one)) &&
     restricted.every((resource) => fateOf(resource) !== "kept") &&
     !hasAddedMembers(cib, constraint);
   return {
@@ -63,7 +62,7 @@ export function planRemoval(
  * the holds of an earlier run that did not get to delete them.
  */
 export function planHoldsOnWrite(
-  cluster: Cluster,
+  session: ClusterSession,
   observation: Observation,
   constraint: DeclaredConstraint,
   { ownResources = [] }: Ownership = {},
@@ -73,10 +72,12 @@ export function planHoldsOnWrite(
     (hold) => hold.purpose === "deleting" && hold.constraint === constraint.id,
   );
   if (holds.length === 0 && ownResources.length === 0) return [];
-  const named = objectsOf(cib, namedBy(constraint));
-  const leaving = isPartOnly()
+  const named = objectsOf(cib, constraintResourceIds(constraint));
+  const leaving = session.pulumi.isTargeted()
     ? []
-    : ownResources.filter((resource) => hasLeftProgram(cluster, resource));
+    : ownResources.filter((resource) =>
+        hasLeftProgram(session.program, resource),
+      );
   return [
     ...removeHolds(holds.filter(({ resource }) => named.includes(resource))),
     ...holdInPlace(
@@ -92,12 +93,14 @@ export function planHoldsOnWrite(
 function restrictedBy(constraint: DeclaredConstraint): string[] {
   const { rsc, then } = constraint.attributes;
   const dependent = rsc ?? then;
-  return dependent === undefined ? namedBy(constraint) : [dependent];
+  return dependent === undefined
+    ? constraintResourceIds(constraint)
+    : [dependent];
 }
 
 /** Whether somebody has added resources to its sets. Pacemaker's tools would leave the constraint behind for those. */
 function hasAddedMembers(cib: Cib, constraint: DeclaredConstraint): boolean {
-  const declared = objectsOf(cib, namedBy(constraint));
+  const declared = objectsOf(cib, constraintResourceIds(constraint));
   const found = cib.references.find(({ id }) => id === constraint.id);
   return objectsOf(cib, found?.resources ?? []).some(
     (one) => !declared.includes(one),

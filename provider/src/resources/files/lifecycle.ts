@@ -11,24 +11,23 @@ import {
   type Rollout,
 } from "../../cluster/files/rollout";
 import { refuseProblems, type LookRequest } from "../../cluster/files/script";
-import type { Cluster } from "../../cluster/nodes/nodeSet";
 import { isBeyond } from "../../preview/effects";
-import { tellForesight, warn } from "../../common/reporter";
-import { turns } from "../../common/keyedMutex";
-import { previewWasSeen } from "../../pulumi/engine";
 import { beyondGate, mostFor } from "../../preview/disruption/error";
-import type { CommonInputs, Kind } from "../../lifecycle/handlers";
 import {
-  checksFor,
-  isDone,
+  checkCommandsForPlan,
+  isFilesPlanEmpty,
   planFiles,
   type FilesPlan,
-  type WantedFiles,
+  type DesiredFiles,
 } from "../../plan/files";
+import type { ClusterSession } from "../../session/clusterSession";
+import type { CommonInputs, ResourceType } from "../../lifecycle/resourceType";
+import { filesTraits } from "../../manifest/traits";
+import type { ClusterStatus } from "../../model/status";
 
 /** What a kind of resource says of its files. */
 export interface DeclaredFiles extends Rollout {
-  readonly cluster: Cluster;
+  readonly session: ClusterSession;
   /** The cluster's resource whose node comes last. */
   readonly active: string | undefined;
   readonly look: LookRequest;
@@ -43,7 +42,7 @@ export interface DeclaredFiles extends Rollout {
    *
    * @throws PacemakerError where it cannot be.
    */
-  readonly wanted: (node: FilesNode) => WantedFiles;
+  readonly wanted: (node: FilesNode) => DesiredFiles;
 }
 
 /**
@@ -79,7 +78,7 @@ export interface FilesOutputs {
 
 interface Planned {
   readonly at: FilesNode;
-  readonly wanted: WantedFiles;
+  readonly wanted: DesiredFiles;
   readonly plan: FilesPlan;
 }
 
@@ -98,13 +97,14 @@ function filesAreUnfinished({ pendingNodes, drift }: FilesOutputs) {
  * @throws PacemakerError when a node refuses it.
  */
 async function examineFiles(
+  session: ClusterSession,
   declared: DeclaredFiles,
   isNew: boolean,
 ): Promise<void> {
   const seen = await plan(declared);
   const { open } = rolloutsOf(declared, seen);
   await tryEverywhere(declared, open);
-  if (isNew && !previewWasSeen()) tell(declared, seen);
+  if (isNew && !session.pulumi.previewWasShown()) tell(declared, seen);
 }
 
 /** Tells what a change will replace. */
@@ -116,25 +116,27 @@ async function foretellFiles(declared: DeclaredFiles): Promise<void> {
   }
 }
 
-/** By cluster: two resources may edit one file, and each must see what the other has written. */
-const inTurn = turns();
+/** Rollouts run one at a time: two resources may edit the same file, and each must see what the other has written. */
+const filesLock = "files";
 
 /** Brings the files to the nodes, and what reads them to use them. */
 function applyFiles(
   declared: DeclaredFiles,
   last: Last | undefined,
 ): Promise<FilesOutputs> {
-  return inTurn(declared.cluster.key, () => bringFiles(declared, last));
+  return declared.session.queue.locks.run(filesLock, () =>
+    bringFiles(declared, last),
+  );
 }
 
 /** Deletes files from the nodes, when no rollout is under way: another resource may be writing into one of the folders. */
 export function removeFiles(
-  cluster: Cluster,
+  session: ClusterSession,
   resource: string,
   deletion: Deletion,
 ): Promise<void> {
-  return inTurn(cluster.key, () =>
-    deleteEverywhere(cluster, resource, deletion),
+  return session.queue.locks.run(filesLock, () =>
+    deleteEverywhere(session, resource, deletion),
   );
 }
 
@@ -170,7 +172,7 @@ async function bringFiles(
   const { open, done } = rolloutsOf(declared, seen);
   const before = last ? lostAtEnd(seen.nodes, last) : [];
   const lost = await rollOut(declared, open, done, before);
-  warnOfPending(declared.resource, seen.down);
+  warnOfPending(declared.session, declared.resource, seen.down);
   const pendingNodes = [...seen.down, ...lost];
   return pendingNodes.length > 0 ? { pendingNodes } : {};
 }
@@ -182,7 +184,7 @@ async function readFiles(
 ): Promise<FilesOutputs> {
   const { planned, down } = await plan(declared, false);
   const wasPending = state.pendingNodes ?? [];
-  const late = planned.filter(({ plan }) => !isDone(plan));
+  const late = planned.filter(({ plan }) => !isFilesPlanEmpty(plan));
   const pendingNodes = [
     ...down.filter((node) => wasPending.includes(node)),
     ...late
@@ -194,9 +196,9 @@ async function readFiles(
       .filter(({ at }) => !pendingNodes.includes(at.node))
       .map(({ at, plan }) => [at.node, driftOf(at, plan)]),
   );
-  warnOfPending(declared.resource, pendingNodes);
+  warnOfPending(declared.session, declared.resource, pendingNodes);
   for (const [node, files] of Object.entries(drift))
-    warn(
+    declared.session.reporter.warn(
       declared.resource,
       `is not as declared on ${node}: ${inWords(files)}. "pulumi up" brings it back.`,
     );
@@ -208,8 +210,8 @@ async function readFiles(
 
 /** @param refuses whether what cannot be replaced is an error; where it is only looked at, it is a difference */
 async function plan(declared: DeclaredFiles, refuses = true): Promise<Seen> {
-  const { cluster, resource, active, look } = declared;
-  const seen = await lookEverywhere(cluster, resource, active, look);
+  const { session, resource, active, look } = declared;
+  const seen = await lookEverywhere(session, resource, active, look);
   declared.requires?.(seen.nodes);
   if (refuses)
     refuseProblems(
@@ -235,7 +237,7 @@ function rolloutsOf({ look }: DeclaredFiles, { planned }: Seen) {
     files: wanted.files,
     paths: plan.paths,
     builds: plan.builds,
-    fileChecks: checksFor(wanted, plan),
+    fileChecks: checkCommandsForPlan(wanted, plan),
     all: [
       ...new Set([
         // Also of a table that had another type.
@@ -246,8 +248,8 @@ function rolloutsOf({ look }: DeclaredFiles, { planned }: Seen) {
     ],
   });
   return {
-    open: planned.filter(({ plan }) => !isDone(plan)).map(rolloutOf),
-    done: planned.filter(({ plan }) => isDone(plan)).map(rolloutOf),
+    open: planned.filter(({ plan }) => !isFilesPlanEmpty(plan)).map(rolloutOf),
+    done: planned.filter(({ plan }) => isFilesPlanEmpty(plan)).map(rolloutOf),
   };
 }
 
@@ -272,25 +274,32 @@ function inWords(files: Record<string, string>): string {
     .join("; ");
 }
 
-function tell({ resource }: DeclaredFiles, { planned, down }: Seen): void {
+function tell(
+  { session, resource }: DeclaredFiles,
+  { planned, down }: Seen,
+): void {
   const parts = planned
-    .filter(({ plan }) => !isDone(plan))
+    .filter(({ plan }) => !isFilesPlanEmpty(plan))
     .map(({ at, plan }) => {
       const active = at.isActive ? ", the active node" : "";
       return `${plan.paths.join(", ") || "no file, but what reads them is told"} on ${at.node}${active}`;
     });
-  tellForesight(
+  session.reporter.preview(
     resource,
     parts.length === 0
       ? "this change will not replace any file."
       : `this change will replace ${parts.join("; then ")}.`,
   );
-  warnOfPending(resource, down);
+  warnOfPending(session, resource, down);
 }
 
-function warnOfPending(resource: string, nodes: readonly string[]): void {
+function warnOfPending(
+  session: ClusterSession,
+  resource: string,
+  nodes: readonly string[],
+): void {
   if (nodes.length === 0) return;
-  warn(
+  session.reporter.warn(
     resource,
     `${nodes.join(", ")} has not got these files: it was down. A failover to it would run an old configuration. ` +
       `Run "pulumi up" once it is back.`,
@@ -299,32 +308,46 @@ function warnOfPending(resource: string, nodes: readonly string[]): void {
 
 /** The life of a kind of files, given what its inputs declare. */
 export function filesLife<Inputs extends CommonInputs>(
-  declared: (inputs: Inputs) => DeclaredFiles,
+  declared: (session: ClusterSession, inputs: Inputs) => DeclaredFiles,
 ): Omit<
-  Kind<Inputs, FilesOutputs>,
-  "name" | "schema" | "inputNames" | "normalise"
+  ResourceType<Inputs, FilesOutputs>,
+  "name" | "schema" | "inputNames" | "normalize"
 > {
   return {
-    examine: (inputs, previous) => examineFiles(declared(inputs), !previous),
-    foretell: (inputs) => foretellFiles(declared(inputs)),
+    traits: filesTraits,
+    preflight: ({ session, inputs, previous }) =>
+      examineFiles(session, declared(session, inputs), !previous),
+    previewChange: ({ session, inputs }) =>
+      foretellFiles(declared(session, inputs)),
     isUnfinished: filesAreUnfinished,
-    apply: async (inputs, previous) => ({
+    apply: async ({ session, inputs, previous }) => ({
       existed: true,
       outputs: await applyFiles(
-        declared(inputs),
+        declared(session, inputs),
         previous && {
-          declared: declared(previous),
+          declared: declared(session, previous),
           pendingNodes: previous.pendingNodes ?? [],
         },
       ),
     }),
-    settle: () => Promise.resolve({}),
-    placed: () => [],
-    async read(state) {
-      const found = await readFiles(declared(state), state);
+    awaitReady: () => Promise.resolve({}),
+    placedResources: () => [],
+    async read({ session, state }) {
+      const found = await readFiles(declared(session, state), state);
       return { ...state, pendingNodes: undefined, drift: undefined, ...found };
     },
     // What reads them may go on and needs them; and what was there before is not known any more.
-    remove: () => Promise.resolve(),
+    delete: () => Promise.resolve(),
   };
+}
+
+/** Whether the files belong to a cluster resource that runs nowhere, so that changing them disrupts nothing. */
+export function isServiceStopped(
+  status: ClusterStatus,
+  service: unknown,
+): boolean {
+  return (
+    service !== undefined &&
+    status.resources.get(String(service))?.active !== true
+  );
 }

@@ -1,48 +1,48 @@
+import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import type { FilesNode } from "../../cluster/files/inspect";
 import type { NodeRollout } from "../../cluster/files/rollout";
 import type { Report } from "../../cluster/files/script";
-import { declaredFor } from "../../operations/handover";
 import { restartByCluster, startWaiting } from "../../operations/restart";
 import { cannotStop } from "../../operations/stop";
-import { clusterOf } from "../../cluster/nodes/nodeSet";
 import { noInstance } from "../../postfix/remote/instance";
-import { warnOnce } from "../../common/reporter";
-import { previewWasSeen } from "../../pulumi/engine";
 import { PacemakerError } from "../../common/errors";
 import { ownWords } from "../../model/files";
 import {
   parseAddresses,
   sameAddress,
-  showAddresses,
+  showAddressesCommand,
 } from "../../model/network";
-import { checkScript } from "../../postfix/check";
+import { postfixCheckScript } from "../../postfix/check";
 import {
-  askEffective,
-  checkEffective,
-  effectiveIn,
+  effectiveSettingsCommand,
+  assertEffectiveSettings,
+  parseEffectiveSettings,
 } from "../../postfix/effective";
-import { addressesIn, inSteps } from "../../postfix/hotStandby";
-import { boundAtStart } from "../../postfix/mainCf";
 import {
-  findFolder,
-  findService,
-  folderOf,
-  instanceOf,
-  noNetworks,
-  startAgain,
-  usualInstance,
+  parseInterfaceAddresses,
+  addressChangeAdvice,
+} from "../../postfix/hotStandby";
+import { restartRequiredParameters } from "../../postfix/mainCf";
+import {
+  findConfigFolderCommand,
+  findPostfixServiceCommand,
+  postfixConfigFolder,
+  postfixInstanceOfUnit,
+  emptyMynetworksOption,
+  ensurePostfixRunningCommand,
+  defaultPostfixInstance,
 } from "../../postfix/instance";
 import {
-  mainOn,
-  mapsOf,
-  ownFiles,
-  pathsOf,
-  plainFiles,
-  wantedOn,
+  mainParametersForNode,
+  mapSourcePaths,
+  postfixFilePaths,
+  managedPostfixPaths,
+  declaredPostfixFiles,
+  planPostfixFiles,
   type DeclaredPostfix,
 } from "../../postfix/desiredFiles";
-import { comparison } from "../../postfix/maps";
+import { compareTablesCommand } from "../../postfix/maps";
 import { postfixTrial } from "../../postfix/trial";
 import type {
   PostfixConfigurationArgs,
@@ -51,10 +51,26 @@ import type {
 import { gateSchema } from "../../lifecycle/commonSchema";
 import { define, inputsOf } from "../../lifecycle/define";
 import { withFullModes } from "./schema";
-import { filesLife, permitUpTo, type DeclaredFiles } from "./lifecycle";
-import { connection, flag, id, ip, unit } from "../../lifecycle/schema";
+import {
+  filesLife,
+  permitUpTo,
+  type DeclaredFiles,
+  isServiceStopped,
+} from "./lifecycle";
+import {
+  connection,
+  flag,
+  id,
+  ip,
+  unit,
+  unknownValue,
+} from "../../lifecycle/schema";
 import { postfixSchema, refuseSameFile } from "./postfixSchema";
-import { filesDeclared } from "../../manifest/manifest";
+import { declaredFor } from "../../manifest/queries";
+import type { ClusterSession } from "../../session/clusterSession";
+import type { ClusterStatus } from "../../model/status";
+import type { Properties } from "../../lifecycle/resourceType";
+import type { Disruption } from "../../preview/effects";
 
 const schema = inputsOf<PostfixConfigurationArgs>()({
   connection,
@@ -67,26 +83,27 @@ const schema = inputsOf<PostfixConfigurationArgs>()({
   ...postfixSchema,
   trial: flag.optional(),
 }).superRefine((inputs, context) =>
-  refuseSameFile(folderOf(instanceIn(inputs.unit)), inputs, context),
+  refuseSameFile(postfixConfigFolder(instanceIn(inputs.unit)), inputs, context),
 );
 
 type Inputs = z.output<typeof schema>;
 
 /** The instance of a unit; one that is not named like Postfix's works with the usual one. */
 const instanceIn = (unit: string | undefined): string =>
-  instanceOf(unit ?? "postfix") ?? usualInstance;
+  postfixInstanceOfUnit(unit ?? "postfix") ?? defaultPostfixInstance;
 
 /** What is not known yet passes. */
 const isFurther = (unit: unknown): boolean =>
   typeof unit === "string"
-    ? instanceIn(unit) !== usualInstance
+    ? instanceIn(unit) !== defaultPostfixInstance
     : unit !== undefined;
 
 export const postfixConfiguration = define<PostfixConfigurationOutputs>()({
   name: "postfixConfiguration",
   schema,
-  isOutside: true,
-  normalise: ({ maps, files, unit: given, ...inputs }) => ({
+  hasCibId: false,
+  estimateDisruption,
+  normalize: ({ maps, files, unit: given, ...inputs }) => ({
     ...inputs,
     // The usual instance goes by several units, or by none.
     ...(isFurther(given) ? { unit: given } : {}),
@@ -95,7 +112,7 @@ export const postfixConfiguration = define<PostfixConfigurationOutputs>()({
   }),
   ...filesLife(declared),
   // The trial waits 20 s for a greeting, and ends after 50 s.
-  examineSeconds: 120,
+  preflightSeconds: 120,
 });
 
 const postconf = "/usr/sbin/postconf";
@@ -104,11 +121,18 @@ const types = `folder=$(mktemp -d) && echo inet_interfaces=loopback-only >"$fold
 ${postconf} -c "$folder" -m; code=$?; rm -r "$folder"; exit "$code"`;
 
 const bindingsIn = (folder: string): string[] => [
-  ...[postconf, "-c", folder, noNetworks, "-hx", ...boundAtStart],
+  ...[
+    postconf,
+    "-c",
+    folder,
+    emptyMynetworksOption,
+    "-hx",
+    ...restartRequiredParameters,
+  ],
 ];
 
 const looksAt = (instance: string, folder: string): string[][] => [
-  findFolder(instance),
+  findConfigFolderCommand(instance),
   // What main.cf says of it counts for as long as it does.
   [postconf, "-d", "-h", "default_database_type"],
   // Where inet_interfaces names an address that is elsewhere now, it would not answer.
@@ -116,17 +140,16 @@ const looksAt = (instance: string, folder: string): string[][] => [
   bindingsIn(folder),
   // Without a folder, it would speak for all instances.
   ["/usr/sbin/postfix", "-c", folder, "status"],
-  findService(instance),
-  askEffective(folder),
+  findPostfixServiceCommand(instance),
+  effectiveSettingsCommand(folder),
 ];
 
-function declared(inputs: Inputs): DeclaredFiles {
+function declared(session: ClusterSession, inputs: Inputs): DeclaredFiles {
   const { resourceId, service, address } = inputs;
-  const cluster = clusterOf(inputs.connection);
   const instance = instanceIn(inputs.unit);
-  const folder = folderOf(instance);
+  const folder = postfixConfigFolder(instance);
   const looks = looksAt(instance, folder);
-  const { main, master } = ownFiles(folder);
+  const { main, master } = postfixFilePaths(folder);
   const postfix: DeclaredPostfix = {
     folder,
     main: inputs.main ?? {},
@@ -139,24 +162,28 @@ function declared(inputs: Inputs): DeclaredFiles {
     value === null ? [] : [name],
   );
   return {
-    cluster,
+    session,
     resource: resourceId,
     active: address ?? service,
     look: {
-      paths: pathsOf(postfix),
+      paths: managedPostfixPaths(postfix),
       texts: [main, master],
-      owners: plainFiles(postfix),
-      reports: [...looks, comparison(folder, mapsOf(postfix))],
+      owners: declaredPostfixFiles(postfix),
+      reports: [
+        ...looks,
+        compareTablesCommand(folder, mapSourcePaths(postfix)),
+      ],
     },
     requires(nodes) {
       refuseOtherInstance(resourceId, instance, nodes);
       // Where it is not installed, its folder and its group are missing as well: nobody is to make these by hand.
       for (const at of nodes) postfixOn(resourceId, at);
     },
-    wanted: (at) => wantedOn(resourceId, postfix, postfixOn(resourceId, at)),
+    wanted: (at) =>
+      planPostfixFiles(resourceId, postfix, postfixOn(resourceId, at)),
     checks: [
       [
-        ...["/bin/sh", "-c", checkScript(), "the check of Postfix"],
+        ...["/bin/sh", "-c", postfixCheckScript(), "the check of Postfix"],
         ...[`{${folder}}`, ...names],
       ],
     ],
@@ -165,29 +192,29 @@ function declared(inputs: Inputs): DeclaredFiles {
         ? undefined
         : postfixTrial({
             folder,
-            paths: pathsOf(postfix),
-            pathsOfOthers: filesDeclared(cluster).flatMap(([, files]) =>
-              Object.keys(files ?? {}),
+            paths: managedPostfixPaths(postfix),
+            pathsOfOthers: [...session.program.resources.values()].flatMap(
+              (other) => other.type.providedFiles?.(other.inputs) ?? [],
             ),
-            warn: warnOnce(cluster),
+            warn: session.reporter.warnOnce,
           }),
     reports: [
       bindingsIn(`{${folder}}`),
-      showAddresses,
-      askEffective(`{${folder}}`),
+      showAddressesCommand,
+      effectiveSettingsCommand(`{${folder}}`),
     ],
     accept: (node, reports) =>
-      checkEffective(
+      assertEffectiveSettings(
         {
           resource: resourceId,
           node,
-          main: mainOn(resourceId, postfix, node),
+          main: mainParametersForNode(resourceId, postfix, node),
           hotAddresses: inputs.hotAddresses ?? [],
         },
-        effectiveIn(reports),
+        parseEffectiveSettings(reports),
       ),
     activation: (node, reports) => ({
-      ...activation(inputs, node, reports),
+      ...activation(session, inputs, node, reports),
       isServing: isServing(service, node.at),
     }),
     permit: permitUpTo(resourceId, inputs.maxDisruption, service),
@@ -200,7 +227,7 @@ function refuseOtherInstance(
   instance: string,
   nodes: readonly FilesNode[],
 ): void {
-  const folder = folderOf(instance);
+  const folder = postfixConfigFolder(instance);
   const found = nodes.map(({ node, looked }) => {
     const [report] = looked.reports;
     const has = report?.code === 0 ? lastLine(report.words) : undefined;
@@ -208,7 +235,7 @@ function refuseOtherInstance(
   });
   const missing = found.filter(({ has }) => has === undefined);
   // Where Postfix is not installed, there is none of any name: that is said as it is.
-  if (missing.length > 0 && instance !== usualInstance)
+  if (missing.length > 0 && instance !== defaultPostfixInstance)
     throw noInstance(
       resource,
       instance,
@@ -240,7 +267,7 @@ function postfixOn(resource: string, { node, who, looked }: FilesNode) {
     types: types.words.split(/\s+/).filter(Boolean),
     altered: altered?.words.split("\n").filter(Boolean) ?? [],
     seen: looked.files,
-    effective: effectiveIn(looked.reports),
+    effective: parseEffectiveSettings(looked.reports),
   };
 }
 
@@ -275,20 +302,23 @@ ${stillRuns}`;
 
 const restart = (instance: string, unit: string): string[] => [
   ...["/bin/sh", "-c", restartScript, "the restart of Postfix"],
-  ...[folderOf(instance), unit],
+  ...[postfixConfigFolder(instance), unit],
 ];
 
 /** @param serves whether it has to run on afterwards: it ends where it cannot bind what master.cf names, and says so in its log alone */
 const reload = (instance: string, serves: boolean): string[] => [
   ...["/bin/sh", "-c", reloadScript, "postfix reload"],
-  ...[folderOf(instance), instance, ...(serves ? ["serves"] : [])],
+  ...[postfixConfigFolder(instance), instance, ...(serves ? ["serves"] : [])],
 ];
 
 /** Whether Pacemaker runs that instance, by whatever resource: then nobody else is to start it. */
 const isPacemakers = (instance: string, { agents }: FilesNode): boolean =>
   agents.some((agent) => {
-    const found = instanceOf(agent.replace(/^.*:/, ""));
-    return found !== undefined && folderOf(found) === folderOf(instance);
+    const found = postfixInstanceOfUnit(agent.replace(/^.*:/, ""));
+    return (
+      found !== undefined &&
+      postfixConfigFolder(found) === postfixConfigFolder(instance)
+    );
   });
 
 /** A Postfix that runs beside the cluster's service does not count: it is stopped before that service starts. */
@@ -301,13 +331,14 @@ function isServing(service: string | undefined, at: FilesNode): boolean {
 }
 
 function activation(
+  session: ClusterSession,
   { connection, resourceId, address, service, unit }: Inputs,
   { at }: NodeRollout,
   [after, addresses]: readonly Report[],
 ) {
   const [, , , before, status, ranBy] = at.looked.reports;
   const instance = instanceIn(unit);
-  const { main } = ownFiles(folderOf(instance));
+  const { main } = postfixFilePaths(postfixConfigFolder(instance));
   const runsOn = service === undefined ? [] : at.runs(service);
   const isUnfinished = at.looked.files[main]?.isUnfinished === true;
   const isLast = at.isActive || address === undefined;
@@ -315,7 +346,7 @@ function activation(
     return {
       // Elsewhere it may have started since.
       argv: [reload(instance, false)],
-      byCluster: () => startWaiting(clusterOf(connection), service),
+      byCluster: () => startWaiting(session, service),
     };
   // Of a rollout that was broken off, the file may be new already, and Postfix not have started with it.
   const wasBrokenOff = runsOn.length === 1 && isUnfinished;
@@ -330,19 +361,19 @@ function activation(
     return {
       argv: [restart(instance, unitBefore)],
       isRestart: true,
-      onReturn: [startAgain(instance, unitBefore)],
+      onReturn: [ensurePostfixRunningCommand(instance, unitBefore)],
     };
   if (service === undefined || !isBound || !isOurs || status?.code !== 0)
     return {
       argv: [reload(instance, service === undefined || isOurs)],
       ...(isAlone && unitBefore !== ""
-        ? { onReturn: [startAgain(instance, unitBefore)] }
+        ? { onReturn: [ensurePostfixRunningCommand(instance, unitBefore)] }
         : {}),
     };
   if (runsOn.length > 1)
     throw new PacemakerError(
       "conflict",
-      `${resourceId}: a change of ${boundAtStart.join(" or ")} needs a stop and a start of Postfix, which runs on ` +
+      `${resourceId}: a change of ${restartRequiredParameters.join(" or ")} needs a stop and a start of Postfix, which runs on ` +
         `${[...runsOn].sort().join(", ")} at once. Set standby to "cold" for this change, or make it on each node by hand while that node is ` +
         `in standby.`,
     );
@@ -350,23 +381,22 @@ function activation(
   if (held) throw cannotStop(resourceId, [service], held);
   // A new one may be there by then, where the program says that it comes first: that shows in the change itself.
   const isComing = (ip: string): boolean =>
-    !previewWasSeen() &&
-    declaredFor(clusterOf(connection), ip).some(
-      (id) => at.runs(id).length === 0,
-    );
-  const absent = missingIn(addresses, addressesIn(words(after))).filter(
-    (ip) => !isComing(ip),
-  );
+    !session.pulumi.previewWasShown() &&
+    declaredFor(session.program, ip).some((id) => at.runs(id).length === 0);
+  const absent = missingIn(
+    addresses,
+    parseInterfaceAddresses(words(after)),
+  ).filter((ip) => !isComing(ip));
   // Postfix does not start where an address is not that inet_interfaces names.
   if (absent.length > 0)
     throw new PacemakerError(
       "conflict",
       `${resourceId}: Postfix would not start again on ${at.node}, where it runs: inet_interfaces names ${absent.join(", ")}, which is not ` +
-        `there. Correct it; or, where the program changes the address too: ${inSteps}`,
+        `there. Correct it; or, where the program changes the address too: ${addressChangeAdvice}`,
     );
   return {
     argv: [],
-    byCluster: () => restartByCluster(clusterOf(connection), service),
+    byCluster: () => restartByCluster(session, service),
   };
 }
 
@@ -390,4 +420,29 @@ function words(report: Report | undefined): string {
     .split("\n")
     .filter((line) => !line.startsWith(`${postconf}: `))
     .join("\n");
+}
+
+/** A change restarts Postfix if it may affect a parameter that Postfix reads only at its start. Otherwise it reloads. */
+function estimateDisruption(
+  status: ClusterStatus,
+  { main, service }: Properties,
+  previous: Properties | undefined,
+): Disruption {
+  if (isServiceStopped(status, service)) return "none";
+  if (main === unknownValue) return "restart";
+  const startupValues = (given: unknown): unknown[] =>
+    restartRequiredParameters.map(
+      (name) => (given as Properties | undefined)?.[name],
+    );
+  // A node that has drifted, or has missed an update, may differ in one of those parameters.
+  const hasOutdatedNode = [previous?.drift, previous?.pendingNodes].some(
+    (nodes) => Object.keys(nodes ?? {}).length > 0,
+  );
+  const setsAny = startupValues(main).some((value) => value !== undefined);
+  return isDeepStrictEqual(
+    startupValues(main),
+    startupValues(previous?.main),
+  ) && !(hasOutdatedNode && setsAny)
+    ? "reload"
+    : "restart";
 }

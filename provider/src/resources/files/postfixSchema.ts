@@ -1,6 +1,9 @@
 import { X509Certificate, createPrivateKey } from "node:crypto";
 import { z } from "zod";
-import { ownFiles, pathOf } from "../../postfix/desiredFiles";
+import {
+  postfixFilePaths,
+  resolvePostfixPath,
+} from "../../postfix/desiredFiles";
 import { account, content, file, mode, namedFiles } from "./schema";
 import { text } from "../../lifecycle/schema";
 
@@ -131,10 +134,10 @@ function declaredFiles(
   folder: string,
   { main, master, maps = {}, tls, files = {} }: PostfixInputs,
 ): { path: string; place: string[] }[] {
-  const own = ownFiles(folder);
+  const own = postfixFilePaths(folder);
   const named = (input: string, names: readonly string[]) =>
     names.map((name) => ({
-      path: pathOf(folder, name),
+      path: resolvePostfixPath(folder, name),
       place: [input, name],
     }));
   return [

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { fullMode } from "../../model/files";
+import { padFileMode } from "../../model/files";
 import { text, wrong } from "../../lifecycle/schema";
 
 function isPath(value: string): boolean {
@@ -132,7 +132,7 @@ export function withFullModes(files: unknown): unknown {
         typeof one.mode === "string";
       return [
         name,
-        isText ? { ...one, mode: fullMode(String(one.mode)) } : one,
+        isText ? { ...one, mode: padFileMode(String(one.mode)) } : one,
       ];
     }),
   );

@@ -1,5 +1,4 @@
 import type { z } from "zod";
-import { clusterOf } from "../../cluster/nodes/nodeSet";
 import type {
   SynchronizedFilesArgs,
   SynchronizedFilesOutputs,
@@ -11,6 +10,7 @@ import {
   permitUpTo,
   removeFiles,
   type DeclaredFiles,
+  isServiceStopped,
 } from "./lifecycle";
 import { id, connection, flag } from "../../lifecycle/schema";
 import {
@@ -20,6 +20,7 @@ import {
   folderList,
   withFullModes,
 } from "./schema";
+import type { ClusterSession } from "../../session/clusterSession";
 
 const schema = inputsOf<SynchronizedFilesArgs>()({
   connection,
@@ -40,22 +41,29 @@ const life = filesLife(declared);
 export const synchronizedFiles = define<SynchronizedFilesOutputs>()({
   name: "synchronizedFiles",
   schema,
-  isOutside: true,
-  normalise: (inputs) => ({ ...inputs, files: withFullModes(inputs.files) }),
+  hasCibId: false,
+  providedFiles: ({ files }) => Object.keys(files ?? {}),
+  estimateDisruption: (status, { activate, service }) =>
+    isServiceStopped(status, service) || activate === undefined
+      ? "none"
+      : "reload",
+  normalize: (inputs) => ({ ...inputs, files: withFullModes(inputs.files) }),
   ...life,
-  async apply(inputs, previous) {
-    const applied = await life.apply(inputs, previous);
+  async apply({ session, inputs, previous }) {
+    const applied = await life.apply({ session, inputs, previous });
     if (previous && inputs.removeOnDelete)
-      await removeDropped(inputs, previous, inputs);
+      await removeDropped(session, inputs, previous, inputs);
     return applied;
   },
-  async remove(state) {
-    if (state.removeOnDelete) await removeDropped(state, state, { files: {} });
+  async delete({ session, state }) {
+    if (state.removeOnDelete)
+      await removeDropped(session, state, state, { files: {} });
   },
 });
 
 /** Deletes the files and folders that `before` declares and `after` does not. */
 async function removeDropped(
+  session: ClusterSession,
   { connection, resourceId, activate }: Inputs,
   before: Pick<Inputs, "files" | "folders">,
   after: Pick<Inputs, "files" | "folders">,
@@ -67,20 +75,20 @@ async function removeDropped(
     (path) => !after.folders?.includes(path),
   );
   if (paths.length + folders.length === 0) return;
-  await removeFiles(clusterOf(connection), resourceId, {
+  await removeFiles(session, resourceId, {
     paths,
     folders,
     activate: activate ? [activate] : [],
   });
 }
 
-function declared(inputs: Inputs): DeclaredFiles {
+function declared(session: ClusterSession, inputs: Inputs): DeclaredFiles {
   const { check, activate, service, resourceId, folders } = inputs;
   const files = Object.entries(inputs.files)
     .sort(([one], [other]) => (one < other ? -1 : 1))
     .map(([path, file]) => ({ path, ...file }));
   return {
-    cluster: clusterOf(inputs.connection),
+    session,
     resource: resourceId,
     active: service,
     folders,

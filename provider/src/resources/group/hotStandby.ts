@@ -6,10 +6,8 @@ import {
   sayingWhatStays,
   stopResources,
 } from "../../operations/stop";
-import type { Cluster } from "../../cluster/nodes/nodeSet";
 import { runningOn, standsBy } from "../../cluster/await/hotStandby";
 import { runsTogether, type Started } from "../../cluster/await/start";
-import { warn } from "../../common/reporter";
 import {
   cleanUp,
   observeRecent,
@@ -18,36 +16,36 @@ import {
 import { transact } from "../../cluster/transaction/transact";
 import type { Cib } from "../../model/cib";
 import {
-  bindingsBetween,
-  bindingsOf,
-  cloneOf,
-  isBinding,
+  findStandbyConstraints,
+  desiredStandbyConstraints,
+  hotStandbyCloneId,
+  matchesStandbyConstraint,
 } from "../../model/hotStandby";
 import {
-  arrive,
-  isStaged,
-  narrowed,
-  narrowingMark,
-  stagedMeta,
-  unstage,
+  finishMoveCommands,
+  hasStagedMark,
+  clearHotToColdCommands,
+  hotToColdMark,
+  heldStoppedMeta,
+  releaseHeldStoppedCommands,
 } from "../../model/staging";
 import { sameValue } from "../../model/values";
 import type { DeclaredGroup } from "../../plan/group";
-import { isOwnOn } from "../../manifest/manifest";
 import type { PcsCommand } from "../../pcs/commands";
 import {
   comingTo,
-  goingOf,
   keepRole,
   leftStandby,
   returnConstraints,
 } from "../../operations/restore";
 import {
-  partsOf,
-  planMembers,
-  takeApart,
+  hotStandbyParts,
+  planGroupOrHotStandby,
+  planHotStandbyTeardown,
   type PreviousGroup,
 } from "../../plan/hotStandby";
+import type { ClusterSession } from "../../session/clusterSession";
+import { isOwnOn } from "../../manifest/queries";
 
 /**
  * Brings the members to standing by hot, or from that back to a group, by one change.
@@ -55,7 +53,7 @@ import {
  * @param replaced the id of the group whose place it takes: where an operator had disabled that, it stays so
  */
 export async function changeStandby(
-  cluster: Cluster,
+  session: ClusterSession,
   observation: Observation,
   wanted: DeclaredGroup,
   last: PreviousGroup | undefined,
@@ -63,34 +61,41 @@ export async function changeStandby(
 ): Promise<{ existed: boolean }> {
   const { cib, status } = observation;
   // Whatever forbids the change must be known before a failure is forgotten.
-  planMembers(cib, wanted, last);
+  planGroupOrHotStandby(cib, wanted, last);
   // Where it is cold from now on, there may be members after the service.
   const hot = wanted.standby === "hot" ? wanted : (last ?? wanted);
-  const { service, clone } = partsOf(hot, cib);
+  const { service, clone } = hotStandbyParts(hot, cib);
   // The change to cold standby stops the service on all nodes but one, and is finished only after that.
   if (clone && wanted.standby !== "hot")
     refuseWhereHeld(observation, wanted.id, [service]);
-  await cleanUpFailures(cluster, status, wanted.members);
+  await cleanUpFailures(session, status, wanted.members);
   const gone = wanted.standby === "hot" ? cib.groups.get(wanted.id) : clone;
   if (gone) {
     const seen = withoutBindings(cib, hot.members);
     // Those on a group go with it.
     const told =
-      wanted.standby === "hot" ? seen : withoutOwn(cluster, seen, service);
-    warnOfReferences(cluster, told, gone.id);
+      wanted.standby === "hot" ? seen : withoutOwn(session, seen, service);
+    warnOfReferences(session, told, gone.id);
   }
-  const holder = wanted.standby === "hot" ? cloneOf(service) : wanted.id;
-  const { cib: before } = await transact(cluster, wanted.id, (now) => [
-    ...planMembers(now.cib, wanted, last, isOwnOn(cluster, service)),
-    ...keepRole(cluster, now.cib, holder, replaced),
+  const holder =
+    wanted.standby === "hot" ? hotStandbyCloneId(service) : wanted.id;
+  const { cib: before } = await transact(session, wanted.id, (now) => [
+    ...planGroupOrHotStandby(
+      now.cib,
+      wanted,
+      last,
+      isOwnOn(session.program, service),
+    ),
+    ...keepRole(session, now.cib, holder, replaced),
   ]);
-  await freeLeftAlone(cluster, status, wanted.members);
+  await freeLeftAlone(session, status, wanted.members);
   // Hot, it is to run where it failed as well, though it runs elsewhere: not before, or it could move there.
   const hasFailed = status.failures.some((one) => one.resource === service);
-  if (wanted.standby === "hot" && hasFailed) await cleanUp(cluster, service);
+  if (wanted.standby === "hot" && hasFailed) await cleanUp(session, service);
   return {
     existed:
-      before.groups.has(wanted.id) || partsOf(hot, before).clone !== undefined,
+      before.groups.has(wanted.id) ||
+      hotStandbyParts(hot, before).clone !== undefined,
   };
 }
 
@@ -99,18 +104,18 @@ export async function changeStandby(
  * change that makes the last of its members.
  */
 export function returnToStandby(
-  cluster: Cluster,
+  session: ClusterSession,
   cib: Cib,
   { resourceId, group }: { resourceId: string; group?: string },
   coming: ReadonlySet<string>,
 ): PcsCommand[] {
-  const left = leftStandby(cluster, {
+  const left = leftStandby(session, {
     resourceId,
     ...(group === undefined ? {} : { group }),
   });
   if (!left || group === undefined || cib.primitives.has(resourceId)) return [];
-  const going = goingOf(cluster);
-  const making = comingTo(cluster, group, coming).filter(
+  const going = session.journal.removed.deleting;
+  const making = comingTo(session, group, coming).filter(
     (id) => left.members.includes(id) && !cib.primitives.has(id),
   );
   const isComplete = left.members.every(
@@ -124,25 +129,25 @@ export function returnToStandby(
   for (const id of new Set([...making, resourceId]))
     made.set(id, {
       ...{ kind: "primitive", id, agent: "", options: {} },
-      ...{ operations: [], isAlone: true, meta: stagedMeta(group) },
+      ...{ operations: [], isAlone: true, meta: heldStoppedMeta(group) },
     });
-  const clone = cloneOf(left.members.at(-1)!);
+  const clone = hotStandbyCloneId(left.members.at(-1)!);
   return [
-    ...planMembers(
+    ...planGroupOrHotStandby(
       { ...cib, primitives: made },
       { id: group, standby: "hot", ...left },
       { standby: "hot", ...left },
     ),
     ...(cib.clones.has(clone)
       ? []
-      : returnConstraints(cluster, cib, [clone], new Set())),
-    ...arrive(cib, left.beside),
+      : returnConstraints(session, cib, [clone], new Set())),
+    ...finishMoveCommands(cib, left.beside),
   ];
 }
 
 /** The program's constraints on the service are left to it when its clone goes. */
-function withoutOwn(cluster: Cluster, cib: Cib, service: string): Cib {
-  const isOwn = isOwnOn(cluster, service);
+function withoutOwn(session: ClusterSession, cib: Cib, service: string): Cib {
+  const isOwn = isOwnOn(session.program, service);
   const references = cib.references.filter(
     ({ kind, id }) => kind !== "constraint" || !isOwn(id),
   );
@@ -151,8 +156,12 @@ function withoutOwn(cluster: Cluster, cib: Cib, service: string): Cib {
 
 /** The constraints that are ours need not be told. */
 function withoutBindings(cib: Cib, members: readonly string[]): Cib {
-  const { service, addresses } = partsOf({ members }, cib);
-  const ours = bindingsBetween(cib, addresses, cloneOf(service));
+  const { service, addresses } = hotStandbyParts({ members }, cib);
+  const ours = findStandbyConstraints(
+    cib,
+    addresses,
+    hotStandbyCloneId(service),
+  );
   return {
     ...cib,
     references: cib.references.filter(
@@ -163,26 +172,26 @@ function withoutBindings(cib: Cib, members: readonly string[]): Cib {
 
 /** Once what ran on every node runs on one, it is as if it had never been otherwise. */
 export async function endNarrowing(
-  cluster: Cluster,
+  session: ClusterSession,
   cib: Cib,
   members: readonly string[],
 ): Promise<void> {
-  if (narrowed(cib, members).length > 0)
-    await transact(cluster, `let go ${members.join(" and ")}`, (now) =>
-      narrowed(now.cib, members),
+  if (clearHotToColdCommands(cib, members).length > 0)
+    await transact(session, `let go ${members.join(" and ")}`, (now) =>
+      clearHotToColdCommands(now.cib, members),
     );
 }
 
 export async function settleStandby(
-  cluster: Cluster,
+  session: ClusterSession,
   id: string,
   members: readonly string[],
 ): Promise<Started | undefined> {
-  const { service, addresses } = partsOf(
+  const { service, addresses } = hotStandbyParts(
     { members },
-    (await observeRecent(cluster)).cib,
+    (await observeRecent(session)).cib,
   );
-  return standsBy(cluster, id, { service, addresses });
+  return standsBy(session, id, { service, addresses });
 }
 
 /** How the members stand by now; undefined where they neither are in the group nor in a clone of ours. */
@@ -192,7 +201,7 @@ export function standbyFound(
   members: readonly string[],
 ): "hot" | "cold" | undefined {
   if (cib.groups.has(id)) return "cold";
-  const { service, clone } = partsOf({ members }, cib);
+  const { service, clone } = hotStandbyParts({ members }, cib);
   return clone?.content === service ? "hot" : undefined;
 }
 
@@ -200,10 +209,17 @@ export function standbyFound(
  * What somebody else has changed of it, as lines that a person reads.
  */
 export function standbyDrift(cib: Cib, declared: DeclaredGroup): string[] {
-  const { service, addresses, clone } = partsOf(declared, cib);
-  const between = bindingsBetween(cib, addresses, cloneOf(service));
-  const missing = bindingsOf(addresses, cloneOf(service)).filter(
-    (binding) => !between.some((one) => isBinding(one, binding)),
+  const { service, addresses, clone } = hotStandbyParts(declared, cib);
+  const between = findStandbyConstraints(
+    cib,
+    addresses,
+    hotStandbyCloneId(service),
+  );
+  const missing = desiredStandbyConstraints(
+    addresses,
+    hotStandbyCloneId(service),
+  ).filter(
+    (binding) => !between.some((one) => matchesStandbyConstraint(one, binding)),
   );
   const meta = { interleave: "true", ...declared.meta };
   return [
@@ -216,20 +232,26 @@ export function standbyDrift(cib: Cib, declared: DeclaredGroup): string[] {
       .filter(([name, value]) => !sameValue(name, clone?.meta[name], value))
       .map(
         ([name, value]) =>
-          `${name} of ${cloneOf(service)} is ${clone?.meta[name] ?? "not set"}, declared is ${value}`,
+          `${name} of ${hotStandbyCloneId(service)} is ${clone?.meta[name] ?? "not set"}, declared is ${value}`,
       ),
     ...declared.members
       // Stopped to be deleted, or to be changed, each waits for itself.
-      .filter((member) => isStaged(cib.primitives.get(member) ?? { meta: {} }))
+      .filter((member) =>
+        hasStagedMark(cib.primitives.get(member) ?? { meta: {} }),
+      )
       .map((member) => `${member} waits to be started`),
   ];
 }
 
 /** Tells what somebody else has changed. */
-export function tellDrift(cib: Cib, declared: DeclaredGroup): boolean {
+export function tellDrift(
+  session: ClusterSession,
+  cib: Cib,
+  declared: DeclaredGroup,
+): boolean {
   const lines = standbyDrift(cib, declared);
   if (lines.length > 0)
-    warn(
+    session.reporter.warn(
       declared.id,
       `does not stand by as declared: ${lines.join("; ")}. "pulumi up" makes it so again.`,
     );
@@ -238,7 +260,7 @@ export function tellDrift(cib: Cib, declared: DeclaredGroup): boolean {
 
 export function isNarrowing(cib: Cib, members: readonly string[]): boolean {
   return members.some(
-    (id) => narrowingMark in (cib.primitives.get(id)?.meta ?? {}),
+    (id) => hotToColdMark in (cib.primitives.get(id)?.meta ?? {}),
   );
 }
 
@@ -256,29 +278,32 @@ export function servingNode(
 
 /** The addresses drop, the service stops everywhere, and then all that was said of them goes. */
 export async function removeStandby(
-  cluster: Cluster,
+  session: ClusterSession,
   id: string,
   members: readonly string[],
   staying: readonly string[],
 ): Promise<void> {
-  const { cib } = await observeRecent(cluster);
-  const { clone } = partsOf({ members }, cib);
+  const { cib } = await observeRecent(session);
+  const { clone } = hotStandbyParts({ members }, cib);
   if (!clone) return;
   const seen = withoutBindings(cib, members);
-  warnOfReferences(cluster, withoutOwn(cluster, seen, clone.content), clone.id);
+  warnOfReferences(session, withoutOwn(session, seen, clone.content), clone.id);
   const present = (now: Cib) =>
     members.filter((member) => now.primitives.has(member));
-  await sayingWhatStays(cluster, present(cib), async () => {
-    await stopResources(cluster, id, present);
-    await transact(cluster, `delete ${id}`, ({ cib: now }) =>
-      partsOf({ members }, now).clone
+  await sayingWhatStays(session, present(cib), async () => {
+    await stopResources(session, id, present);
+    await transact(session, `delete ${id}`, ({ cib: now }) =>
+      hotStandbyParts({ members }, now).clone
         ? [
-            ...takeApart(now, members, isOwnOn(cluster, clone.content))
-              .commands,
+            ...planHotStandbyTeardown(
+              now,
+              members,
+              isOwnOn(session.program, clone.content),
+            ).commands,
             // In this transaction already: a run that ends here leaves nobody who would start them.
-            ...unstage(
+            ...releaseHeldStoppedCommands(
               staying.filter((one) =>
-                isStaged(now.primitives.get(one) ?? { meta: {} }),
+                hasStagedMark(now.primitives.get(one) ?? { meta: {} }),
               ),
             ),
           ]

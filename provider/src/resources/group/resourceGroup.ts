@@ -6,17 +6,12 @@ import {
 } from "../../cluster/cibReader";
 import { abandon, isAbandoned, reclaim } from "../../operations/abandonedGroup";
 import { cleanUpFailures, freeLeftAlone } from "../../operations/member";
-import { clusterOf, type Cluster } from "../../cluster/nodes/nodeSet";
-import { noteLooked } from "../../postfix/remote/strandedMail";
 import {
-  goingOf,
   hasPlace,
   isWaitedFor,
   keepRole,
   noteArranged,
-  noteBereft,
-  noteDisabled,
-  noteWork,
+  markDependentsDirty,
 } from "../../operations/restore";
 import {
   keepDisabled,
@@ -33,7 +28,6 @@ import {
 } from "../../cluster/await/serviceCheck";
 import { holdDependents } from "../../operations/holdDependents";
 import { leftToResources, warnOfReferences } from "../../operations/references";
-import { warn } from "../../common/reporter";
 import { nodeOf } from "../../cluster/await/activeNode";
 import { cloneSettles } from "../../cluster/await/clone";
 import { runsTogether, startedOn } from "../../cluster/await/start";
@@ -44,22 +38,28 @@ import {
 } from "../../operations/stop";
 import { untilItsTurn } from "../../operations/deleteOrder";
 import { transact } from "../../cluster/transaction/transact";
-import { isPartOnly, leavesAsIs } from "../../pulumi/engine";
 import { PacemakerError } from "../../common/errors";
 import type { Cib } from "../../model/cib";
 import type { PcsCommand } from "../../pcs/commands";
-import { dissolve, leaveTags, takeOut } from "../../model/removal";
+import {
+  ungroupCommands,
+  removeFromTagsCommands,
+  removeMembersCommands,
+} from "../../model/removal";
 import { holdsWaitingForGroup, removeHolds } from "../../model/holds";
-import { refuseParent, refuseShared } from "../../model/unsupported";
-import { isInNamespace } from "../../model/addresses";
+import {
+  assertNotInCloneOrBundle,
+  assertNoSharedParts,
+} from "../../model/unsupported";
+import { isInNetworkNamespace } from "../../model/addresses";
 import { parsePrefix } from "../../model/values";
 import {
   isDisabled,
-  isStaged,
-  isToStop,
+  hasStagedMark,
+  isTargetRoleStopped,
   movingMark,
   stagedMark,
-  unstage,
+  releaseHeldStoppedCommands,
 } from "../../model/staging";
 import type {
   ResourceGroupArgs,
@@ -69,13 +69,13 @@ import { gateSchema, resourceSchema } from "../../lifecycle/commonSchema";
 import { define, inputsOf } from "../../lifecycle/define";
 import { foreseeGroup, foretellGroup } from "../../preview/resourcePreview";
 import {
-  arrivals,
-  departures,
+  incomingMembersByGroup,
+  departingMembers,
   planGroup,
   type DeclaredGroup,
 } from "../../plan/group";
-import { planNoConstraint } from "../../plan/constraint";
-import { partsOf } from "../../plan/hotStandby";
+import { planConstraintDeletion } from "../../plan/constraint";
+import { hotStandbyParts } from "../../plan/hotStandby";
 import {
   changeStandby,
   endNarrowing,
@@ -96,21 +96,12 @@ import {
   survives,
   withoutCold,
 } from "../../lifecycle/schema";
-import type { Properties } from "../../lifecycle/handlers";
 import { survivorsOf } from "./survivors";
 import { isVerified, verifyStarted } from "../primitives/verify";
 import {
   refuseToStrandAll,
   refuseToStrandByNarrowing,
 } from "../primitives/mailQueues";
-import {
-  awaits,
-  heldElsewhere,
-  isDeclared,
-  ownClone,
-  standsAlone,
-  withClone,
-} from "../../manifest/manifest";
 import {
   isMadeAnew,
   replacedId,
@@ -120,6 +111,17 @@ import {
 import { takenUp } from "../../lifecycle/reapplyDependents";
 import { readAttributes } from "../../plan/primitive";
 import { thereSeconds, untilThere } from "../../operations/dependencies";
+import type { ClusterSession } from "../../session/clusterSession";
+import type { Properties } from "../../lifecycle/resourceType";
+import { awaits } from "../../operations/startBlockers";
+import {
+  heldElsewhere,
+  isDeclared,
+  ownClone,
+  standsAlone,
+  withClone,
+} from "../../manifest/queries";
+import { groupTraits } from "../../manifest/traits";
 
 const schema = inputsOf<ResourceGroupArgs>()({
   members: z
@@ -155,91 +157,104 @@ interface Known extends ResourceGroupOutputs {
 export const resourceGroup = define<Known>()({
   name: "resourceGroup",
   schema,
+  traits: groupTraits,
 
-  normalise: (inputs: Properties): Properties => withoutCold(inputs),
+  // A group in hot standby is a clone and constraints, and has no element of its own.
+  isSpreadOverCib: (cib, { standby, resourceId, members }) =>
+    standby === "hot" &&
+    Array.isArray(members) &&
+    standbyFound(cib, String(resourceId), members.map(String)) === "hot",
 
-  async examine(inputs, previous) {
-    const cluster = clusterOf(inputs.connection);
-    const { cib, status } = await observeShared(cluster);
+  normalize: (inputs: Properties): Properties => withoutCold(inputs),
+
+  async preflight({ session, inputs, previous }) {
+    const { cib, status } = await observeShared(session);
     const known = sameObject(inputs, previous);
-    await refuseToStrandByNarrowing(cluster, { cib, status }, inputs, known);
+    await refuseToStrandByNarrowing(session, { cib, status }, inputs, known);
     sayingWhoWaits(cib, inputs, () =>
       foreseeGroup(
         withoutReplaced(cib, inputs, previous),
-        wantedOf(cluster, cib, inputs),
+        wantedOf(session, cib, inputs),
         known ? declared(known) : adopted(inputs, cib),
       ),
     );
   },
 
-  async apply(inputs, previous) {
+  async apply({ session, inputs, previous }) {
     const { resourceId, members } = inputs;
-    const cluster = clusterOf(inputs.connection);
-    const seen = await membersExist(cluster, inputs, previous?.members ?? []);
+    const seen = await membersExist(session, inputs, previous?.members ?? []);
     const { cib, status } = seen;
-    const wanted = wantedOf(cluster, cib, inputs);
+    const wanted = wantedOf(session, cib, inputs);
     const last = previous ? declared(previous) : adopted(inputs, cib);
-    await refuseToStrandByNarrowing(cluster, seen, inputs, previous);
+    await refuseToStrandByNarrowing(session, seen, inputs, previous);
     if (inputs.standby === "hot" || previous?.standby === "hot") {
       const changed = await changeStandby(
-        cluster,
+        session,
         seen,
         wanted,
         last,
-        replacedId(inputs),
+        replacedId(session, inputs),
       );
       if (inputs.standby === "hot")
-        await reclaim(cluster, partsOf(inputs, cib).clone);
-      noteArranged(cluster, resourceId, members);
-      return { ...changed, outputs: foreignIn(cluster, inputs, previous) };
+        await reclaim(session, hotStandbyParts(inputs, cib).clone);
+      noteArranged(session, resourceId, members);
+      return { ...changed, outputs: foreignIn(session, inputs, previous) };
     }
     // Whatever forbids the change must be known before a member is stopped.
     sayingWhoWaits(cib, inputs, () => planGroup(cib, wanted, last));
-    const leaving = departures(cib, wanted, last?.members ?? []);
-    const moving = [...arrivals(cib, wanted)].flatMap(([, ids]) => ids);
+    const leaving = departingMembers(cib, wanted, last?.members ?? []);
+    const moving = [...incomingMembersByGroup(cib, wanted)].flatMap(
+      ([, ids]) => ids,
+    );
     refuseWhereHeld(seen, resourceId, [...moving, ...leaving]);
-    await cleanUpFailures(cluster, status, members);
-    for (const [group, arriving] of arrivals(cib, wanted))
-      await leaveGroup(cluster, group, arriving, resourceId);
+    await cleanUpFailures(session, status, members);
+    for (const [group, arriving] of incomingMembersByGroup(cib, wanted))
+      await leaveGroup(session, group, arriving, resourceId);
     // The first of them leaves last, when others have joined: the group is never empty in between.
     const leave = (those: readonly string[]) =>
-      leaveGroup(cluster, resourceId, those, undefined, wanted.clone);
+      leaveGroup(session, resourceId, those, undefined, wanted.clone);
     await leave(leaving.slice(1));
-    announceRestarts(cib, wanted);
+    announceRestarts(session, cib, wanted);
     const { cib: before } = await transact(
-      cluster,
+      session,
       resourceId,
       (now, coming) => [
         ...planGroup(
           now.cib,
           {
             ...wanted,
-            awaits: awaits(cluster, now.cib, [resourceId, ...members], coming),
+            awaits: awaits(session, now.cib, [resourceId, ...members], coming),
           },
           last,
         ),
-        ...keepRole(cluster, now.cib, resourceId, replacedId(inputs), coming),
+        ...keepRole(
+          session,
+          now.cib,
+          resourceId,
+          replacedId(session, inputs),
+          coming,
+        ),
         ...removeHolds(holdsWaitingForGroup(now.cib, resourceId)),
       ],
       { makes: resourceId },
     );
-    await reclaim(cluster, before.groups.get(resourceId));
-    noteArranged(cluster, resourceId, members);
-    await freeLeftAlone(cluster, status, members);
+    await reclaim(session, before.groups.get(resourceId));
+    noteArranged(session, resourceId, members);
+    await freeLeftAlone(session, status, members);
     await leave(leaving.slice(0, 1));
     // A run with targets may not make what the program puts on them.
     const awaitedBy: AwaitedBy = (now, member, coming) =>
-      isPartOnly() ? [] : awaits(cluster, now, [member], coming);
+      session.pulumi.isTargeted() ? [] : awaits(session, now, [member], coming);
     // Also those that an earlier run had taken out, and got no further.
     await startAlone(
-      cluster,
+      session,
       (last?.members ?? []).filter((member) => !members.includes(member)),
       awaitedBy,
     );
-    const { cib: after } = await observeRecent(cluster);
+    const { cib: after } = await observeRecent(session);
     await startLeft(
-      cluster,
-      (previous ? letGo(cluster, previous, after) : []).filter(
+      session,
+      (previous ? letGo(session, previous, after) : []).filter(
         (member) => !members.includes(member),
       ),
       isDisabled(cib.groups.get(resourceId) ?? { meta: {} }),
@@ -249,10 +264,10 @@ export const resourceGroup = define<Known>()({
     for (const member of previous?.members ?? [])
       if (
         !members.includes(member) &&
-        (await takenUp(cluster, { resourceId: member }))
+        (await takenUp(session, { resourceId: member }))
       )
-        await startedOn(cluster, member, [member]);
-    const { cib: made } = await observeRecent(cluster);
+        await startedOn(session, member, [member]);
+    const { cib: made } = await observeRecent(session);
     const waiting = (previous?.members ?? []).filter((member) => {
       const found = made.primitives.get(member);
       const isLeft =
@@ -260,78 +275,76 @@ export const resourceGroup = define<Known>()({
       return isLeft && !members.includes(member);
     });
     // Pulumi may ask about one that stands alone only later: it has to start itself then, though its inputs are the same.
-    for (const member of waiting) noteWork(cluster, member);
+    for (const member of waiting) session.journal.reconcile.dirty.add(member);
     return {
       outputs: {
-        ...foreignIn(cluster, inputs, previous),
-        ...leftForLater(inputs, waiting),
+        ...foreignIn(session, inputs, previous),
+        ...leftForLater(session, inputs, waiting),
       },
       existed: before.groups.has(resourceId),
       isStaged: members.some((member) => {
         const found = made.primitives.get(member);
-        return found?.group === resourceId && isStaged(found);
+        return found?.group === resourceId && hasStagedMark(found);
       }),
     };
   },
 
-  foretell: (inputs, previous, isReplacement) =>
+  previewChange: ({ session, inputs, previous, isReplacement }) =>
     foretellGroup(
-      clusterOf(inputs.connection),
+      session,
       inputs.members,
-      (cib) => wantedOf(clusterOf(inputs.connection), cib, inputs),
+      (cib) => wantedOf(session, cib, inputs),
       declared(previous),
       isReplacement,
     ),
 
-  isWaitedFor: ({ connection, resourceId, members }) =>
-    isWaitedFor(clusterOf(connection), resourceId, members),
+  blocksStart: ({ session, inputs: { resourceId, members } }) =>
+    isWaitedFor(session, resourceId, members),
 
-  async settle(inputs) {
-    const cluster = clusterOf(inputs.connection);
+  async awaitReady({ session, inputs }) {
     const { resourceId, members, standby } = inputs;
-    const { cib: seen } = await observeRecent(cluster);
-    const clone = ownClone(cluster, seen.groups.get(resourceId));
+    const { cib: seen } = await observeRecent(session);
+    const clone = ownClone(session.program, seen.groups.get(resourceId));
     if (clone !== undefined) {
-      await cloneSettles(cluster, clone);
+      await cloneSettles(session, clone);
       return {};
     }
     const started =
       standby === "hot"
-        ? await settleStandby(cluster, resourceId, members)
+        ? await settleStandby(session, resourceId, members)
         : // In other languages, its clone may come meanwhile, and waits for the instances itself.
-          await startedOn(cluster, resourceId, (now) =>
-            ownClone(cluster, now.groups.get(resourceId)) === undefined
+          await startedOn(session, resourceId, (now) =>
+            ownClone(session.program, now.groups.get(resourceId)) === undefined
               ? members
               : [],
           );
     if (!started) return {};
     const { node: activeNode, cib, status } = started;
-    await endNarrowing(cluster, cib, members);
+    await endNarrowing(session, cib, members);
     const running = inputs.members.filter(
       (member) => status.resources.get(member)?.role === "Started",
     );
     const addresses = running.flatMap((member) => addressOf(cib, member));
-    await checkAddresses(cluster, activeNode, addresses);
+    await checkAddresses(session, activeNode, addresses);
     // Of a member that an operator keeps stopped, nothing can be expected.
     if (running.length === inputs.members.length)
       await checkPorts(
-        cluster,
+        session,
         inputs.resourceId,
         activeNode,
         inputs.listeningPorts ?? [],
         addresses.map((address) => address.ip),
       );
     if (running.length === inputs.members.length)
-      await verifyStarted(cluster, inputs, started);
+      await verifyStarted(session, inputs, started);
     return { activeNode };
   },
 
-  placed: ({ members, standby }) =>
+  placedResources: ({ members, standby }) =>
     standby === "hot" ? members.slice(0, -1) : members,
 
-  async read(state) {
-    const cluster = clusterOf(state.connection);
-    const seen = await observeShared(cluster);
+  async read({ session, state }) {
+    const seen = await observeShared(session);
     const { cib, status } = seen;
     const standby = standbyFound(cib, state.resourceId, state.members);
     if (standby === undefined) return undefined;
@@ -342,27 +355,27 @@ export const resourceGroup = define<Known>()({
       : runsTogether(status, state.members);
     const isProved =
       node === undefined ||
-      (await isStillProved(cluster, {
+      (await isStillProved(session, {
         resource: state.resourceId,
         node,
         addresses: state.members.flatMap((member) => addressOf(cib, member)),
         ports: state.listeningPorts ?? [],
       }));
-    const { clone } = partsOf(state, cib);
+    const { clone } = hotStandbyParts(state, cib);
     // An update that was to let them go may have ended in between, and nobody else knows of them.
-    const leaving = found ? letGo(cluster, state, cib) : [];
+    const leaving = found ? letGo(session, state, cib) : [];
     const changed =
       leaving.length > 0 ||
-      (isHot && tellDrift(cib, declared(state))) ||
+      (isHot && tellDrift(session, cib, declared(state))) ||
       isNarrowing(cib, state.members) ||
       // What they waited for may not be declared any more.
       (found?.members ?? []).some(
         (id) =>
           state.members.includes(id) &&
-          isStaged(cib.primitives.get(id) ?? { meta: {} }),
+          hasStagedMark(cib.primitives.get(id) ?? { meta: {} }),
       );
     const isSeen =
-      !isProved || (await isVerified(cluster, state, { node, cib, status }));
+      !isProved || (await isVerified(session, state, { node, cib, status }));
     return {
       ...state,
       standby: isHot ? standby : undefined,
@@ -385,103 +398,105 @@ export const resourceGroup = define<Known>()({
     };
   },
 
-  async remove(state, undoes) {
-    const cluster = clusterOf(state.connection);
-    await untilItsTurn(cluster, state.resourceId);
-    const { cib } = await observeRecent(cluster);
+  async delete({ session, state, isRollback: undoes }) {
+    await untilItsTurn(session, state.resourceId);
+    const { cib } = await observeRecent(session);
     const found = cib.groups.get(state.resourceId);
     // Where an earlier run got no further, its members still wait to be started.
     if (!found && state.standby !== "hot")
-      return startAlone(cluster, state.members);
+      return startAlone(session, state.members);
     const isInAbandonedClone = isAbandoned(
       cib.clones.get(found?.parent?.id ?? ""),
     );
-    if (!isInAbandonedClone) refuseParent(found);
-    refuseShared(found);
-    const holder = state.standby === "hot" ? partsOf(state, cib).clone : found;
-    if (holder && isDisabled(holder)) noteDisabled(cluster, state.resourceId);
-    const isForGood = !undoes && !isMadeAnew(state);
+    if (!isInAbandonedClone) assertNotInCloneOrBundle(found);
+    assertNoSharedParts(found);
+    const holder =
+      state.standby === "hot" ? hotStandbyParts(state, cib).clone : found;
+    if (holder && isDisabled(holder))
+      session.journal.removed.disabled.add(state.resourceId);
+    const isForGood = !undoes && !isMadeAnew(session, state);
     const held = state.members.filter((member) => {
       const one = cib.primitives.get(member);
       return (
         one !== undefined &&
         one.group === found?.id &&
         !(movingMark in one.meta) &&
-        !isLeftAlone(cluster, state, member)
+        !isLeftAlone(session, state, member)
       );
     });
-    const survivors = survivorsOf(cluster, state, held);
+    const survivors = survivorsOf(session, state, held);
     // If all members are known to stay, nothing stops and no mail is stranded.
     const allStay = state.members.every((one) =>
       survivors.staying.includes(one),
     );
     if (isForGood && !allStay) {
-      await refuseToStrandAll(cluster, cib, state);
-      noteLooked(cluster, state.members);
+      await refuseToStrandAll(session, cib, state);
+      for (const id of state.members)
+        session.journal.checks.mailQueuesChecked.add(id);
     }
     const mayStopSurvivor = [...survivors.staying, ...survivors.uncertain].some(
-      (one) => !isToStop(cib.primitives.get(one)!),
+      (one) => !isTargetRoleStopped(cib.primitives.get(one)!),
     );
     if (holder && isInAbandonedClone)
-      return abandon(cluster, state.resourceId, holder.id, {
+      return abandon(session, state.resourceId, holder.id, {
         staying: survivors.staying,
         uncertain: held.filter((one) => !survivors.staying.includes(one)),
       });
     if (holder && isForGood && mayStopSurvivor && !isDisabled(holder)) {
-      await abandon(cluster, state.resourceId, holder.id, survivors);
+      await abandon(session, state.resourceId, holder.id, survivors);
       const leaving = (found?.members ?? []).filter(
         (one) => cib.primitives.get(one)?.meta[movingMark] === one,
       );
-      await leaveGroup(cluster, state.resourceId, leaving);
-      return startAlone(cluster, leaving);
+      await leaveGroup(session, state.resourceId, leaving);
+      return startAlone(session, leaving);
     }
     if (!found) {
       const wasDisabled = holder !== undefined && isDisabled(holder);
-      const staying = isMadeAnew(state)
+      const staying = isMadeAnew(session, state)
         ? []
         : state.members.filter(
             (one) =>
-              cib.primitives.has(one) && isLeftAlone(cluster, state, one),
+              cib.primitives.has(one) && isLeftAlone(session, state, one),
           );
       await removeStandby(
-        cluster,
+        session,
         state.resourceId,
         state.members,
         wasDisabled ? [] : staying,
       );
-      return startLeft(cluster, staying, wasDisabled);
+      return startLeft(session, staying, wasDisabled);
     }
     const ours = (current: Cib): string[] =>
       (current.groups.get(state.resourceId)?.members ?? []).filter((member) =>
         state.members.includes(member),
       );
     if (ours(cib).length === found.members.length)
-      warnOfReferences(cluster, cib, state.resourceId);
-    await sayingWhatStays(cluster, ours(cib), async () => {
-      await stopResources(cluster, state.resourceId, (current) => {
-        refuseParent(current.groups.get(state.resourceId));
+      warnOfReferences(session, cib, state.resourceId);
+    await sayingWhatStays(session, ours(cib), async () => {
+      await stopResources(session, state.resourceId, (current) => {
+        assertNotInCloneOrBundle(current.groups.get(state.resourceId));
         return ours(current);
       });
       const { cib: stopped } = await transact(
-        cluster,
+        session,
         `delete ${state.resourceId}`,
         (observation, coming) => {
           const { cib: current } = observation;
           const group = current.groups.get(state.resourceId);
           if (!group) return [];
-          refuseParent(group);
-          refuseShared(group);
-          noteBereft(cluster, current, group.id);
+          assertNotInCloneOrBundle(group);
+          assertNoSharedParts(group);
+          markDependentsDirty(session, current, group.id);
           const members = ours(current);
           // In this transaction already: a run that ends here leaves nobody who would start them.
-          const staying = isMadeAnew(state)
+          const staying = isMadeAnew(session, state)
             ? []
             : members.filter((one) => {
                 const { meta } = current.primitives.get(one)!;
                 // What was told to leave starts by its own mark.
                 return (
-                  isLeftAlone(cluster, state, one) &&
-                  isStaged({ meta }) &&
+                  isLeftAlone(session, state, one) &&
+                  hasStagedMark({ meta }) &&
                   meta[movingMark] !== one
                 );
               });
@@ -489,13 +504,13 @@ export const resourceGroup = define<Known>()({
             ...keepDisabled(current, group, members),
             ...(isDisabled(group)
               ? leaveDisabled(current, staying)
-              : unstage(staying)),
+              : releaseHeldStoppedCommands(staying)),
           ];
           if (members.length === group.members.length)
             return [
-              ...holdDependents(cluster, observation, group.id, coming),
-              ...leaveTags(current, group.id),
-              ...dissolve(current, group),
+              ...holdDependents(session, observation, group.id, coming),
+              ...removeFromTagsCommands(current, group.id),
+              ...ungroupCommands(current, group),
               ...kept,
             ];
           const foreign = group.members.filter(
@@ -506,10 +521,10 @@ export const resourceGroup = define<Known>()({
               (one) => one.id === id && one.resources.includes(group.id),
             ),
           );
-          const isLeft = leftToResources(cluster, current);
+          const isLeft = leftToResources(session, current);
           const isOwn = ({ id }: { id: string }): boolean => isLeft(id);
           const on = constraints.filter((one) => !isOwn(one));
-          warn(
+          session.reporter.warn(
             group.id,
             `is left in the cluster, because it holds ${foreign.join(", ")}, which this program did not declare.` +
               (on.length > 0
@@ -519,20 +534,22 @@ export const resourceGroup = define<Known>()({
           return [
             ...constraints
               .filter(isOwn)
-              .flatMap(({ id, kind }) => planNoConstraint(current, kind, id)),
+              .flatMap(({ id, kind }) =>
+                planConstraintDeletion(current, kind, id),
+              ),
             ...(members.length > 0
-              ? [...takeOut(current, group, members), ...kept]
+              ? [...removeMembersCommands(current, group, members), ...kept]
               : []),
           ];
         },
       );
-      await startAlone(cluster, ours(stopped));
-      if (!isMadeAnew(state))
+      await startAlone(session, ours(stopped));
+      if (!isMadeAnew(session, state))
         await startLeft(
-          cluster,
+          session,
           ours(stopped)
-            .filter((one) => isLeftAlone(cluster, state, one))
-            .concat(letGo(cluster, state, stopped)),
+            .filter((one) => isLeftAlone(session, state, one))
+            .concat(letGo(session, state, stopped)),
           holder !== undefined && isDisabled(holder),
         );
     });
@@ -541,17 +558,17 @@ export const resourceGroup = define<Known>()({
 
 /** For the state: the members that the program does not declare. */
 function foreignIn(
-  cluster: Cluster,
+  session: ClusterSession,
   { members }: Inputs,
   previous: (Inputs & Partial<Known>) | undefined,
 ): Pick<Known, "foreign"> {
   // Of a program in another language, a run with targets asks about these alone: what was its own still is.
   const wasOwn = (member: string): boolean =>
-    isPartOnly() &&
+    session.pulumi.isTargeted() &&
     previous?.members.includes(member) === true &&
     previous.foreign?.includes(member) !== true;
   const foreign = members.filter(
-    (member) => !isDeclared(cluster, member) && !wasOwn(member),
+    (member) => !isDeclared(session.program, member) && !wasOwn(member),
   );
   return foreign.length > 0 ? { foreign } : {};
 }
@@ -561,12 +578,13 @@ function foreignIn(
  * alone or to go shows in the next run, in which nothing else would have changed.
  */
 function leftForLater(
+  session: ClusterSession,
   { resourceId, members }: Inputs,
   waiting: readonly string[],
 ): { members?: string[]; incomplete?: true } {
-  const left = waiting.filter(leavesAsIs);
+  const left = waiting.filter((id) => session.pulumi.mayExclude(id));
   for (const member of left)
-    warn(
+    session.reporter.warn(
       member,
       `has left the group ${resourceId} and is stopped: it is not among the targets of this run. The next "pulumi up" without ` +
         `targets starts it, or deletes it.`,
@@ -578,25 +596,25 @@ function leftForLater(
 
 /** Whether nobody else starts a member that its group lets go: it is somebody else's, or was never declared to be in one. */
 function isLeftAlone(
-  cluster: Cluster,
+  session: ClusterSession,
   group: Pick<Inputs & Known, "resourceId" | "foreign">,
   member: string,
 ): boolean {
-  return isDeclared(cluster, member)
-    ? standsAlone(cluster, member, group.resourceId)
+  return isDeclared(session.program, member)
+    ? standsAlone(session.program, member, group.resourceId)
     : group.foreign?.includes(member) === true;
 }
 
 /** The members that the group has let go already, and that wait for nobody else to start them. */
 function letGo(
-  cluster: Cluster,
+  session: ClusterSession,
   group: Pick<Inputs & Known, "resourceId" | "members" | "foreign">,
   { primitives }: Cib,
 ): string[] {
   return group.members.filter((member) => {
     const found = primitives.get(member);
     return (
-      isLeftAlone(cluster, group, member) &&
+      isLeftAlone(session, group, member) &&
       found?.group === undefined &&
       found?.meta[stagedMark] === group.resourceId
     );
@@ -605,48 +623,52 @@ function letGo(
 
 /** Starts members that stay though their group has let them go: nobody deletes them, and nobody else would start them. */
 async function startLeft(
-  cluster: Cluster,
+  session: ClusterSession,
   left: readonly string[],
   wasDisabled: boolean,
   awaitedBy: AwaitedBy = () => [],
 ): Promise<void> {
   if (left.length === 0) return;
   let waiting: ReadonlyMap<string, PcsCommand> = new Map();
-  await transact(cluster, `start ${left.join(" and ")}`, ({ cib }, coming) => {
+  await transact(session, `start ${left.join(" and ")}`, ({ cib }, coming) => {
     const staged = left.filter((one) =>
-      isStaged(cib.primitives.get(one) ?? { meta: {} }),
+      hasStagedMark(cib.primitives.get(one) ?? { meta: {} }),
     );
     if (wasDisabled) return leaveDisabled(cib, staged);
     waiting = waitingOnes(cib, staged, awaitedBy, coming);
     const starting = staged.filter((one) => !waiting.has(one));
-    return [...unstage(starting), ...waiting.values()];
+    return [...releaseHeldStoppedCommands(starting), ...waiting.values()];
   });
   for (const id of left)
-    if (!waiting.has(id)) await startedOn(cluster, id, [id]);
+    if (!waiting.has(id)) await startedOn(session, id, [id]);
 }
 
 /** What is declared, with what else the program says of it and its members. */
-function wantedOf(cluster: Cluster, cib: Cib, inputs: Inputs): DeclaredGroup {
+function wantedOf(
+  session: ClusterSession,
+  cib: Cib,
+  inputs: Inputs,
+): DeclaredGroup {
   const { resourceId: id, members } = inputs;
   return {
-    ...withClone(cluster, cib, id, declared(inputs)),
-    expected: heldElsewhere(cluster, cib, { id, members }),
+    ...withClone(session.program, cib, id, declared(inputs)),
+    expected: heldElsewhere(session.program, cib, { id, members }),
   };
 }
 
 /** Members that the program declares without Pulumi's knowing the order are created at the same time. */
 function membersExist(
-  cluster: Cluster,
+  session: ClusterSession,
   { resourceId, members }: Inputs,
   previous: readonly string[],
 ): Promise<Observation> {
-  const going = goingOf(cluster);
+  const going = session.journal.removed.deleting;
   // It is deleted to be made again.
   const returns = (member: string): boolean =>
     going.has(member) ||
-    hasPlace(cluster, { resourceId: member, group: resourceId });
+    hasPlace(session, { resourceId: member, group: resourceId });
   return untilThere(
-    cluster,
+    session,
     ({ primitives }) => {
       const missing = members.filter(
         (member) => !primitives.has(member) || going.has(member),
@@ -694,14 +716,18 @@ function sayingWhoWaits(
 }
 
 /** A member that starts before others which run already makes Pacemaker restart those. */
-function announceRestarts(cib: Cib, wanted: DeclaredGroup): void {
+function announceRestarts(
+  session: ClusterSession,
+  cib: Cib,
+  wanted: DeclaredGroup,
+): void {
   const current = cib.groups.get(wanted.id)?.members ?? [];
   const first = wanted.members.findIndex((id) => !current.includes(id));
   const restarted = wanted.members
     .slice(first + 1)
     .filter((id) => current.includes(id));
   if (first >= 0 && restarted.length > 0)
-    warn(
+    session.reporter.warn(
       wanted.id,
       `${wanted.members[first]} joins before ${restarted.join(", ")}: Pacemaker restarts what comes after it.`,
     );
@@ -711,7 +737,7 @@ function addressOf(cib: Cib, member: string) {
   const found = cib.primitives.get(member);
   if (found?.agent !== "ocf:heartbeat:IPaddr2") return [];
   const { ip, cidr_netmask: netmask } = found.options;
-  if (ip === undefined || isInNamespace(found)) return [];
+  if (ip === undefined || isInNetworkNamespace(found)) return [];
   const prefix = netmask === undefined ? netmask : parsePrefix(netmask);
   return [
     {
@@ -726,7 +752,7 @@ function addressOf(cib: Cib, member: string) {
 function adopted(inputs: Inputs, cib: Cib) {
   const found =
     inputs.standby === "hot"
-      ? partsOf(inputs, cib).clone
+      ? hotStandbyParts(inputs, cib).clone
       : cib.groups.get(inputs.resourceId);
   return inputs.adopt === "update" || isAbandoned(found)
     ? { members: [], meta: {} }

@@ -1,9 +1,8 @@
 /** Which members outlive their group. Pulumi deletes a group before its members, and does not say whether their deletes follow. */
 import type { Survivors } from "../../operations/abandonedGroup";
-import type { Cluster } from "../../cluster/nodes/nodeSet";
-import { isPartOnly } from "../../pulumi/engine";
-import { keptOf } from "../../lifecycle/ignoredInputs";
-import { declaredAs, type Member } from "../../manifest/manifest";
+import type { ClusterSession } from "../../session/clusterSession";
+import { keptOf } from "../../lifecycle/keptResources";
+import { declaredAs } from "../../manifest/queries";
 
 const memberKinds = ["floatingIp", "systemdResource", "primitive"];
 
@@ -14,17 +13,19 @@ const memberKinds = ["floatingIp", "systemdResource", "primitive"];
  * @param group the state of the group that is deleted
  */
 export function survivorsOf(
-  cluster: Cluster,
+  session: ClusterSession,
   group: { readonly resourceId: string },
   members: readonly string[],
 ): Survivors {
   const kept = keptOf(group);
-  const isPartial = isPartOnly();
+  const isPartial = session.pulumi.isTargeted();
   const isStillMember = (id: string): boolean =>
     memberKinds.some(
       (kind) =>
-        (declaredAs(cluster, kind, id) as Member | undefined)?.group ===
-        group.resourceId,
+        (
+          declaredAs(session.program, kind, id) as
+            { group?: string } | undefined
+        )?.group === group.resourceId,
     );
   const staying = members.filter(
     (id) =>

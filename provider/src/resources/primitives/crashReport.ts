@@ -13,13 +13,13 @@ import {
   type NodePlan,
 } from "../../cluster/crashReport/nodes";
 import { refuseProblems } from "../../cluster/files/script";
-import { asPacemakerError, clusterOf } from "../../cluster/nodes/nodeSet";
-import { tellOnce } from "../../preview/changePreview";
-import { warn, type Tell } from "../../common/reporter";
+import { asPacemakerError } from "../../cluster/nodes/nodeSet";
+import type { Warn } from "../../common/reporter";
 import { PacemakerError } from "../../common/errors";
-import { fullName } from "../../model/unit";
+import { fullUnitName } from "../../model/unit";
 import { permitUpTo } from "../files/lifecycle";
-import type { CommonInputs } from "../../lifecycle/handlers";
+import type { CommonInputs } from "../../lifecycle/resourceType";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /** What the state records. */
 export interface CrashReportState {
@@ -63,16 +63,17 @@ export function involvesCrashReport(
  * @throws PacemakerError if the files cannot be written, would have no effect, or need a reload that is not allowed.
  */
 export async function checkCrashReport(
+  session: ClusterSession,
   inputs: Service,
   previous: Service | undefined,
   { unit, isRegistered }: Registration,
-  tell: Tell,
+  tell: Warn,
 ): Promise<CrashReportPlan | undefined> {
   if (!involvesCrashReport(inputs, previous)) return undefined;
   const { resourceId: resource } = inputs;
   const wanted = inputs.reportCrashes ? unit : undefined;
   const plan = await planCrashReport({
-    cluster: clusterOf(inputs.connection),
+    session,
     resource,
     unit: wanted,
     dropped: unitsWithFiles(previous).filter((one) => one !== wanted),
@@ -95,14 +96,14 @@ export async function checkCrashReport(
   if (never !== "")
     throw new PacemakerError(
       "conflict",
-      `${resource}: reportCrashes cannot work for ${fullName(unit)} on ${never}: the unit has no main process, so systemd ` +
+      `${resource}: reportCrashes cannot work for ${fullUnitName(unit)} on ${never}: the unit has no main process, so systemd ` +
         `does not notice a crash. Set unit to the service that runs the daemon, or remove reportCrashes. Nothing was changed.`,
     );
   const unknown = nodesWhere(plan, (one) => one.mainProcess === "unknown");
   if (unknown !== "")
     tell(
       resource,
-      `systemd does not know the main process of ${fullName(unit)} on ${unknown}, so a crash is reported only when all its ` +
+      `systemd does not know the main process of ${fullUnitName(unit)} on ${unknown}, so a crash is reported only when all its ` +
         `processes have ended. Set PIDFile in the unit.`,
     );
   const permit = permitUpTo(resource, inputs.maxDisruption, resource);
@@ -125,9 +126,9 @@ function nodesWhere(
 /** Says in the preview what is installed, reloaded and removed. */
 export function describeCrashReport(plan: CrashReportPlan | undefined): void {
   if (!plan) return;
-  const { cluster, resource, unit = "" } = plan;
+  const { session, resource, unit = "" } = plan;
   const say = (nodes: string, text: string): void => {
-    if (nodes !== "") tellOnce(cluster, resource, text);
+    if (nodes !== "") session.reporter.previewOnce(resource, text);
   };
   for (const dropped of plan.dropped) {
     const nodes = nodesWhere(plan, (one) => one.dropped.includes(dropped));
@@ -144,7 +145,7 @@ export function describeCrashReport(plan: CrashReportPlan | undefined): void {
   const reloads = nodesWhere(plan, (one) => one.reloads);
   say(
     reloads,
-    `this change will reload ${fullName(unit)} on ${reloads}, so that systemd finds its main process.`,
+    `this change will reload ${fullUnitName(unit)} on ${reloads}, so that systemd finds its main process.`,
   );
 }
 
@@ -153,6 +154,7 @@ export function describeCrashReport(plan: CrashReportPlan | undefined): void {
  * has them. Otherwise the files come last, so that a change that is refused leaves the nodes as they were.
  */
 export async function withCrashReport<Result>(
+  session: ClusterSession,
   plan: CrashReportPlan | undefined,
   change: () => Promise<Result>,
 ): Promise<{
@@ -170,12 +172,12 @@ export async function withCrashReport<Result>(
     result = await change();
     if (isRegistered) lost = await installCrashReport(plan);
   } catch (error) {
-    await undoInstall(plan);
+    await undoInstall(session, plan);
     throw error;
   }
   await removeCrashReport(plan, dropped);
   if (down.length > 0)
-    warn(
+    session.reporter.warn(
       resource,
       `the drop-in of reportCrashes could not be brought up to date on ${down.join(", ")}: offline. Run "pulumi up" again when it is back.`,
     );
@@ -188,7 +190,10 @@ export async function withCrashReport<Result>(
 }
 
 /** The state does not record the files of a change that failed, so nothing would remove them later. */
-async function undoInstall(plan: CrashReportPlan): Promise<void> {
+async function undoInstall(
+  session: ClusterSession,
+  plan: CrashReportPlan,
+): Promise<void> {
   const { resource, unit } = plan;
   if (unit === undefined) return;
   const nodes = plan.nodes.filter(({ at }) =>
@@ -197,16 +202,17 @@ async function undoInstall(plan: CrashReportPlan): Promise<void> {
     ),
   );
   await removeCrashReport({ ...plan, nodes }, [unit]).catch(() =>
-    warnOfLeftFiles(resource, [unit], nodesWhere(plan, needsInstall)),
+    warnOfLeftFiles(session, resource, [unit], nodesWhere(plan, needsInstall)),
   );
 }
 
 function warnOfLeftFiles(
+  session: ClusterSession,
   resource: string,
   units: readonly string[],
   nodes: string,
 ): void {
-  warn(
+  session.reporter.warn(
     resource,
     `the files of reportCrashes could not be removed from ${nodes}. Delete pulumi-pacemaker-${resource}.conf and .sh in ` +
       `${units.map(dropInFolder).join(" and ")} there, and run "systemctl daemon-reload".`,
@@ -215,13 +221,14 @@ function warnOfLeftFiles(
 
 /** Finds the files of a resource that is deleted or replaced. */
 export async function planCrashReportRemoval(
+  session: ClusterSession,
   state: Service,
   unitInCib: string | undefined,
 ): Promise<CrashReportPlan | undefined> {
   const units = unitsWithFiles(state);
   if (units.length === 0) return undefined;
   return planCrashReport({
-    cluster: clusterOf(state.connection),
+    session,
     resource: state.resourceId,
     unit: undefined,
     dropped: [...new Set(unitInCib ? [...units, unitInCib] : units)],
@@ -230,16 +237,18 @@ export async function planCrashReportRemoval(
 }
 
 export async function deleteCrashReport(
+  session: ClusterSession,
   plan: CrashReportPlan | undefined,
 ): Promise<void> {
   if (!plan) return;
   await removeCrashReport(plan, plan.dropped);
   if (plan.down.length > 0)
-    warnOfLeftFiles(plan.resource, plan.dropped, plan.down.join(", "));
+    warnOfLeftFiles(session, plan.resource, plan.dropped, plan.down.join(", "));
 }
 
 /** Compares the nodes with the state, for a refresh. If they cannot be asked, the state stays as it is. */
 export async function readCrashReport(
+  session: ClusterSession,
   state: Service,
 ): Promise<CrashReportState> {
   if (!state.reportCrashes) return {};
@@ -248,14 +257,14 @@ export async function readCrashReport(
   let plan: CrashReportPlan;
   try {
     plan = await planCrashReport({
-      cluster: clusterOf(state.connection),
+      session,
       resource,
       unit,
       dropped: [],
       isRegistered: true,
     });
   } catch (error) {
-    warn(
+    session.reporter.warn(
       resource,
       `the drop-in of reportCrashes could not be checked: ${asPacemakerError(error).message}`,
     );
@@ -270,7 +279,7 @@ export async function readCrashReport(
         ? { ...one.files.differences }
         : { [dropInPath(resource, unit)]: "is not in effect yet" };
     const found = Object.entries(drift[node]).map((pair) => pair.join(" "));
-    warn(
+    session.reporter.warn(
       resource,
       `the drop-in of reportCrashes is not as declared on ${node}: ${found.join("; ")}. "pulumi up" restores it.`,
     );

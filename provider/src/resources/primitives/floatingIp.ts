@@ -1,6 +1,5 @@
 import type { z } from "zod";
 import { observeShared } from "../../cluster/cibReader";
-import { clusterOf } from "../../cluster/nodes/nodeSet";
 import { refuseNamedAddress } from "../../postfix/remote/instance";
 import {
   checkAddresses,
@@ -9,12 +8,12 @@ import {
 import { refuseWhereInvalid } from "../../cluster/preflight/agents";
 import { runsTogether } from "../../cluster/await/start";
 import {
-  isInNamespace,
-  isMadeByCluster,
-  refuseSecondHolder,
+  isInNetworkNamespace,
+  isClusterManagedInterface,
+  assertAddressNotInUse,
 } from "../../model/addresses";
 import type { Cib } from "../../model/cib";
-import { networkOf, sameAddress } from "../../model/network";
+import { networkKey, sameAddress } from "../../model/network";
 import { sameOption } from "../../model/options";
 import { parsePrefix } from "../../model/values";
 import type { FloatingIpArgs, FloatingIpOutputs } from "../../sdk/floatingIp";
@@ -28,22 +27,24 @@ import {
   ip,
   networkInterface,
   prefix,
+  holdsUnknown,
 } from "../../lifecycle/schema";
 import { readOptions } from "./optionSpellings";
 import { primitiveLife } from "./lifecycle";
-import { primitivesDeclared } from "../../manifest/manifest";
 import { isVerified, verifyStarted } from "./verify";
 import {
   readAttributes,
-  unfinished,
-  waiting,
-  type Declared,
+  incompleteIfInterrupted,
+  incompleteIfHeldStopped,
+  type DeclaredPrimitive,
 } from "../../plan/primitive";
 import {
-  operationsFor,
-  readInterval,
+  operationsFromInputs,
+  readMonitorInterval,
   readTimeouts,
 } from "../../plan/operations";
+import { primitivesDeclared } from "../../manifest/queries";
+import { addressTraits } from "../../manifest/traits";
 
 const own = "it has an input of its own";
 
@@ -72,21 +73,21 @@ export const floatingIp = define<FloatingIpOutputs>()({
     declared,
     refuse: refuseOtherHolder,
 
-    async look(cluster, seen, inputs: Inputs) {
+    async look(session, seen, inputs: Inputs) {
       const { resourceId, group } = inputs;
       const held = seen.cib.primitives.get(resourceId)?.options.ip;
       if (held !== undefined && !sameAddress(held, inputs.ip))
-        await refuseNamedAddress(cluster, seen, resourceId, held);
+        await refuseNamedAddress(session, seen, resourceId, held);
       const options = optionsToTry(seen.cib, declared(inputs));
       // The program may make it in this very run.
       const isMade =
         options?.nic !== undefined &&
-        [seen.cib.primitives, primitivesDeclared(cluster)].some((all) =>
-          isMadeByCluster(all, options?.nic),
+        [seen.cib.primitives, primitivesDeclared(session.program)].some((all) =>
+          isClusterManagedInterface(all, options?.nic),
         );
       if (options && !isMade)
         await refuseWhereInvalid(
-          cluster,
+          session,
           seen,
           {
             ...{ resource: resourceId, group, options },
@@ -97,18 +98,33 @@ export const floatingIp = define<FloatingIpOutputs>()({
         );
     },
 
-    async prove(cluster, inputs, started) {
-      if (started && !isInNamespace({ options: asStrings(inputs.options) }))
-        await checkAddresses(cluster, started.node, [
+    async prove(session, inputs, started) {
+      if (
+        started &&
+        !isInNetworkNamespace({ options: asStrings(inputs.options) })
+      )
+        await checkAddresses(session, started.node, [
           { resource: inputs.resourceId, ...inputs },
         ]);
-      await verifyStarted(cluster, inputs, started);
+      await verifyStarted(session, inputs, started);
     },
   }),
 
-  async read(state) {
-    const cluster = clusterOf(state.connection);
-    const { cib, status } = await observeShared(cluster);
+  traits: addressTraits,
+
+  cloneRefusal: () =>
+    `is a FloatingIp, and a clone would put its one address on several nodes at once. Declare a ` +
+    `FloatingIp for each of the nodes instead (examples/active-active), or a Primitive with agent ` +
+    `"ocf:heartbeat:IPaddr2" where the nodes are to share the address.`,
+
+  // Behind a load balancer that has the same address, the address is on a loopback or dummy interface.
+  networkAddress: ({ ip, nic = "" }) =>
+    holdsUnknown(ip) || /^(lo|dummy)/.test(String(nic))
+      ? undefined
+      : String(ip),
+
+  async read({ session, state }) {
+    const { cib, status } = await observeShared(session);
     const found = cib.primitives.get(state.resourceId);
     if (!found || found.agent !== "ocf:heartbeat:IPaddr2") return undefined;
     const node = runsTogether(status, [state.resourceId]);
@@ -119,8 +135,8 @@ export const floatingIp = define<FloatingIpOutputs>()({
       state.group !== undefined ||
       node === undefined ||
       ip === undefined ||
-      isInNamespace(found) ||
-      (await isStillProved(cluster, {
+      isInNetworkNamespace(found) ||
+      (await isStillProved(session, {
         resource: state.resourceId,
         node,
         addresses: [
@@ -135,7 +151,7 @@ export const floatingIp = define<FloatingIpOutputs>()({
     const isSeen =
       !isProved ||
       state.group !== undefined ||
-      (await isVerified(cluster, state, { node, cib, status }));
+      (await isVerified(session, state, { node, cib, status }));
     return {
       ...state,
       ip: sameAddress(found.options.ip ?? "", state.ip)
@@ -143,12 +159,12 @@ export const floatingIp = define<FloatingIpOutputs>()({
         : (found.options.ip ?? ""),
       cidrNetmask: prefix,
       nic: found.options.nic,
-      monitorInterval: readInterval(found, state.monitorInterval),
-      options: readOptions(found, state),
+      monitorInterval: readMonitorInterval(found, state.monitorInterval),
+      options: readOptions(session, found, state),
       timeouts: readTimeouts(found, state.timeouts),
       meta: readAttributes(found.meta, state.meta),
-      ...unfinished(found),
-      ...waiting(found, state.group),
+      ...incompleteIfInterrupted(found),
+      ...incompleteIfHeldStopped(found, state.group),
       ...(isProved && isSeen ? {} : { incomplete: true }),
       activeNode:
         state.group === undefined
@@ -168,13 +184,13 @@ function refuseOtherHolder(
   const isNew =
     (!previous || !sameAddress(previous.ip, address)) &&
     (held === undefined || !sameAddress(held, address));
-  if (isNew) refuseSecondHolder(cib, resourceId, address, nic);
+  if (isNew) assertAddressNotInUse(cib, resourceId, address, nic);
 }
 
 /** The options that the agent is to be given, where they are not those that it has. */
 function optionsToTry(
   cib: Cib,
-  { id, options, absent = [] }: Declared,
+  { id, options, absent = [] }: DeclaredPrimitive,
 ): Record<string, string> | undefined {
   const found = cib.primitives.get(id)?.options ?? {};
   const isNew =
@@ -196,11 +212,11 @@ function whatMatters({ ip: address = "", ...others }: Record<string, string>) {
   const place =
     prefix === undefined
       ? address
-      : networkOf(address, others.nic === undefined ? prefix : 0);
+      : networkKey(address, others.nic === undefined ? prefix : 0);
   return JSON.stringify([place, Object.entries(others).sort()]);
 }
 
-function declared(inputs: Inputs): Declared {
+function declared(inputs: Inputs): DeclaredPrimitive {
   return {
     id: inputs.resourceId,
     agents: ["ocf:heartbeat:IPaddr2"],
@@ -216,7 +232,7 @@ function declared(inputs: Inputs): Declared {
       ...(inputs.cidrNetmask === undefined ? ["cidr_netmask"] : []),
       ...(inputs.nic === undefined ? ["nic"] : []),
     ],
-    operations: operationsFor(inputs.monitorInterval, inputs.timeouts),
+    operations: operationsFromInputs(inputs.monitorInterval, inputs.timeouts),
     meta: asStrings(inputs.meta),
     ...(inputs.group === undefined ? {} : { group: inputs.group }),
   };

@@ -16,7 +16,6 @@ import { withProbedAddressStopped } from "../../operations/probedAddress";
 import { takeUpLeftOver } from "../../operations/orphans";
 import { removeMember } from "../../operations/abandonedGroup";
 import { hasPlace, returnToPlace } from "../../operations/restore";
-import { clusterOf, type Cluster } from "../../cluster/nodes/nodeSet";
 import { cloneSettles } from "../../cluster/await/clone";
 import { startedOn, type Started } from "../../cluster/await/start";
 import { memberSettles } from "../../cluster/await/hotStandby";
@@ -32,18 +31,16 @@ import { PacemakerError } from "../../common/errors";
 import type { Cib } from "../../model/cib";
 import {
   planPrimitive,
-  planToGo,
-  takenOver,
-  type Declared,
+  planRecreateForDeletion,
+  adoptedPrimitiveBaseline,
+  type DeclaredPrimitive,
 } from "../../plan/primitive";
 import { foretellPrimitive } from "../../preview/resourcePreview";
-import type { CommonInputs, Kind } from "../../lifecycle/handlers";
 import {
   keepsSpellings,
   recordOptions,
   type OptionsState,
 } from "./optionSpellings";
-import { ownClone, withAwaited, withClone } from "../../manifest/manifest";
 import {
   comesAgain,
   replacedId,
@@ -51,6 +48,11 @@ import {
   withoutReplaced,
 } from "../../lifecycle/replacements";
 import { returnToStandby } from "../group/hotStandby";
+import type { ClusterSession } from "../../session/clusterSession";
+import type { CommonInputs, ResourceType } from "../../lifecycle/resourceType";
+import { ownClone, withClone } from "../../manifest/queries";
+import { withAwaited } from "../../operations/startBlockers";
+import { primitiveTraits } from "../../manifest/traits";
 
 export interface PrimitiveInputs extends CommonInputs, Taking {
   resourceId: string;
@@ -63,7 +65,7 @@ export interface PrimitiveInputs extends CommonInputs, Taking {
 
 /** What a kind says of its primitive. */
 interface PrimitiveKind<Inputs> {
-  readonly declared: (inputs: Inputs) => Declared;
+  readonly declared: (inputs: Inputs) => DeclaredPrimitive;
   /**
    * Looks at what else the configuration holds.
    *
@@ -77,13 +79,13 @@ interface PrimitiveKind<Inputs> {
   ) => void;
   /** Asks the nodes, in preview. */
   readonly look?: (
-    cluster: Cluster,
+    session: ClusterSession,
     seen: Observation,
     inputs: Inputs,
   ) => Promise<void>;
   /** Looks whether what has started is as it should be. */
   readonly prove?: (
-    cluster: Cluster,
+    session: ClusterSession,
     inputs: Inputs,
     started: Started | undefined,
   ) => Promise<void>;
@@ -94,48 +96,55 @@ interface Placed {
   exactOptions?: true;
 }
 
-type Life = "examine" | "apply" | "foretell" | "settle" | "placed" | "remove";
+type Life =
+  | "preflight"
+  | "apply"
+  | "previewChange"
+  | "awaitReady"
+  | "placedResources"
+  | "delete"
+  | "traits";
 
 export function primitiveLife<Inputs extends PrimitiveInputs>({
   declared,
   refuse = () => undefined,
   look,
   prove,
-}: PrimitiveKind<Inputs>): Pick<Kind<Inputs, Placed>, Life> {
+}: PrimitiveKind<Inputs>): Pick<ResourceType<Inputs, Placed>, Life> {
   const last = (inputs: Inputs, previous: Inputs | undefined) =>
     previous
       ? { ...declared(previous), keepsSpellings: keepsSpellings(previous) }
       : inputs.adopt === "update"
-        ? takenOver
+        ? adoptedPrimitiveBaseline
         : undefined;
 
   return {
-    async examine(inputs, previous) {
-      const cluster = clusterOf(inputs.connection);
-      if (look && !previous) expectLooks(cluster);
-      const seen = await observeShared(cluster);
+    traits: primitiveTraits,
+
+    async preflight({ session, inputs, previous }) {
+      if (look && !previous) expectLooks(session);
+      const seen = await observeShared(session);
       const known = sameObject(inputs, previous);
       if (previous && !known)
         refuseReplacedInClone(seen.cib, previous.resourceId);
       const cib = withoutReplaced(seen.cib, inputs, previous);
-      refuse(withoutLeaving(cluster, cib, inputs), inputs, known);
+      refuse(withoutLeaving(session, cib, inputs), inputs, known);
       planPrimitive(
         cib,
-        withClone(cluster, cib, inputs.resourceId, declared(inputs)),
+        withClone(session.program, cib, inputs.resourceId, declared(inputs)),
         last(inputs, known),
       );
-      await look?.(cluster, seen, inputs);
+      await look?.(session, seen, inputs);
     },
 
-    async apply(inputs, previous) {
-      const cluster = clusterOf(inputs.connection);
-      const seen = await awaitHandover(cluster, inputs);
+    async apply({ session, inputs, previous }) {
+      const seen = await awaitHandover(session, inputs);
       const { status } = seen;
       const plan: Plan = (observation, coming) => {
         const { cib } = observation;
         refuse(cib, inputs, previous);
         const wanted = withAwaited(
-          cluster,
+          session,
           cib,
           inputs,
           declared(inputs),
@@ -147,36 +156,37 @@ export function primitiveLife<Inputs extends PrimitiveInputs>({
       };
       // Whatever forbids the change must be known before anything is stopped.
       plan(seen, new Set());
-      await prepareMember(cluster, inputs, previous);
+      await prepareMember(session, inputs, previous);
       const commit = () =>
         transact(
-          cluster,
+          session,
           inputs.resourceId,
           (now, coming) => [
             ...plan(now, coming),
             ...returnToPlace(
-              cluster,
+              session,
               now.cib,
               inputs,
               coming,
-              replacedId(inputs),
+              replacedId(session, inputs),
             ),
-            ...returnToStandby(cluster, now.cib, inputs, coming),
+            ...returnToStandby(session, now.cib, inputs, coming),
           ],
           { group: inputs.group, makes: inputs.resourceId },
         );
       const { cib: before } = await withProbedAddressStopped(
-        cluster,
+        session,
         seen,
         declared(inputs),
         plan,
         commit,
       );
-      await tryAgain(cluster, inputs.resourceId, status);
-      await freeLeftAlone(cluster, status, [inputs.resourceId]);
+      await tryAgain(session, inputs.resourceId, status);
+      await freeLeftAlone(session, status, [inputs.resourceId]);
       return {
-        ...(await madeMember(cluster, before, inputs)),
+        ...(await madeMember(session, before, inputs)),
         ...recordOptions(
+          session,
           before.primitives.get(inputs.resourceId),
           inputs,
           previous,
@@ -184,7 +194,7 @@ export function primitiveLife<Inputs extends PrimitiveInputs>({
       };
     },
 
-    async foretell(inputs, previous, isReplacement) {
+    async previewChange({ session, inputs, previous, isReplacement }) {
       // What comes of a member that changes groups shows with these, when the whole program is looked at: here it is as if it stayed.
       const { group } = previous;
       const staying = { ...inputs };
@@ -194,7 +204,7 @@ export function primitiveLife<Inputs extends PrimitiveInputs>({
       if (hasMoved && isDeepStrictEqual(declared(staying), declared(previous)))
         return;
       await foretellPrimitive(
-        clusterOf(inputs.connection),
+        session,
         previous.resourceId,
         isReplacement,
         ({ cib, status }) => {
@@ -206,10 +216,9 @@ export function primitiveLife<Inputs extends PrimitiveInputs>({
           const commands = planPrimitive(
             cib,
             withClone(
-              clusterOf(inputs.connection),
+              session.program,
               cib,
               inputs.resourceId,
-              // What somebody has deleted is made anew in its new place.
               declared(
                 cib.primitives.has(previous.resourceId) ? staying : inputs,
               ),
@@ -221,50 +230,47 @@ export function primitiveLife<Inputs extends PrimitiveInputs>({
       );
     },
 
-    async settle(inputs) {
+    async awaitReady({ session, inputs }) {
       const { resourceId, group } = inputs;
-      const cluster = clusterOf(inputs.connection);
-      const { cib } = await observeRecent(cluster);
+      const { cib } = await observeRecent(session);
       const cloneIn = (now: Cib) =>
-        ownClone(cluster, now.primitives.get(resourceId));
+        ownClone(session.program, now.primitives.get(resourceId));
       const clone = cloneIn(cib);
       if (clone !== undefined) {
-        await cloneSettles(cluster, clone);
+        await cloneSettles(session, clone);
         return {};
       }
       const started =
         group === undefined
           ? // In other languages, its clone may come meanwhile, and waits for the instances itself.
-            await startedOn(cluster, resourceId, (now) =>
+            await startedOn(session, resourceId, (now) =>
               cloneIn(now) === undefined ? [resourceId] : [],
             )
-          : await memberSettles(cluster, resourceId, group);
-      await prove?.(cluster, inputs, started);
+          : await memberSettles(session, resourceId, group);
+      await prove?.(session, inputs, started);
       return group === undefined && started ? { activeNode: started.node } : {};
     },
 
     // A member's node is told by its group alone: it changes with every failover.
-    placed: ({ resourceId, group }) =>
+    placedResources: ({ resourceId, group }) =>
       group === undefined ? [resourceId] : [],
 
-    remove: (state, undoes = false) =>
+    delete: ({ session, state, isRollback: undoes }) =>
       removeDeclared(
-        clusterOf(state.connection),
+        session,
         declared(state),
-        isBackSoon(state, undoes),
+        isBackSoon(session, state, undoes),
       ),
   };
 }
 
 /** Whether what stands after a member that goes waits for it, or for something in its place. */
 export function isBackSoon(
+  session: ClusterSession,
   state: CommonInputs & { readonly group?: string },
   undoes: boolean,
 ): boolean {
-  return (
-    comesAgain(state) ||
-    (undoes && hasPlace(clusterOf(state.connection), state))
-  );
+  return comesAgain(session, state) || (undoes && hasPlace(session, state));
 }
 
 /**
@@ -273,13 +279,13 @@ export function isBackSoon(
  * @param comesAgain whether it, or something in its place, is made next
  */
 export async function removeDeclared(
-  cluster: Cluster,
-  was: Declared,
+  session: ClusterSession,
+  was: DeclaredPrimitive,
   comesAgain: boolean,
 ): Promise<void> {
   const { id, group, clone } = was;
-  await takeUpLeftOver(cluster, id, (cib) => planToGo(cib, was));
-  await removeMember(cluster, id, group, clone, comesAgain);
+  await takeUpLeftOver(session, id, (cib) => planRecreateForDeletion(cib, was));
+  await removeMember(session, id, group, clone, comesAgain);
 }
 
 /** It goes before it comes again, and no clone is of nothing in between: nor does one go first that is replaced as well. */

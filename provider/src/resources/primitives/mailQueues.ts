@@ -1,9 +1,5 @@
 /** The mail queues of a resource whose unit is Postfix's. */
-import {
-  clusterOf,
-  type Cluster,
-  type Member,
-} from "../../cluster/nodes/nodeSet";
+import type { Member } from "../../cluster/nodes/nodeSet";
 import {
   readQueues,
   readQueuesOf,
@@ -19,9 +15,10 @@ import {
 import { nodeOf } from "../../cluster/await/activeNode";
 import type { Cib } from "../../model/cib";
 import type { ClusterStatus } from "../../model/status";
-import { instanceOf } from "../../postfix/instance";
-import { sizeOf, type Queue } from "../../postfix/queues";
-import type { CommonInputs } from "../../lifecycle/handlers";
+import { postfixInstanceOfUnit } from "../../postfix/instance";
+import { countQueuedMessages, type Queue } from "../../postfix/queues";
+import type { ClusterSession } from "../../session/clusterSession";
+import type { CommonInputs } from "../../lifecycle/resourceType";
 
 /** What stands in the state of a resource with queues. */
 export interface WithQueues extends CommonInputs {
@@ -36,12 +33,12 @@ export function instanceIn({
   unit,
   registeredUnit,
 }: Pick<WithQueues, "unit" | "registeredUnit">): string | undefined {
-  return instanceOf(registeredUnit ?? unit);
+  return postfixInstanceOfUnit(registeredUnit ?? unit);
 }
 
 /** The mail queues on the nodes, where the unit is Postfix's; nodes that are offline are hardly waited for. */
 export async function queuesSeen(
-  cluster: Cluster,
+  session: ClusterSession,
   state: Pick<WithQueues, "unit" | "registeredUnit">,
   { nodes }: ClusterStatus,
 ): Promise<Queues | undefined> {
@@ -50,7 +47,7 @@ export async function queuesSeen(
   return instance === undefined
     ? undefined
     : readQueues(
-        cluster,
+        session,
         instance,
         online.map(({ name }) => name),
       );
@@ -58,14 +55,14 @@ export async function queuesSeen(
 
 /** The mail queues as an output, where the unit is Postfix's. */
 export async function queuesOn(
-  cluster: Cluster,
+  session: ClusterSession,
   members: readonly Member[],
   unit: string,
 ): Promise<Pick<WithQueues, "queues">> {
-  const instance = instanceOf(unit);
+  const instance = postfixInstanceOfUnit(unit);
   return instance === undefined
     ? {}
-    : outputOf(await readQueuesOf(cluster, members, instance));
+    : outputOf(await readQueuesOf(session, members, instance));
 }
 
 /** Where none could be read, nothing is known. */
@@ -79,15 +76,15 @@ export function outputOf(
 
 /** Another unit in its place leaves the queue of the one that goes, unless both are the same Postfix. */
 export async function refuseToStrandByUnit(
-  cluster: Cluster,
+  session: ClusterSession,
   cib: Cib,
   { resourceId, unit: next, strandedMail: manner }: WithQueues,
   previous: WithQueues | undefined,
 ): Promise<void> {
   const last = unitIn(cib, resourceId);
   if (!previous || previous.unit === next || last === undefined) return;
-  if (instanceOf(last) === instanceOf(next)) return;
-  await refuseToStrand(cluster, resourceId, last, manner);
+  if (postfixInstanceOfUnit(last) === postfixInstanceOfUnit(next)) return;
+  await refuseToStrand(session, resourceId, last, manner);
 }
 
 /**
@@ -95,18 +92,18 @@ export async function refuseToStrandByUnit(
  * where they may be.
  */
 export async function remindOfMail(
+  session: ClusterSession,
   state: WithQueues,
   mayAsk: boolean,
 ): Promise<void> {
   const isWaiting = Object.values(state.queues ?? {}).some(
-    (queue) => sizeOf(queue) > 0,
+    (queue) => countQueuedMessages(queue) > 0,
   );
   if (!mayAsk && !isWaiting) return;
-  const cluster = clusterOf(state.connection);
   const instance = instanceIn(state);
   if (instance === undefined) return;
-  const found = await readQueues(cluster, instance);
-  warnOfStranded(cluster, state.resourceId, found);
+  const found = await readQueues(session, instance);
+  warnOfStranded(session, state.resourceId, found);
 }
 
 /** What a group says of itself that decides what becomes of mail. */
@@ -118,25 +115,25 @@ interface GroupWithMail extends CommonInputs {
 
 /** Refuses to take a group away while mail lies in the queue of a member that is Postfix. */
 export async function refuseToStrandAll(
-  cluster: Cluster,
+  session: ClusterSession,
   cib: Cib,
   { resourceId, members, strandedMail: manner }: GroupWithMail,
   nodes?: (node: string) => boolean,
 ): Promise<void> {
   for (const member of members) {
     const unit = unitIn(cib, member) ?? "";
-    await refuseToStrand(cluster, resourceId, unit, manner, nodes);
+    await refuseToStrand(session, resourceId, unit, manner, nodes);
   }
 }
 
 /** From hot to cold, Postfix stops on all nodes but the one that holds the address. */
 export async function refuseToStrandByNarrowing(
-  cluster: Cluster,
+  session: ClusterSession,
   { cib, status }: { cib: Cib; status: ClusterStatus },
   inputs: GroupWithMail,
   previous: GroupWithMail | undefined,
 ): Promise<void> {
   if (previous?.standby !== "hot" || inputs.standby === "hot") return;
   const active = nodeOf(status, previous.members.slice(0, -1));
-  await refuseToStrandAll(cluster, cib, inputs, (node) => node !== active);
+  await refuseToStrandAll(session, cib, inputs, (node) => node !== active);
 }

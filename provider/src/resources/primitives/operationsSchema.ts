@@ -1,9 +1,8 @@
 /** The input `operations` of a Primitive and of a StonithDevice. */
 import { z } from "zod";
-import { isPlainDuration, parseDuration } from "../../model/duration";
-import { monitorRole } from "../../plan/monitors";
+import { isPcsDuration, parseDuration } from "../../model/duration";
+import { canonicalMonitorRole } from "../../plan/monitors";
 import type { Operations } from "../../plan/operations";
-import type { Properties } from "../../lifecycle/boundary";
 import {
   asStrings,
   attributes,
@@ -12,13 +11,14 @@ import {
   unknownValue,
   type CheckFailure,
 } from "../../lifecycle/schema";
+import type { Properties } from "../../lifecycle/resourceType";
 
 const operation = attributes({
   id: "Pacemaker's ids are its own",
   name: "it stands before the attributes",
 }).superRefine((values, context) => {
   for (const name of ["interval", "timeout"])
-    if (values[name] !== undefined && !isPlainDuration(String(values[name])))
+    if (values[name] !== undefined && !isPcsDuration(String(values[name])))
       context.addIssue({
         code: "custom",
         path: [name],
@@ -44,7 +44,7 @@ function checkMonitorsDiffer(
   const intervals = new Set<number>();
   for (const [index, monitor] of monitors.entries()) {
     const { role, interval } = asStrings(monitor);
-    const known = monitorRole(role);
+    const known = canonicalMonitorRole(role);
     if (known === undefined && role !== unknownValue)
       context.addIssue({
         code: "custom",

@@ -3,11 +3,14 @@
  * CIB than in the program ("false" and "no"), because the provider that wrote the state took the two for equal. Writing the
  * declared spelling would restart the resource, so the CIB keeps its value until the program changes that option.
  */
-import { warn } from "../../common/reporter";
 import type { Primitive } from "../../model/cib";
 import { respelledOptions, sameOption } from "../../model/options";
-import { keptOptions, readAttributes } from "../../plan/primitive";
+import {
+  optionsKeepingCibSpelling,
+  readAttributes,
+} from "../../plan/primitive";
 import { asStrings } from "../../lifecycle/schema";
+import type { ClusterSession } from "../../session/clusterSession";
 
 type Options = Record<string, string | number | boolean>;
 
@@ -24,13 +27,14 @@ export const keepsSpellings = (state: OptionsState): boolean =>
 
 /** Returns the declared options as the CIB has them, for a refresh. */
 export function readOptions(
+  session: ClusterSession,
   found: Primitive,
   state: OptionsState,
 ): Options | undefined {
   const kept = keepsSpellings(state)
     ? respelledOptions(found, asStrings(state.options))
     : [];
-  warnOfKept(state.resourceId, kept);
+  warnOfKept(session, state.resourceId, kept);
   return readAttributes(
     found.options,
     state.options,
@@ -45,6 +49,7 @@ export function readOptions(
  * @param found the primitive before the change
  */
 export function recordOptions(
+  session: ClusterSession,
   found: Primitive | undefined,
   inputs: OptionsState,
   previous: OptionsState | undefined,
@@ -52,18 +57,22 @@ export function recordOptions(
   const declared = asStrings(inputs.options);
   const kept =
     found && previous && keepsSpellings(previous)
-      ? keptOptions(found, declared, asStrings(previous.options))
+      ? optionsKeepingCibSpelling(found, declared, asStrings(previous.options))
       : [];
-  warnOfKept(inputs.resourceId, kept);
+  warnOfKept(session, inputs.resourceId, kept);
   return kept.length === 0 && Object.keys(declared).length > 0
     ? { outputs: { exactOptions: true } }
     : {};
 }
 
 /** Warns of agent options that the CIB spells differently from the program. It omits their values, which may be secrets. */
-function warnOfKept(resourceId: string, names: readonly string[]): void {
+function warnOfKept(
+  session: ClusterSession,
+  resourceId: string,
+  names: readonly string[],
+): void {
   if (names.length > 0)
-    warn(
+    session.reporter.warn(
       resourceId,
       `the cluster spells the value of ${names.join(", ")} differently from the program, and the agent may not read both ` +
         `alike. The cluster's value stays, because a change can restart the resource. Declare that value, or set the ` +

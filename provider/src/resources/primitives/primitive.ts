@@ -1,25 +1,23 @@
 import { z } from "zod";
-import { clusterOf } from "../../cluster/nodes/nodeSet";
 import { refuseSecondManager } from "../../cluster/systemd/managers";
 import { nodeOf } from "../../cluster/await/activeNode";
 import {
   refuseUnlessDescribed,
   reloadable,
 } from "../../cluster/preflight/metadata";
-import { tellForesight } from "../../common/reporter";
 import { observeShared } from "../../cluster/cibReader";
 import { isReplaced } from "../../lifecycle/replacements";
-import { refuseSecondHolder } from "../../model/addresses";
+import { assertAddressNotInUse } from "../../model/addresses";
 import type { Cib } from "../../model/cib";
-import { fullName, shortAgent, shortName } from "../../model/unit";
+import { fullUnitName, shortAgentName, shortUnitName } from "../../model/unit";
 import { sameText } from "../../model/values";
 import { readOperations } from "../../plan/operations";
 import {
   readAttributes,
-  unfinished,
-  waiting,
-  utilizationOf,
-  type Declared,
+  incompleteIfInterrupted,
+  incompleteIfHeldStopped,
+  primitiveUtilization,
+  type DeclaredPrimitive,
 } from "../../plan/primitive";
 import type { PrimitiveArgs, PrimitiveOutputs } from "../../sdk/primitive";
 import { gateSchema, objectSchema } from "../../lifecycle/commonSchema";
@@ -34,6 +32,8 @@ import {
 import { readOptions } from "./optionSpellings";
 import { primitiveLife } from "./lifecycle";
 import { operations, operationsOf } from "./operationsSchema";
+import { agentPaths } from "./agentPaths";
+import type { ClusterSession } from "../../session/clusterSession";
 
 const agent = text(
   `an agent as pcs spells it, such as "ocf:heartbeat:Filesystem" or "systemd:nginx"`,
@@ -58,14 +58,14 @@ type Inputs = z.output<typeof schema>;
 const life = primitiveLife<Inputs>({
   declared,
   refuse: refuseSecond,
-  look: (cluster, seen, inputs) =>
-    refuseUnlessDescribed(cluster, seen, {
+  look: (session, seen, inputs) =>
+    refuseUnlessDescribed(session, seen, {
       resource: inputs.resourceId,
       group: inputs.group,
       agent: inputs.agent,
       // What an operator has put beside ours counts too, for what is required.
       options: asStrings(inputs.options),
-      isMadeAnew: isReplaced(inputs),
+      isMadeAnew: isReplaced(session, inputs),
     }),
 });
 
@@ -73,37 +73,53 @@ export const primitive = define<PrimitiveOutputs>()({
   name: "primitive",
   schema,
 
-  normalise: ({ agent, ...inputs }) => ({
+  normalize: ({ agent, ...inputs }) => ({
     ...inputs,
-    agent: typeof agent === "string" ? shortAgent(agent) : agent,
+    agent: typeof agent === "string" ? shortAgentName(agent) : agent,
   }),
 
   ...life,
 
-  async foretell(inputs, previous, isReplacement) {
-    await life.foretell(inputs, previous, isReplacement);
-    if (!isReplacement) await tellReloadable(inputs, previous);
+  requiredFiles: ({ agent }) => agentPaths(String(agent)),
+  asPrimitive: ({ agent, options, meta }) => ({
+    agent,
+    options: asStrings(options),
+    meta: asStrings(meta),
+  }),
+  // The first probe adopts a unit that already runs, or stops it if it runs on several nodes. SystemdResource checks this.
+  previewProviso: ({ agent }) =>
+    String(agent).startsWith("systemd:")
+      ? "if systemd runs it on no node yet"
+      : undefined,
+
+  async previewChange({ session, inputs, previous, isReplacement }) {
+    await life.previewChange({
+      session,
+      inputs,
+      previous,
+      isReplacement,
+    });
+    if (!isReplacement) await tellReloadable(session, inputs, previous);
   },
 
-  async read(state) {
-    const cluster = clusterOf(state.connection);
-    const { cib, status } = await observeShared(cluster);
+  async read({ session, state }) {
+    const { cib, status } = await observeShared(session);
     const found = cib.primitives.get(state.resourceId);
     // Of another agent, it is somebody else's.
     if (!found || !declared(state).agents.includes(found.agent))
       return undefined;
     return {
       ...state,
-      options: readOptions(found, state),
+      options: readOptions(session, found, state),
       operations: readOperations(found, state.operations),
       meta: readAttributes(found.meta, state.meta),
       utilization: readAttributes(
-        utilizationOf(found),
+        primitiveUtilization(found),
         state.utilization,
         sameText,
       ),
-      ...unfinished(found),
-      ...waiting(found, state.group),
+      ...incompleteIfInterrupted(found),
+      ...incompleteIfHeldStopped(found, state.group),
       activeNode:
         state.group === undefined
           ? nodeOf(status, [state.resourceId])
@@ -112,7 +128,7 @@ export const primitive = define<PrimitiveOutputs>()({
   },
 });
 
-function declared(inputs: Inputs): Declared {
+function declared(inputs: Inputs): DeclaredPrimitive {
   const { resourceId, group } = inputs;
   return {
     id: resourceId,
@@ -135,22 +151,26 @@ function declared(inputs: Inputs): Declared {
 function refuseSecond(cib: Cib, { resourceId, agent, options }: Inputs): void {
   if (cib.primitives.has(resourceId)) return;
   if (agent === "ocf:heartbeat:IPaddr2" && options?.ip !== undefined)
-    refuseSecondHolder(
+    assertAddressNotInUse(
       cib,
       resourceId,
       String(options.ip),
       asStrings(options).nic,
     );
   if (!agent.startsWith("systemd:")) return;
-  const unit = shortName(agent.slice("systemd:".length));
+  const unit = shortUnitName(agent.slice("systemd:".length));
   refuseSecondManager(cib, resourceId, {
     unit,
-    names: new Set([fullName(unit)]),
+    names: new Set([fullUnitName(unit)]),
   });
 }
 
 /** Tells which of the changed options the agent takes over while it runs. */
-async function tellReloadable(inputs: Inputs, previous: Inputs): Promise<void> {
+async function tellReloadable(
+  session: ClusterSession,
+  inputs: Inputs,
+  previous: Inputs,
+): Promise<void> {
   const [now, before] = [
     asStrings(inputs.options),
     asStrings(previous.options),
@@ -159,12 +179,11 @@ async function tellReloadable(inputs: Inputs, previous: Inputs): Promise<void> {
   const changed = [...new Set(names)].filter(
     (name) => now[name] !== before[name],
   );
-  const cluster = clusterOf(inputs.connection);
   try {
-    const seen = await observeShared(cluster);
-    const found = await reloadable(cluster, seen, inputs.agent, changed);
+    const seen = await observeShared(session);
+    const found = await reloadable(session, seen, inputs.agent, changed);
     if (found.length > 0)
-      tellForesight(
+      session.reporter.preview(
         inputs.resourceId,
         `${inputs.agent} takes a new ${found.join(", ")} over by a reload, without a restart.`,
       );

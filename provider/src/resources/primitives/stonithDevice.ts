@@ -1,14 +1,13 @@
 import { z } from "zod";
-import { clusterOf } from "../../cluster/nodes/nodeSet";
 import { refuseUnlessDescribed } from "../../cluster/preflight/metadata";
 import { observeShared } from "../../cluster/cibReader";
 import { sameValue } from "../../model/values";
 import { readOperations } from "../../plan/operations";
 import {
   readAttributes,
-  unfinished,
-  waiting,
-  type Declared,
+  incompleteIfInterrupted,
+  incompleteIfHeldStopped,
+  type DeclaredPrimitive,
 } from "../../plan/primitive";
 import type {
   StonithDeviceArgs,
@@ -21,6 +20,7 @@ import { operations, operationsOf } from "./operationsSchema";
 import { isReplaced } from "../../lifecycle/replacements";
 import { readOptions } from "./optionSpellings";
 import { primitiveLife } from "./lifecycle";
+import { fencingDeviceNodes } from "../nodeInputs";
 
 const hostsOfItsOwn = "it has an input of its own, hosts";
 
@@ -67,12 +67,12 @@ type Inputs = z.output<typeof schema>;
 
 const life = primitiveLife<Inputs>({
   declared,
-  look: (cluster, seen, inputs) =>
-    refuseUnlessDescribed(cluster, seen, {
+  look: (session, seen, inputs) =>
+    refuseUnlessDescribed(session, seen, {
       resource: inputs.resourceId,
       agent: `stonith:${inputs.agent}`,
       options: optionsOf(inputs),
-      isMadeAnew: isReplaced(inputs),
+      isMadeAnew: isReplaced(session, inputs),
     }),
 });
 
@@ -84,32 +84,34 @@ export const stonithDevice = define<StonithDeviceOutputs>()({
   schema,
   claims: ({ resourceId }: Inputs) => [deviceClaim(resourceId)],
 
-  normalise: ({ agent, ...inputs }) => ({
+  normalize: ({ agent, ...inputs }) => ({
     ...inputs,
     agent: typeof agent === "string" ? agent.replace(/^stonith:/, "") : agent,
   }),
 
   ...life,
 
-  async read(state) {
-    const cluster = clusterOf(state.connection);
-    const { cib, status } = await observeShared(cluster);
+  requiredFiles: ({ agent }) => [`/usr/sbin/${String(agent)}`],
+  nodeInputs: fencingDeviceNodes,
+
+  async read({ session, state }) {
+    const { cib, status } = await observeShared(session);
     const found = cib.primitives.get(state.resourceId);
     if (found?.agent !== `stonith:${state.agent}`) return undefined;
     return {
       ...state,
-      options: readOptions(found, state),
+      options: readOptions(session, found, state),
       hosts: readHosts(found.options, state.hosts),
       operations: readOperations(found, state.operations),
       meta: readAttributes(found.meta, state.meta),
-      ...unfinished(found),
-      ...waiting(found, undefined),
+      ...incompleteIfInterrupted(found),
+      ...incompleteIfHeldStopped(found, undefined),
       activeNode: status.resources.get(state.resourceId)?.nodes[0],
     };
   },
 });
 
-function declared(inputs: Inputs): Declared {
+function declared(inputs: Inputs): DeclaredPrimitive {
   return {
     id: inputs.resourceId,
     agents: [`stonith:${inputs.agent}`],

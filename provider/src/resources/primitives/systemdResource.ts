@@ -12,15 +12,10 @@ import {
 } from "../../operations/member";
 import { changeUnit, unitOff, whyDown } from "../../operations/changeUnit";
 import type { Step } from "../../preview/changePreview";
-import {
-  clusterOf,
-  reachEach,
-  type Cluster,
-} from "../../cluster/nodes/nodeSet";
+import { reachEach } from "../../cluster/nodes/nodeSet";
 import { awaitHandover, withoutLeaving } from "../../operations/handover";
 import { returnToPlace } from "../../operations/restore";
-import { sayNothing, warn, warnOnce } from "../../common/reporter";
-import { turns } from "../../common/keyedMutex";
+import { ignoreWarning } from "../../common/reporter";
 import { startedOn } from "../../cluster/await/start";
 import { memberSettles } from "../../cluster/await/hotStandby";
 import {
@@ -28,7 +23,6 @@ import {
   type Announcement,
 } from "../../cluster/transaction/batchSlots";
 import type { Plan } from "../../cluster/transaction/changes";
-import type { Preparation } from "../../cluster/transaction/preCommit";
 import { transact } from "../../cluster/transaction/transact";
 import { refuseSecondManager } from "../../cluster/systemd/managers";
 import {
@@ -42,15 +36,13 @@ import {
   unitIn,
   warnOfLeft,
   warnOfStranded,
-  wasLooked,
 } from "../../postfix/remote/strandedMail";
-import { previewWasSeen } from "../../pulumi/engine";
-import { withFollowers } from "../../model/cib";
-import { cloneOf } from "../../model/hotStandby";
-import { stopCommand } from "../../model/staging";
+import { withLaterGroupMembers } from "../../model/cib";
+import { hotStandbyCloneId } from "../../model/hotStandby";
+import { holdStoppedCommands } from "../../model/staging";
 import type { ClusterStatus } from "../../model/status";
-import { usualInstance } from "../../postfix/instance";
-import { fullName, shortName } from "../../model/unit";
+import { defaultPostfixInstance } from "../../postfix/instance";
+import { fullUnitName, shortUnitName } from "../../model/unit";
 import type {
   SystemdResourceArgs,
   SystemdResourceOutputs,
@@ -79,7 +71,6 @@ import {
   unit,
   withoutCold,
 } from "../../lifecycle/schema";
-import type { Applied, Properties } from "../../lifecycle/handlers";
 import { verifyStarted } from "./verify";
 import {
   instanceIn,
@@ -89,7 +80,6 @@ import {
   refuseToStrandByUnit,
   remindOfMail,
 } from "./mailQueues";
-import { withAwaited } from "../../manifest/manifest";
 import {
   isMadeAnew,
   replacedId,
@@ -101,19 +91,21 @@ import { returnToStandby } from "../group/hotStandby";
 import {
   planPrimitive,
   readAttributes,
-  takenOver,
-  unfinished,
-  waiting,
-  type Declared,
+  adoptedPrimitiveBaseline,
+  incompleteIfInterrupted,
+  incompleteIfHeldStopped,
+  type DeclaredPrimitive,
 } from "../../plan/primitive";
 import {
-  operationsFor,
-  readInterval,
+  operationsFromInputs,
+  readMonitorInterval,
   readTimeouts,
 } from "../../plan/operations";
-
-/** By group: changes of units. */
-const inTurn = turns();
+import type { ClusterSession } from "../../session/clusterSession";
+import type { Applied, Properties } from "../../lifecycle/resourceType";
+import { withAwaited } from "../../operations/startBlockers";
+import { systemdUnitTraits } from "../../manifest/traits";
+import { unitPaths } from "./agentPaths";
 
 const schema = inputsOf<SystemdResourceArgs>()({
   unit,
@@ -135,8 +127,13 @@ export const systemdResource = define<
 >()({
   name: "systemdResource",
   schema,
+  traits: systemdUnitTraits,
+  requiredFiles: ({ unit }) => unitPaths(String(unit)),
+  cloneRefusal: ({ unit }) =>
+    `is a SystemdResource, which runs its unit on one node, and stops and disables it on the others. ` +
+    `Declare a Primitive with agent "systemd:${unit}" instead, and clone that.`,
 
-  normalise(inputs: Properties): Properties {
+  normalize(inputs: Properties): Properties {
     const { unit: name } = inputs;
     const { reportCrashes, ...others } = inputs;
     return {
@@ -147,127 +144,128 @@ export const systemdResource = define<
     };
   },
 
-  async examine(inputs, previous) {
-    const cluster = clusterOf(inputs.connection);
-    const observation = await observeShared(cluster);
+  async preflight({ session, inputs, previous }) {
+    const observation = await observeShared(session);
     const { cib, status } = observation;
     const { resourceId, followWrapper } = inputs;
     const known = sameObject(inputs, previous);
     const others = withoutLeaving(
-      cluster,
+      session,
       withoutReplaced(cib, inputs, previous),
       inputs,
     );
-    await refuseToStrandByUnit(cluster, cib, inputs, known);
+    await refuseToStrandByUnit(session, cib, inputs, known);
     const units = await findUnit(
-      cluster,
+      session,
       { cib: others, status },
       resourceId,
       inputs.unit,
       followWrapper === true,
       // Of a unit that stays, the change tells.
-      (previous && isSameUnit(inputs, previous)) || previewWasSeen()
-        ? sayNothing
-        : warnOnce(cluster),
+      (previous && isSameUnit(inputs, previous)) ||
+        session.pulumi.previewWasShown()
+        ? ignoreWarning
+        : session.reporter.warnOnce,
     );
-    await checkPostfix(cluster, status, inputs, units.unit);
+    await checkPostfix(session, status, inputs, units.unit);
     // Of what is in the state, preview reminds.
-    if (!previous) await compareNodes(inputs);
+    if (!previous) await compareNodes(session, inputs);
     const wanted = declared(inputs, units.unit, units.declared);
     const agent = others.primitives.get(resourceId)?.agent ?? "";
     const last = known
       ? lastDeclared(known, known.unit)
       : inputs.adopt === "update"
-        ? takenOver
+        ? adoptedPrimitiveBaseline
         : undefined;
     if (!last || !runsOtherUnit(agent, wanted))
       planPrimitive(others, wanted, last);
     await whyDown({ ...observation, cib: others }, inputs, units);
     const crashReport = await checkCrashReport(
+      session,
       inputs,
       known,
       registrationOf(agent, declaredAfter(inputs, known, units), units.unit),
-      previewWasSeen() ? sayNothing : warnOnce(cluster),
+      session.pulumi.previewWasShown()
+        ? ignoreWarning
+        : session.reporter.warnOnce,
     );
-    if (!previewWasSeen()) describeCrashReport(crashReport);
+    if (!session.pulumi.previewWasShown()) describeCrashReport(crashReport);
   },
 
-  async apply(inputs, previous) {
-    const cluster = clusterOf(inputs.connection);
-    const announcement = announce(cluster);
+  async apply({ session, inputs, previous }) {
+    const announcement = announce(session);
     try {
-      return await register(cluster, inputs, previous, announcement);
+      return await register(session, inputs, previous, announcement);
     } finally {
       announcement.end();
     }
   },
 
-  async foretell(inputs, previous, isReplacement) {
-    const cluster = clusterOf(inputs.connection);
+  async previewChange({ session, inputs, previous, isReplacement }) {
     await Promise.all([
       foretellPrimitive(
-        cluster,
+        session,
         previous.resourceId,
         isReplacement,
-        (observation) => foresee(cluster, observation, inputs, previous),
+        (observation) => foresee(session, observation, inputs, previous),
       ),
       // The check, or the change itself, reports an error.
-      previewCrashReport(inputs, previous, isReplacement).catch(
+      previewCrashReport(session, inputs, previous, isReplacement).catch(
         () => undefined,
       ),
     ]);
   },
 
-  async remind(state, mayAsk) {
-    await remindOfMail(state, mayAsk);
-    if (mayAsk) await compareNodes(state);
+  async previewWarnings({ session, state, mayQueryNodes: mayAsk }) {
+    await remindOfMail(session, state, mayAsk);
+    if (mayAsk) await compareNodes(session, state);
   },
 
   isUnfinished: (state) =>
     (state.pendingNodes ?? []).length > 0 || state.drift !== undefined,
 
-  async settle(inputs) {
-    const cluster = clusterOf(inputs.connection);
-    const { cib } = await observeRecent(cluster);
+  async awaitReady({ session, inputs }) {
+    const { cib } = await observeRecent(session);
     const agent = cib.primitives.get(inputs.resourceId)?.agent ?? "";
     const registeredUnit = unitOf(agent);
     const { resourceId, group = resourceId } = inputs;
     // Its group may still have it stand by hot, though it is declared to be in none any more.
     const isHot =
-      cib.primitives.get(resourceId)?.parent?.id === cloneOf(resourceId);
+      cib.primitives.get(resourceId)?.parent?.id ===
+      hotStandbyCloneId(resourceId);
     if (inputs.group !== undefined || isHot) {
-      const started = await memberSettles(cluster, resourceId, group);
-      await verifyStarted(cluster, inputs, started);
+      const started = await memberSettles(session, resourceId, group);
+      await verifyStarted(session, inputs, started);
       return { registeredUnit };
     }
-    const started = await startedOn(cluster, resourceId, [resourceId]);
+    const started = await startedOn(session, resourceId, [resourceId]);
     return { registeredUnit, activeNode: started?.node };
   },
 
   // A member's node is told by its group alone: it changes with every failover.
-  placed: ({ resourceId, group }) => (group === undefined ? [resourceId] : []),
+  placedResources: ({ resourceId, group }) =>
+    group === undefined ? [resourceId] : [],
 
-  async read(state) {
-    const cluster = clusterOf(state.connection);
-    const { cib, status } = await observeShared(cluster);
+  async read({ session, state }) {
+    const { cib, status } = await observeShared(session);
     const found = cib.primitives.get(state.resourceId);
     if (!found?.agent.startsWith("systemd:")) return undefined;
     const registeredUnit = unitOf(found.agent);
-    const queues = await queuesSeen(cluster, state, status);
-    if (queues) warnOfStranded(cluster, state.resourceId, queues);
-    await compareNodes(state);
+    const queues = await queuesSeen(session, state, status);
+    if (queues) warnOfStranded(session, state.resourceId, queues);
+    await compareNodes(session, state);
     return {
       ...state,
       ...outputOf(queues),
-      ...(await readCrashReport({ ...state, registeredUnit })),
+      ...(await readCrashReport(session, { ...state, registeredUnit })),
       unit:
         registeredUnit === state.registeredUnit ? state.unit : registeredUnit,
       registeredUnit,
-      monitorInterval: readInterval(found, state.monitorInterval),
+      monitorInterval: readMonitorInterval(found, state.monitorInterval),
       timeouts: readTimeouts(found, state.timeouts),
       meta: readAttributes(found.meta, state.meta),
-      ...unfinished(found),
-      ...waiting(found, state.group),
+      ...incompleteIfInterrupted(found),
+      ...incompleteIfHeldStopped(found, state.group),
       activeNode:
         state.group === undefined
           ? status.resources.get(state.resourceId)?.nodes[0]
@@ -275,61 +273,65 @@ export const systemdResource = define<
     };
   },
 
-  async remove(state, undoes) {
-    const cluster = clusterOf(state.connection);
+  async delete({ session, state, isRollback: undoes }) {
     const { resourceId } = state;
-    const { cib } = await observeRecent(cluster);
+    const { cib } = await observeRecent(session);
     const found = cib.primitives.get(resourceId);
     const unit = unitIn(cib, resourceId) ?? "";
     const isLooked =
-      undoes || isMadeAnew(state) || !found || wasLooked(cluster, resourceId);
+      undoes ||
+      isMadeAnew(session, state) ||
+      !found ||
+      session.journal.checks.mailQueuesChecked.has(resourceId);
     if (!isLooked)
-      await refuseToStrand(cluster, resourceId, unit, state.strandedMail);
-    const crashReport = await planCrashReportRemoval(state, unit);
+      await refuseToStrand(session, resourceId, unit, state.strandedMail);
+    const crashReport = await planCrashReportRemoval(session, state, unit);
     await removeDeclared(
-      cluster,
+      session,
       declared(state, state.registeredUnit ?? state.unit),
-      isBackSoon(state, undoes === true),
+      isBackSoon(session, state, undoes === true),
     );
-    await deleteCrashReport(crashReport);
+    await deleteCrashReport(session, crashReport);
     // What ran by itself before it was the cluster's does so again.
     const said =
-      undoes && (await prepared.get(cluster)?.get(resourceId)?.undo());
-    if (said) warn(resourceId, said);
-    if (found && !undoes && !isMadeAnew(state))
-      await warnOfLeft(cluster, resourceId, unit);
+      undoes && (await session.journal.disabledUnits.get(resourceId)?.undo());
+    if (said) session.reporter.warn(resourceId, said);
+    if (found && !undoes && !isMadeAnew(session, state))
+      await warnOfLeft(session, resourceId, unit);
   },
 });
 
 /** Tells where the nodes' Postfix differ, where that is to be looked at. Who cannot be asked is told elsewhere. */
-async function compareNodes(inputs: Inputs & Outputs): Promise<void> {
+async function compareNodes(
+  session: ClusterSession,
+  inputs: Inputs & Outputs,
+): Promise<void> {
   const { connection, resourceId, verifySync } = inputs;
   if (verifySync !== true) return;
-  const instance = instanceIn(inputs) ?? usualInstance;
-  const cluster = clusterOf(connection);
-  const seen = await observeShared(cluster).catch(() => undefined);
-  if (seen) await warnOfDifferences(cluster, seen.status, resourceId, instance);
+  const instance = instanceIn(inputs) ?? defaultPostfixInstance;
+  const seen = await observeShared(session).catch(() => undefined);
+  if (seen) await warnOfDifferences(session, seen.status, resourceId, instance);
 }
 
 /** The unit of an agent such as "systemd:postfix". */
 function unitOf(agent: string): string {
-  return shortName(agent.replace(/^systemd:/, ""));
+  return shortUnitName(agent.replace(/^systemd:/, ""));
 }
 
 /** Whether that Postfix is there; and where it stands by hot, whether it can run where the addresses are not. */
 async function checkPostfix(
-  cluster: Cluster,
+  session: ClusterSession,
   status: ClusterStatus,
   { resourceId, standby, addresses = [] }: Inputs,
   unit: string,
 ): Promise<void> {
-  await refuseMissingInstance(cluster, status, resourceId, unit);
+  await refuseMissingInstance(session, status, resourceId, unit);
   if (standby === "hot")
-    await checkStandsHot(cluster, status, resourceId, unit, addresses);
+    await checkStandsHot(session, status, resourceId, unit, addresses);
 }
 
 /** Whether the unit is to be changed where the resource stands. */
-function runsOtherUnit(agent: string, wanted: Declared): boolean {
+function runsOtherUnit(agent: string, wanted: DeclaredPrimitive): boolean {
   return agent.startsWith("systemd:") && !wanted.agents.includes(agent);
 }
 
@@ -338,7 +340,7 @@ function declared(
   inputs: Inputs,
   registered: string,
   wrapper = registered,
-): Declared {
+): DeclaredPrimitive {
   return {
     id: inputs.resourceId,
     agents: [...new Set([registered, wrapper])].flatMap((unit) => [
@@ -346,10 +348,12 @@ function declared(
       `systemd:${unit}.service`,
     ]),
     options: {},
-    operations: operationsFor(inputs.monitorInterval, inputs.timeouts),
+    operations: operationsFromInputs(inputs.monitorInterval, inputs.timeouts),
     meta: asStrings(inputs.meta),
     ...(inputs.group === undefined ? {} : { group: inputs.group }),
-    ...(inputs.standby === "hot" ? { clone: cloneOf(inputs.resourceId) } : {}),
+    ...(inputs.standby === "hot"
+      ? { clone: hotStandbyCloneId(inputs.resourceId) }
+      : {}),
   };
 }
 
@@ -358,7 +362,7 @@ function declaredAfter(
   inputs: Inputs,
   previous: Inputs | undefined,
   units: UnitOnNodes,
-): Declared {
+): DeclaredPrimitive {
   const keepsWrapper =
     !previous || previous.followWrapper === inputs.followWrapper;
   return declared(
@@ -371,7 +375,7 @@ function declaredAfter(
 /** @param agent the resource's agent in the CIB; empty if it is not there */
 function registrationOf(
   agent: string,
-  wanted: Declared,
+  wanted: DeclaredPrimitive,
   unit: string,
 ): Registration {
   const isRegistered = wanted.agents.includes(agent);
@@ -380,6 +384,7 @@ function registrationOf(
 
 /** Describes what `examine` does not see: the files of a resource that is replaced, and what is left to do for the same inputs. */
 async function previewCrashReport(
+  session: ClusterSession,
   inputs: Inputs,
   previous: Inputs & Outputs,
   isReplacement: boolean,
@@ -387,53 +392,53 @@ async function previewCrashReport(
   if (!involvesCrashReport(inputs, previous)) return;
   const unit = previous.registeredUnit ?? previous.unit;
   if (isReplacement)
-    describeCrashReport(await planCrashReportRemoval(previous, unit));
+    describeCrashReport(await planCrashReportRemoval(session, previous, unit));
   else if (isSameUnit(inputs, previous))
     describeCrashReport(
       await checkCrashReport(
+        session,
         inputs,
         previous,
         { unit, isRegistered: true },
-        sayNothing,
+        ignoreWarning,
       ),
     );
 }
 
 /** What it was. A member may stand in our clone still: its group comes after it, and a run may have ended in between. */
-const lastDeclared = (was: Inputs, unit: string): Declared => ({
+const lastDeclared = (was: Inputs, unit: string): DeclaredPrimitive => ({
   ...declared(was, unit),
-  ...(was.group === undefined ? {} : { clone: cloneOf(was.resourceId) }),
+  ...(was.group === undefined
+    ? {}
+    : { clone: hotStandbyCloneId(was.resourceId) }),
 });
-
-/** By id: what this process has stopped and disabled for it. */
-const prepared = new WeakMap<Cluster, Map<string, Preparation>>();
 
 /** Registers the unit with the cluster, once it is stopped and disabled on every node. */
 async function register(
-  cluster: Cluster,
+  session: ClusterSession,
   inputs: Inputs,
   previous: (Inputs & Outputs) | undefined,
   announcement: Announcement,
 ): Promise<Applied<Outputs>> {
   const { resourceId } = inputs;
   // Every node will be asked: the others are connected to while the first one says what the cluster is.
-  void reachEach(cluster);
-  const before = await awaitHandover(cluster, inputs);
-  await refuseToStrandByUnit(cluster, before.cib, inputs, previous);
+  void reachEach(session);
+  const before = await awaitHandover(session, inputs);
+  await refuseToStrandByUnit(session, before.cib, inputs, previous);
   const units = await findUnit(
-    cluster,
+    session,
     before,
     resourceId,
     inputs.unit,
     inputs.followWrapper === true,
-    warnOnce(cluster),
+    session.reporter.warnOnce,
   );
-  await checkPostfix(cluster, before.status, inputs, units.unit);
+  await checkPostfix(session, before.status, inputs, units.unit);
   const wanted = declaredAfter(inputs, previous, units);
   const last = previous
     ? lastDeclared(previous, previous.registeredUnit ?? previous.unit)
     : inputs.adopt === "update"
-      ? takenOver
+      ? adoptedPrimitiveBaseline
       : undefined;
   const agent = before.cib.primitives.get(resourceId)?.agent ?? "";
   const isOtherUnit = last !== undefined && runsOtherUnit(agent, wanted);
@@ -442,43 +447,50 @@ async function register(
     return [
       ...planPrimitive(
         cib,
-        withAwaited(cluster, cib, inputs, wanted, coming),
+        withAwaited(session, cib, inputs, wanted, coming),
         last,
       ),
-      ...returnToPlace(cluster, cib, inputs, coming, replacedId(inputs)),
-      ...returnToStandby(cluster, cib, inputs, coming),
+      ...returnToPlace(
+        session,
+        cib,
+        inputs,
+        coming,
+        replacedId(session, inputs),
+      ),
+      ...returnToStandby(session, cib, inputs, coming),
     ];
   };
   // Whatever forbids the change must be known before anything is stopped.
   if (!isOtherUnit) plan(before, new Set());
   if (wanted.agents.includes(agent) && unitOf(agent) !== units.unit)
-    warn(
+    session.reporter.warn(
       resourceId,
       `runs ${agent}, which is an empty wrapper: it counts as running whatever becomes of ${units.unit}; left so. ` +
         `Set unit to "${units.unit}" to have that one run instead.`,
     );
   const registration = registrationOf(agent, wanted, units.unit);
   const crashReport = await checkCrashReport(
+    session,
     inputs,
     previous,
     registration,
-    warnOnce(cluster),
+    session.reporter.warnOnce,
   );
-  const queues = queuesOn(cluster, [...units.starters.keys()], units.unit);
-  const preparation = unitOff(cluster, inputs, units);
-  const all = prepared.get(cluster) ?? new Map<string, Preparation>();
-  prepared.set(cluster, all.set(resourceId, preparation));
+  const queues = queuesOn(session, [...units.starters.keys()], units.unit);
+  const preparation = unitOff(session, inputs, units);
+  session.journal.disabledUnits.set(resourceId, preparation);
   const change = async () => {
-    await prepareMember(cluster, inputs, previous);
+    await prepareMember(session, inputs, previous);
     if (isOtherUnit) {
       // It changes the cluster itself.
       announcement.end();
       // Each stops what comes after it in its group, and starts that again.
-      await inTurn(`${cluster.key} ${inputs.group ?? resourceId}`, () =>
-        changeUnit(cluster, resourceId, units.unit, plan, preparation),
+      await session.queue.locks.run(
+        `units of  ${inputs.group ?? resourceId}`,
+        () => changeUnit(session, resourceId, units.unit, plan, preparation),
       );
     }
-    const { cib } = await transact(cluster, resourceId, plan, {
+    const { cib } = await transact(session, resourceId, plan, {
       announcement,
       preparation,
       group: inputs.group,
@@ -486,11 +498,11 @@ async function register(
     });
     // Where the configuration is as it should be, the nodes may not be.
     await preparation.run();
-    await tryAgain(cluster, resourceId, before.status);
-    await freeLeftAlone(cluster, before.status, [resourceId]);
-    return madeMember(cluster, cib, inputs);
+    await tryAgain(session, resourceId, before.status);
+    await freeLeftAlone(session, before.status, [resourceId]);
+    return madeMember(session, cib, inputs);
   };
-  const done = await withCrashReport(crashReport, change);
+  const done = await withCrashReport(session, crashReport, change);
   const { existed, isStaged } = done.result;
   const pendingNodes = [
     ...new Set([...units.pendingNodes, ...done.pendingNodes]),
@@ -510,12 +522,12 @@ async function register(
 
 /** What `register` will amount to. */
 async function foresee(
-  cluster: Cluster,
+  session: ClusterSession,
   seen: Observation,
   inputs: Inputs,
   previous: Inputs & Outputs,
 ): Promise<Step> {
-  const cib = withoutLeaving(cluster, seen.cib, inputs);
+  const cib = withoutLeaving(session, seen.cib, inputs);
   const { resourceId: id, unit: name, followWrapper } = inputs;
   const registered = previous.registeredUnit ?? previous.unit;
   const isSame = isSameUnit(inputs, previous);
@@ -523,22 +535,24 @@ async function foresee(
     ? registered
     : (
         await findUnit(
-          cluster,
+          session,
           { ...seen, cib },
           id,
           name,
           followWrapper === true,
-          sayNothing,
+          ignoreWarning,
         )
       ).unit;
   const wanted = declared(inputs, found, isSame ? name : found);
   refuseSecondManager(cib, id, {
     unit: found,
-    names: new Set([found, name].map(fullName)),
+    names: new Set([found, name].map(fullUnitName)),
   });
   if (runsOtherUnit(cib.primitives.get(id)?.agent ?? "", wanted))
     return {
-      commands: withFollowers(cib, id).flatMap((one) => stopCommand(cib, one)),
+      commands: withLaterGroupMembers(cib, id).flatMap((one) =>
+        holdStoppedCommands(cib, one),
+      ),
       afterStop: "restart",
     };
   const last = lastDeclared(previous, registered);

@@ -1,5 +1,4 @@
 import { z } from "zod";
-import type { Cluster } from "../../cluster/nodes/nodeSet";
 import {
   checkFromOutside,
   isStillSeen,
@@ -8,9 +7,10 @@ import {
 } from "../../postfix/remote/outsideCheck";
 import type { Started } from "../../cluster/await/start";
 import type { Cib } from "../../model/cib";
-import { standbyOf } from "../../model/hotStandby";
+import { findHotStandby } from "../../model/hotStandby";
 import { flag, port, text, wrong } from "../../lifecycle/schema";
 import type { Verify } from "../../sdk/args";
+import type { ClusterSession } from "../../session/clusterSession";
 
 const line = text(
   `a text of one line, such as "mail.example.org"`,
@@ -88,14 +88,14 @@ interface Inputs {
 
 /** Looks from outside whether the service answers as declared, once it has started. */
 export async function verifyStarted(
-  cluster: Cluster,
+  session: ClusterSession,
   inputs: Inputs,
   started: Started | undefined,
 ): Promise<void> {
   if (!inputs.verify || !started) return;
   const service = serviceOf(started.cib, inputs, started.node);
   await checkFromOutside(
-    cluster,
+    session,
     started.status,
     service,
     asVerification(inputs.verify),
@@ -104,13 +104,13 @@ export async function verifyStarted(
 
 /** Looks again, as a refresh does. */
 export async function isVerified(
-  cluster: Cluster,
+  session: ClusterSession,
   inputs: Inputs,
   { node, cib, status }: Omit<Started, "node"> & { node?: string | undefined },
 ): Promise<boolean> {
   if (!inputs.verify || node === undefined) return true;
   const service = serviceOf(cib, inputs, node);
-  return isStillSeen(cluster, status, service, asVerification(inputs.verify));
+  return isStillSeen(session, status, service, asVerification(inputs.verify));
 }
 
 /** At the addresses of its group, hot or cold, or at its own. */
@@ -120,7 +120,10 @@ function serviceOf(
   node: string,
 ): Service {
   const members = cib.groups.get(group ?? resourceId)?.members ??
-    declared ?? [resourceId, ...(standbyOf(cib, resourceId)?.addresses ?? [])];
+    declared ?? [
+      resourceId,
+      ...(findHotStandby(cib, resourceId)?.addresses ?? []),
+    ];
   const addresses = [...new Set(members)].flatMap((id) => {
     const found = cib.primitives.get(id);
     return found?.agent === "ocf:heartbeat:IPaddr2"

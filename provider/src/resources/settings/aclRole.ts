@@ -1,18 +1,17 @@
 import { z } from "zod";
-import { clusterOf } from "../../cluster/nodes/nodeSet";
 import { observeShared } from "../../cluster/cibReader";
 import { PacemakerError } from "../../common/errors";
-import { propertySets, valuesOf } from "../../model/settings";
+import { propertySets, unconditionalValues } from "../../model/settings";
 import { parseBoolean } from "../../model/values";
 import type { Cib } from "../../model/cib";
 import type { AclPermission } from "../../pcs/commands";
 import {
   isSamePermission,
-  missingForRole,
-  planRole,
-  removeRole,
-  roleIn,
-  type DeclaredRole,
+  missingAclReferences,
+  planAclRole,
+  planAclRoleDeletion,
+  readAclRole,
+  type DeclaredAclRole,
 } from "../../plan/aclRole";
 import type { AclRoleArgs } from "../../sdk/aclRole";
 import { define, inputsOf } from "../../lifecycle/define";
@@ -90,7 +89,7 @@ const schema = inputsOf<AclRoleArgs>()({
 
 type Inputs = z.output<typeof schema>;
 
-const declared = (inputs: Inputs): DeclaredRole => ({
+const declared = (inputs: Inputs): DeclaredAclRole => ({
   id: inputs.resourceId,
   description: inputs.description,
   permissions: inputs.permissions as AclPermission[],
@@ -99,7 +98,9 @@ const declared = (inputs: Inputs): DeclaredRole => ({
 });
 
 const isEnabled = (cib: Cib): boolean =>
-  parseBoolean(valuesOf(propertySets(cib))["enable-acl"] ?? "false") === true;
+  parseBoolean(
+    unconditionalValues(propertySets(cib))["enable-acl"] ?? "false",
+  ) === true;
 
 /** What a person should know of who is bound by it, and who is not. */
 function remarks(cib: Cib, inputs: Inputs): string[] {
@@ -136,17 +137,17 @@ function remarks(cib: Cib, inputs: Inputs): string[] {
 }
 
 const life = settingsLife<Inputs, object>({
-  plan(cib, inputs, previous, isAhead) {
+  plan(session, cib, inputs, previous, isAhead) {
     const wanted = declared(inputs);
     const known = sameObject(inputs, previous);
-    const missing = isAhead ? missingForRole(cib, wanted) : [];
+    const missing = isAhead ? missingAclReferences(cib, wanted) : [];
     // What the program may still be about to make is named once it is there.
     const permissions = wanted.permissions.filter(
       ({ reference }) =>
         reference === undefined || !missing.includes(reference),
     );
     return {
-      commands: planRole(
+      commands: planAclRole(
         cib,
         { ...wanted, permissions },
         known && declared(known),
@@ -154,12 +155,13 @@ const life = settingsLife<Inputs, object>({
       ),
     };
   },
-  planRemoval: (cib, state) => withKept(removeRole(cib, declared(state))),
+  planRemoval: (session, cib, state) =>
+    withKept(planAclRoleDeletion(cib, declared(state))),
   dangers: ({ cib }, inputs) => remarks(cib, inputs),
-  ready: (cluster, inputs) =>
+  ready: (session, inputs) =>
     untilThere(
-      cluster,
-      (cib) => missingForRole(cib, declared(inputs)),
+      session,
+      (cib) => missingAclReferences(cib, declared(inputs)),
       (missing) =>
         new PacemakerError(
           "conflict",
@@ -175,9 +177,9 @@ export const aclRole = define<object>()({
   schema,
   ...life,
 
-  async read(state) {
-    const { cib } = await observeShared(clusterOf(state.connection));
-    const found = roleIn(cib, state.resourceId);
+  async read({ session, state }) {
+    const { cib } = await observeShared(session);
+    const found = readAclRole(cib, state.resourceId);
     if (!found) return undefined;
     const still = (
       given: readonly string[] | undefined,

@@ -1,11 +1,11 @@
 import { z } from "zod";
-import { clusterOf, reachEach } from "../../cluster/nodes/nodeSet";
+import { reachEach } from "../../cluster/nodes/nodeSet";
 import { observeShared } from "../../cluster/cibReader";
 import { PacemakerError } from "../../common/errors";
 import {
-  alertIn,
+  readAlert,
   planAlert,
-  removeAlert,
+  planAlertDeletion,
   type DeclaredAlert,
 } from "../../plan/alert";
 import { sameText } from "../../model/values";
@@ -78,7 +78,7 @@ const declared = (inputs: Inputs): DeclaredAlert => ({
 });
 
 const life = settingsLife<Inputs, object>({
-  plan(cib, inputs, previous) {
+  plan(session, cib, inputs, previous) {
     const known = sameObject(inputs, previous);
     return {
       commands: planAlert(
@@ -89,12 +89,13 @@ const life = settingsLife<Inputs, object>({
       ),
     };
   },
-  planRemoval: (cib, state) => withKept(removeAlert(cib, declared(state))),
+  planRemoval: (session, cib, state) =>
+    withKept(planAlertDeletion(cib, declared(state))),
 
   /** Pacemaker writes a line into a log where it cannot run it, and nobody is told. */
-  async look(cluster, _seen, { resourceId, path }) {
+  async look(session, _seen, { resourceId, path }) {
     const lacking = await Promise.all(
-      reachEach(cluster).map(async (reaching) => {
+      reachEach(session).map(async (reaching) => {
         const reached = await reaching;
         if (!("member" in reached)) return [];
         const { member } = reached;
@@ -122,9 +123,13 @@ export const alert = define<object>()({
   schema,
   ...life,
 
-  async read(state) {
-    const { cib } = await observeShared(clusterOf(state.connection));
-    const found = alertIn(cib, state.resourceId);
+  isPassive: true,
+  secretLists: ["recipients"],
+  requiredFiles: ({ path }) => [String(path)],
+
+  async read({ session, state }) {
+    const { cib } = await observeShared(session);
+    const found = readAlert(cib, state.resourceId);
     if (!found) return undefined;
     const read = <Given extends Inputs | Recipient>(
       given: Given,

@@ -1,17 +1,16 @@
 import type { z } from "zod";
-import { clusterOf } from "../../cluster/nodes/nodeSet";
 import { refuseUnknownProperties } from "../../cluster/preflight/properties";
 import { observeShared, type Observation } from "../../cluster/cibReader";
 import {
   findProperty,
   propertyNames,
-  withoutOverridden,
+  withoutOverriddenProperties,
 } from "../../model/propertyNames";
-import { propertySets, valuesOf } from "../../model/settings";
+import { propertySets, unconditionalValues } from "../../model/settings";
 import { parseBoolean } from "../../model/values";
-import { planProperties } from "../../plan/clusterProperties";
+import { planClusterProperties } from "../../plan/clusterProperties";
 import { readAttributes } from "../../plan/primitive";
-import type { Owned } from "../../plan/values";
+import type { OwnedValues } from "../../plan/values";
 import { claimedElsewhere } from "../../manifest/claims";
 import type {
   ClusterPropertiesArgs,
@@ -28,7 +27,7 @@ import {
 } from "../../lifecycle/schema";
 import { namedIn, sameIn, settingsLife } from "./lifecycle";
 import { madeAnewAs, replacedBy } from "../../lifecycle/replacements";
-import type { Properties } from "../../lifecycle/boundary";
+import type { ClusterSession } from "../../session/clusterSession";
 
 const itsOwn = "Pacemaker and its setup write it themselves";
 
@@ -93,20 +92,30 @@ function whereFalse(text: string) {
 }
 
 const life = settingsLife<Inputs, Partial<SettingsOutputs>>({
-  plan: (cib, inputs, previous) =>
-    planned(cib, inputs, inputs, previous ?? leftBy(inputs)),
-  planRemoval: (cib, state) =>
-    planned(cib, { ...state, properties: {} }, state, state, staying(state)),
+  plan: (session, cib, inputs, previous) =>
+    planned(session, cib, inputs, inputs, previous ?? leftBy(session, inputs)),
+  planRemoval: (session, cib, state) =>
+    planned(
+      session,
+      cib,
+      { ...state, properties: {} },
+      state,
+      state,
+      staying(session, state),
+    ),
 
-  corrected: (cluster, { properties }, { before = {} }) => ({
-    before: beforeBoth(cluster, Object.keys(properties), before, claimOf),
+  corrected: (session, { properties }, { before = {} }) => ({
+    before: beforeBoth(session, Object.keys(properties), before, claimOf),
   }),
 
-  look: (cluster, seen, { resourceId, properties }) =>
-    refuseUnknownProperties(cluster, seen, resourceId, asStrings(properties)),
+  look: (session, seen, { resourceId, properties }) =>
+    refuseUnknownProperties(session, seen, resourceId, asStrings(properties)),
 
   dangers({ cib }, { properties }) {
-    const found = withoutOverridden(valuesOf(propertySets(cib)), cib.text);
+    const found = withoutOverriddenProperties(
+      unconditionalValues(propertySets(cib)),
+      cib.text,
+    );
     return Object.entries(asStrings(properties)).flatMap(([name, value]) => {
       const says = dangers[propertyNames(name)[0]!];
       const text = says?.(value);
@@ -121,14 +130,16 @@ const life = settingsLife<Inputs, Partial<SettingsOutputs>>({
 export const clusterProperties = define<SettingsOutputs>()({
   name: "clusterProperties",
   schema,
-  isOutside: true,
+  hasCibId: false,
   claims: claimsOf,
   ...life,
 
-  async read(state) {
-    const { cib } = await observeShared(clusterOf(state.connection));
-    const given = valuesOf(propertySets(cib));
-    const effective = withoutOverridden(given, cib.text);
+  cibSection: "crm_config",
+
+  async read({ session, state }) {
+    const { cib } = await observeShared(session);
+    const given = unconditionalValues(propertySets(cib));
+    const effective = withoutOverriddenProperties(given, cib.text);
     // A value that the property's other name overrides has drifted.
     const found = Object.fromEntries(
       Object.keys(given).map((name) => [
@@ -141,8 +152,8 @@ export const clusterProperties = define<SettingsOutputs>()({
 });
 
 /** What the resource had declared, and found, whose place this one takes: the values that both declare are ours already. */
-function leftBy(inputs: Inputs): State | undefined {
-  const olds = replacedBy(inputs as Properties) as State | undefined;
+function leftBy(session: ClusterSession, inputs: Inputs): State | undefined {
+  const olds = replacedBy(session, inputs) as State | undefined;
   if (!olds?.before || olds.resourceId === inputs.resourceId) return undefined;
   return {
     ...olds,
@@ -152,8 +163,8 @@ function leftBy(inputs: Inputs): State | undefined {
 }
 
 /** What is set again at once: with the old value in between, the cluster would move resources twice. */
-function staying(state: Inputs): string[] {
-  const next = madeAnewAs(state) as Inputs | undefined;
+function staying(session: ClusterSession, state: Inputs): string[] {
+  const next = madeAnewAs(session, state) as Inputs | undefined;
   return sameIn(asStrings(state.properties), asStrings(next?.properties)).map(
     claimOf,
   );
@@ -161,19 +172,19 @@ function staying(state: Inputs): string[] {
 
 /** @param kept the claims that are left to what takes its place */
 function planned(
+  session: ClusterSession,
   cib: Observation["cib"],
   { resourceId, properties, adopt }: Inputs,
   { connection }: Inputs,
   previous: State | undefined,
   kept: readonly string[] = [],
 ) {
-  const owned: Owned | undefined = previous && {
+  const owned: OwnedValues | undefined = previous && {
     values: asStrings(previous.properties),
     before: previous.before ?? {},
   };
-  const cluster = clusterOf(connection);
   const others = new Set([
-    ...claimedElsewhere(cluster, `clusterProperties ${resourceId}`),
+    ...claimedElsewhere(session.program, `clusterProperties ${resourceId}`),
     ...kept,
   ]);
   const elsewhere = new Set(
@@ -184,8 +195,8 @@ function planned(
   // In a check, nothing is known yet of what was before.
   if (previous?.before)
     for (const name of elsewhere)
-      handOver(cluster, resourceId, claimOf(name), previous.before[name]);
-  const { commands, before, left } = planProperties(
+      handOver(session, resourceId, claimOf(name), previous.before[name]);
+  const { commands, before, left } = planClusterProperties(
     cib,
     {
       what: resourceId,

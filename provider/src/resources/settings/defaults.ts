@@ -1,21 +1,23 @@
 import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
-import { clusterOf, type Cluster } from "../../cluster/nodes/nodeSet";
 import { observe, observeShared } from "../../cluster/cibReader";
-import { operationMistakes, resourceMistakes } from "../../model/metaNames";
-import { isNestedTooDeep, maxRuleDepth } from "../../model/ruleLanguage";
+import {
+  validateOperationAttributes,
+  validateResourceMeta,
+} from "../../model/metaNames";
+import { isRuleNestedTooDeep, maxRuleDepth } from "../../model/ruleLanguage";
 import { parseScore } from "../../model/score";
 import { movingMark, stagedMark } from "../../model/staging";
 import {
-  beforeDefaults,
-  defaultsIn,
+  originalDefaultValues,
+  findDefaultsSet,
   planDefaults,
-  removeDefaults,
-  ruleOf,
+  planDefaultsDeletion,
+  readDefaultsRule,
   type DeclaredDefaults,
 } from "../../plan/defaults";
 import { readAttributes } from "../../plan/primitive";
-import type { DefaultsOf } from "../../pcs/commands";
+import type { DefaultsScope } from "../../pcs/commands";
 import type { DefaultsArgs, DefaultsOutputs } from "../../sdk/defaults";
 import { define, inputsOf } from "../../lifecycle/define";
 import {
@@ -28,20 +30,20 @@ import {
 } from "../../lifecycle/schema";
 import { madeAnewAs } from "../../lifecycle/replacements";
 import { settingsLife, withKept } from "./lifecycle";
-import type { ProviderName } from "../../sdk/providerText";
+import { defaultsNodes } from "../nodeInputs";
 
 const scoreWords = `a whole number, "INFINITY" or "-INFINITY"`;
 
 const rule = text(
   `a rule in pcs's own language, such as "resource ocf:heartbeat:IPaddr2"`,
   (value) => value.trim() !== "" && !/\p{Cc}/u.test(value),
-).refine((value) => !isNestedTooDeep(value), {
+).refine((value) => !isRuleNestedTooDeep(value), {
   error: `has parentheses nested more than ${maxRuleDepth} deep`,
 });
 
 const ownMark = "it is this package's own mark";
 
-const schemaFor = (mistakes: typeof resourceMistakes) =>
+const schemaFor = (mistakes: typeof validateResourceMeta) =>
   inputsOf<DefaultsArgs>()({
     connection,
     resourceId: id,
@@ -65,19 +67,10 @@ const schemaFor = (mistakes: typeof resourceMistakes) =>
 type Inputs = z.output<ReturnType<typeof schemaFor>>;
 type Outputs = Partial<DefaultsOutputs>;
 
-/**
- * The sets that a deletion in this process may have left, with their old values: what is replaced is made anew of that. Where it is made
- * anew as it was, the set has stayed: what was known of it.
- */
-const givenBack = new WeakMap<
-  Cluster,
-  Map<string, (Inputs & Outputs) | undefined>
->();
-
 function defaults(
-  name: ProviderName,
-  of: DefaultsOf,
-  mistakes: typeof resourceMistakes,
+  name: string,
+  of: DefaultsScope,
+  mistakes: typeof validateResourceMeta,
 ) {
   const declared = ({ resourceId, values, rule, score }: Inputs) =>
     ({
@@ -86,12 +79,14 @@ function defaults(
     }) satisfies DeclaredDefaults;
 
   const life = settingsLife<Inputs, Outputs>({
-    plan(cib, inputs, previous, isAhead) {
+    plan(session, cib, inputs, previous, isAhead) {
       const wanted = declared(inputs);
       const left = isAhead
         ? undefined
-        : givenBack.get(clusterOf(inputs.connection));
-      const olds = previous ?? left?.get(inputs.resourceId);
+        : session.journal.replacements.leftDefaults;
+      const olds =
+        previous ??
+        (left?.get(inputs.resourceId) as (Inputs & Outputs) | undefined);
       const known =
         olds && olds.resourceId === inputs.resourceId
           ? {
@@ -104,26 +99,22 @@ function defaults(
       const adopts = inputs.adopt === "update" || isRenewed;
       return {
         commands: planDefaults(cib, wanted, known, adopts),
-        outputs: { before: beforeDefaults(cib, wanted, known) },
+        outputs: { before: originalDefaultValues(cib, wanted, known) },
       };
     },
-    planRemoval(cib, state) {
-      const cluster = clusterOf(state.connection);
-      const next = madeAnewAs(state) as Inputs | undefined;
+    planRemoval(session, cib, state) {
+      const next = madeAnewAs(session, state) as Inputs | undefined;
       const stays =
         next !== undefined &&
         isDeepStrictEqual(declared(next), declared(state));
-      const all =
-        givenBack.get(cluster) ??
-        new Map<string, (Inputs & Outputs) | undefined>();
-      givenBack.set(
-        cluster,
-        all.set(state.resourceId, stays ? state : undefined),
+      session.journal.replacements.leftDefaults.set(
+        state.resourceId,
+        stays ? state : undefined,
       );
       // Without its values in between, the cluster would move resources twice.
       if (stays) return { commands: [] };
       return withKept(
-        removeDefaults(cib, { ...declared(state), before: state.before }),
+        planDefaultsDeletion(cib, { ...declared(state), before: state.before }),
       );
     },
   });
@@ -132,19 +123,20 @@ function defaults(
     name,
     schema: schemaFor(mistakes),
     ...life,
+    nodeInputs: defaultsNodes(of),
 
-    async settle(inputs: Inputs) {
-      await life.settle(inputs);
-      const { cib } = await observe(clusterOf(inputs.connection));
-      const found = defaultsIn(cib, of, inputs.resourceId);
-      return { spelledRule: found && ruleOf(found) };
+    async awaitReady({ session, inputs, applied }) {
+      await life.awaitReady({ session, inputs, applied });
+      const { cib } = await observe(session);
+      const found = findDefaultsSet(cib, of, inputs.resourceId);
+      return { spelledRule: found && readDefaultsRule(found) };
     },
 
-    async read(state: Inputs & Outputs) {
-      const { cib } = await observeShared(clusterOf(state.connection));
-      const found = defaultsIn(cib, of, state.resourceId);
+    async read({ session, state }) {
+      const { cib } = await observeShared(session);
+      const found = findDefaultsSet(cib, of, state.resourceId);
       if (!found) return undefined;
-      const actual = ruleOf(found);
+      const actual = readDefaultsRule(found);
       const { score } = found.element.attributes;
       const isSameScore =
         parseScore(score) === parseScore(String(state.score ?? 0));
@@ -162,11 +154,11 @@ function defaults(
 export const resourceDefaults = defaults(
   "resourceDefaults",
   "resources",
-  resourceMistakes,
+  validateResourceMeta,
 );
 
 export const operationDefaults = defaults(
   "operationDefaults",
   "operations",
-  operationMistakes,
+  validateOperationAttributes,
 );

@@ -1,15 +1,13 @@
 /** The life of every kind that is no resource of the cluster, but settings of it: names and values among others'. */
-import { clusterOf, type Cluster } from "../../cluster/nodes/nodeSet";
 import { untilQuiet } from "../../cluster/await/idle";
 import { foretell } from "../../preview/changePreview";
-import { warn } from "../../common/reporter";
 import { observeShared, type Observation } from "../../cluster/cibReader";
 import { rehearse, transact } from "../../cluster/transaction/transact";
-import { previewWasSeen } from "../../pulumi/engine";
 import type { Cib } from "../../model/cib";
-import type { ClusterStatus } from "../../model/status";
 import type { PcsCommand } from "../../pcs/commands";
-import type { CommonInputs, Kind } from "../../lifecycle/handlers";
+import type { ClusterSession } from "../../session/clusterSession";
+import type { CommonInputs, ResourceType } from "../../lifecycle/resourceType";
+import { settingsTraits } from "../../manifest/traits";
 
 /** What is to be done, and what is known of it afterwards. */
 export interface SettingsPlan<Outputs> {
@@ -63,6 +61,7 @@ interface SettingsKind<Inputs, Outputs> {
    * @throws PacemakerError when what is there forbids it.
    */
   readonly plan: (
+    session: ClusterSession,
     cib: Cib,
     inputs: Inputs,
     previous: (Inputs & Partial<Outputs>) | undefined,
@@ -70,12 +69,13 @@ interface SettingsKind<Inputs, Outputs> {
   ) => SettingsPlan<Outputs>;
   /** What takes away what is ours, and brings back what was before. */
   readonly planRemoval: (
+    session: ClusterSession,
     cib: Cib,
     state: Inputs & Outputs,
   ) => SettingsPlan<unknown>;
   /** Asks the nodes, in preview. */
   readonly look?: (
-    cluster: Cluster,
+    session: ClusterSession,
     seen: Observation,
     inputs: Inputs,
   ) => Promise<void>;
@@ -86,18 +86,28 @@ interface SettingsKind<Inputs, Outputs> {
     commands: readonly PcsCommand[],
   ) => readonly string[];
   /** Waits for what must be there before it. */
-  readonly ready?: (cluster: Cluster, inputs: Inputs) => Promise<unknown>;
+  readonly ready?: (
+    session: ClusterSession,
+    inputs: Inputs,
+  ) => Promise<unknown>;
   /** What is known of it once others of the program, which change at the same time, have said what they leave to it. */
   readonly corrected?: (
-    cluster: Cluster,
+    session: ClusterSession,
     inputs: Inputs,
     outputs: Outputs,
   ) => Outputs;
   /** Waits for more than that the cluster has done what comes of it. */
-  readonly prove?: (cluster: Cluster, inputs: Inputs) => Promise<void>;
+  readonly prove?: (session: ClusterSession, inputs: Inputs) => Promise<void>;
 }
 
-type Life = "examine" | "apply" | "foretell" | "settle" | "placed" | "remove";
+type Life =
+  | "preflight"
+  | "apply"
+  | "previewChange"
+  | "awaitReady"
+  | "placedResources"
+  | "delete"
+  | "traits";
 
 export function settingsLife<Inputs extends CommonInputs, Outputs>({
   plan,
@@ -107,101 +117,101 @@ export function settingsLife<Inputs extends CommonInputs, Outputs>({
   ready,
   corrected = (_cluster, _inputs, outputs) => outputs,
   prove,
-}: SettingsKind<Inputs, Outputs>): Pick<Kind<Inputs, Outputs>, Life> {
-  const known = new WeakMap<Inputs, Outputs>();
-  const seen = new WeakMap<Inputs, ClusterStatus>();
+}: SettingsKind<Inputs, Outputs>): Pick<ResourceType<Inputs, Outputs>, Life> {
   return {
-    async examine(inputs, previous) {
-      const cluster = clusterOf(inputs.connection);
+    traits: settingsTraits,
+
+    async preflight({ session, inputs, previous }) {
       const what = inputs.resourceId;
-      const seen = await observeShared(cluster);
-      await look?.(cluster, seen, inputs);
+      const seen = await observeShared(session);
+      await look?.(session, seen, inputs);
       const known = previous as (Inputs & Partial<Outputs>) | undefined;
-      const { commands } = plan(seen.cib, inputs, known, true);
+      const { commands } = plan(session, seen.cib, inputs, known, true);
       // The change itself, which comes next, is staged and verified too.
-      if (previewWasSeen()) return;
+      if (session.pulumi.previewWasShown()) return;
       // What the program declares beside it may let the whole be accepted.
       await rehearse(
-        cluster,
-        ({ cib }) => plan(cib, inputs, known, true).commands,
+        session,
+        ({ cib }) => plan(session, cib, inputs, known, true).commands,
         false,
       );
-      for (const danger of dangers(seen, inputs, commands)) warn(what, danger);
+      for (const danger of dangers(seen, inputs, commands))
+        session.reporter.warn(what, danger);
       // Pulumi does not ask what comes of something new.
       if (!previous && commands.length > 0)
-        await foretell(cluster, {
+        await foretell(session, {
           what,
           resources: [],
           step: ({ cib }) => ({
-            commands: plan(cib, inputs, known, true).commands,
+            commands: plan(session, cib, inputs, known, true).commands,
           }),
         });
     },
 
-    async apply(inputs, previous) {
-      const cluster = clusterOf(inputs.connection);
+    async apply({ session, inputs, previous }) {
       let first: SettingsPlan<Outputs> | undefined;
-      await ready?.(cluster, inputs);
+      await ready?.(session, inputs);
       const { status } = await transact(
-        cluster,
+        session,
         inputs.resourceId,
         ({ cib }) => {
-          const planned = plan(cib, inputs, previous, false);
+          const planned = plan(session, cib, inputs, previous, false);
           // Once it may have been made, what is there may be ours.
           first ??= planned;
           return planned.commands;
         },
       );
-      seen.set(inputs, status);
-      for (const text of first?.warnings ?? []) warn(inputs.resourceId, text);
-      if (first?.outputs !== undefined) known.set(inputs, first.outputs);
+
+      for (const text of first?.warnings ?? [])
+        session.reporter.warn(inputs.resourceId, text);
+
       return {
         existed: true,
+        statusBefore: status,
         ...(first?.outputs === undefined ? {} : { outputs: first.outputs }),
       };
     },
 
-    foretell: (inputs, previous, isReplacement) =>
-      foretell(clusterOf(inputs.connection), {
+    previewChange: ({ session, inputs, previous, isReplacement }) =>
+      foretell(session, {
         what: previous.resourceId,
         resources: [],
         step: ({ cib }) => ({
           commands: isReplacement
-            ? planRemoval(cib, previous).commands
-            : plan(cib, inputs, previous, true).commands,
+            ? planRemoval(session, cib, previous).commands
+            : plan(session, cib, inputs, previous, true).commands,
         }),
       }),
 
-    async settle(inputs) {
-      const cluster = clusterOf(inputs.connection);
-      const outputs = known.get(inputs);
+    async awaitReady({ session, inputs, applied }) {
+      const { outputs, statusBefore } = applied;
       try {
         await untilQuiet(
-          cluster,
+          session,
           inputs.resourceId,
-          seen.get(inputs),
+          statusBefore,
           prove !== undefined,
         );
-        await prove?.(cluster, inputs);
+        await prove?.(session, inputs);
       } finally {
         // Where this fails, the state holds these very outputs.
         if (outputs !== undefined)
-          Object.assign(outputs as object, corrected(cluster, inputs, outputs));
+          Object.assign(outputs as object, corrected(session, inputs, outputs));
       }
       return outputs ?? ({} as Outputs);
     },
 
-    placed: () => [],
+    placedResources: () => [],
 
-    async remove(state) {
-      const cluster = clusterOf(state.connection);
+    async delete({ session, state }) {
       let last: SettingsPlan<unknown> | undefined;
-      await transact(cluster, `delete ${state.resourceId}`, ({ cib }) => {
-        last = planRemoval(cib, state);
+      await transact(session, `delete ${state.resourceId}`, ({ cib }) => {
+        last = planRemoval(session, cib, state);
         return last.commands;
       });
-      for (const text of last?.warnings ?? []) warn(state.resourceId, text);
-      await untilQuiet(cluster, state.resourceId);
+      for (const text of last?.warnings ?? [])
+        session.reporter.warn(state.resourceId, text);
+      await untilQuiet(session, state.resourceId);
     },
   };
 }

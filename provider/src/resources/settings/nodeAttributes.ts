@@ -1,22 +1,21 @@
 import { z } from "zod";
 import { PacemakerError } from "../../common/errors";
-import { clusterOf, type Cluster } from "../../cluster/nodes/nodeSet";
 import { explainNotStopped } from "../../diagnosis/explain";
 import { observe, observeShared } from "../../cluster/cibReader";
 import type { Cib } from "../../model/cib";
 import { nodeNames } from "../../model/nodeNames";
 import { parseBoolean, sameText } from "../../model/values";
 import {
-  attributesOf,
-  modeValues,
-  planNode,
-  utilizationOfNode,
-  type DeclaredNode,
-  type Mode,
-  type OwnedNode,
+  readNodeAttributes,
+  nodeModesToAttributes,
+  planNodeSettings,
+  readNodeUtilization,
+  type DeclaredNodeSettings,
+  type NodeMode,
+  type OwnedNodeSettings,
 } from "../../plan/nodeAttributes";
 import { readAttributes } from "../../plan/primitive";
-import type { Owned } from "../../plan/values";
+import type { OwnedValues } from "../../plan/values";
 import { claimedElsewhere } from "../../manifest/claims";
 import { isSecretName } from "../../common/secretNames";
 import type {
@@ -34,10 +33,11 @@ import {
   id,
   text,
 } from "../../lifecycle/schema";
-import type { Properties } from "../../lifecycle/boundary";
 import { declaredNodes } from "../../lifecycle/namedNodes";
 import { madeAnewAs, replacedBy } from "../../lifecycle/replacements";
 import { namedIn, sameIn, settingsLife, type SettingsPlan } from "./lifecycle";
+import type { ClusterSession } from "../../session/clusterSession";
+import { attributeNodes } from "../nodeInputs";
 
 const capacityWords = `a whole number that is not negative`;
 
@@ -70,20 +70,26 @@ type Inputs = z.output<typeof schema>;
 type Outputs = Partial<NodeAttributesOutputs>;
 
 const life = settingsLife<Inputs, Outputs>({
-  plan(cib, inputs, previous, isAhead) {
+  plan(session, cib, inputs, previous, isAhead) {
     // The change itself is planned again, once the resource that makes the node is there.
-    if (isAhead && isStillToCome(cib, inputs)) return { commands: [] };
+    if (isAhead && isStillToCome(session, cib, inputs)) return { commands: [] };
     if (previous && previous.node !== inputs.node) {
-      const old = takenAway(cib, previous);
-      const plan = planned(cib, inputs, inputs, undefined);
+      const old = takenAway(session, cib, previous);
+      const plan = planned(session, cib, inputs, inputs, undefined);
       return { ...plan, commands: [...old.commands, ...plan.commands] };
     }
-    return planned(cib, inputs, inputs, previous ?? leftBy(inputs));
+    return planned(
+      session,
+      cib,
+      inputs,
+      inputs,
+      previous ?? leftBy(session, inputs),
+    );
   },
   planRemoval: takenAway,
 
   dangers({ cib }, { node, maintenance }) {
-    const found = attributesOf(cib, node)?.maintenance;
+    const found = readNodeAttributes(cib, node)?.maintenance;
     return maintenance === true && parseBoolean(found ?? "") !== true
       ? [
           `with maintenance, Pacemaker lets go of what runs on ${node}: what fails there is not noticed, and nothing is started, ` +
@@ -92,16 +98,19 @@ const life = settingsLife<Inputs, Outputs>({
       : [];
   },
 
-  corrected: (cluster, { node, ...given }, { before }) => ({
+  corrected: (session, { node, ...given }, { before }) => ({
     before: {
       attributes: beforeBoth(
-        cluster,
-        Object.keys({ ...given.attributes, ...modeValues(modesOf(given)) }),
+        session,
+        Object.keys({
+          ...given.attributes,
+          ...nodeModesToAttributes(modesOf(given)),
+        }),
         before?.attributes ?? {},
         (name) => attributeClaim(node, name),
       ),
       utilization: beforeBoth(
-        cluster,
+        session,
         Object.keys(given.utilization ?? {}),
         before?.utilization ?? {},
         (name) => utilizationClaim(node, name),
@@ -109,19 +118,19 @@ const life = settingsLife<Inputs, Outputs>({
     },
   }),
 
-  prove: async (cluster, { resourceId, node, standby }) => {
-    if (standby === true) await refuseStillRunning(cluster, resourceId, node);
+  prove: async (session, { resourceId, node, standby }) => {
+    if (standby === true) await refuseStillRunning(session, resourceId, node);
   },
 });
 
 export const nodeAttributes = define<NodeAttributesOutputs>()({
   name: "nodeAttributes",
   schema,
-  isOutside: true,
+  hasCibId: false,
   claims: ({ node, ...given }: Inputs) => [
     ...Object.keys({
       ...given.attributes,
-      ...modeValues(modesOf(given)),
+      ...nodeModesToAttributes(modesOf(given)),
     }).map((name) => attributeClaim(node, name)),
     ...Object.keys(given.utilization ?? {}).map((name) =>
       utilizationClaim(node, name),
@@ -129,11 +138,14 @@ export const nodeAttributes = define<NodeAttributesOutputs>()({
   ],
   ...life,
 
-  async read(state) {
-    const { cib } = await observeShared(clusterOf(state.connection));
-    const found = attributesOf(cib, state.node);
+  cibSection: "nodes",
+  nodeInputs: attributeNodes,
+
+  async read({ session, state }) {
+    const { cib } = await observeShared(session);
+    const found = readNodeAttributes(cib, state.node);
     if (!found) return undefined;
-    const mode = (name: Mode) =>
+    const mode = (name: NodeMode) =>
       state[name] === undefined
         ? undefined
         : parseBoolean(found[name] ?? "") === true;
@@ -141,7 +153,10 @@ export const nodeAttributes = define<NodeAttributesOutputs>()({
       ...state,
       attributes: readAttributes(found, state.attributes, sameText),
       utilization: asNumbers(
-        readAttributes(utilizationOfNode(cib, state.node)!, state.utilization),
+        readAttributes(
+          readNodeUtilization(cib, state.node)!,
+          state.utilization,
+        ),
       ),
       standby: mode("standby"),
       maintenance: mode("maintenance"),
@@ -150,23 +165,28 @@ export const nodeAttributes = define<NodeAttributesOutputs>()({
 });
 
 /** Whether the node is a remote or guest node of the program that the CIB does not have yet. */
-function isStillToCome(cib: Cib, { connection, node }: Inputs): boolean {
+function isStillToCome(
+  session: ClusterSession,
+  cib: Cib,
+  { connection, node }: Inputs,
+): boolean {
   return (
-    !nodeNames(cib).includes(node) &&
-    declaredNodes(clusterOf(connection)).includes(node)
+    !nodeNames(cib).includes(node) && declaredNodes(session).includes(node)
   );
 }
 
 /** What the resource had declared, and found, whose place this one takes: the values that both declare are ours already. */
-function leftBy(inputs: Inputs): (Inputs & Outputs) | undefined {
-  const olds = replacedBy(inputs as Properties) as
-    (Inputs & Outputs) | undefined;
+function leftBy(
+  session: ClusterSession,
+  inputs: Inputs,
+): (Inputs & Outputs) | undefined {
+  const olds = replacedBy(session, inputs) as (Inputs & Outputs) | undefined;
   const { before } = olds ?? {};
   if (!olds || !before || olds.resourceId === inputs.resourceId)
     return undefined;
   if (olds.node !== inputs.node) return undefined;
   const { attributes, utilization } = inputs;
-  const named = { ...attributes, ...modeValues(modesOf(inputs)) };
+  const named = { ...attributes, ...nodeModesToAttributes(modesOf(inputs)) };
   const { standby, maintenance, ...others } = olds;
   return {
     ...others,
@@ -189,7 +209,7 @@ const utilizationClaim = (node: string, name: string): string =>
 function modesOf({
   standby,
   maintenance,
-}: Pick<Inputs, Mode>): DeclaredNode["modes"] {
+}: Pick<Inputs, NodeMode>): DeclaredNodeSettings["modes"] {
   return {
     ...(standby === undefined ? {} : { standby }),
     ...(maintenance === undefined ? {} : { maintenance }),
@@ -208,12 +228,12 @@ function asNumbers(
 }
 
 /** What is set again at once: with the old value in between, the cluster would move resources twice. */
-function staying(state: Inputs): string[] {
-  const next = madeAnewAs(state) as Inputs | undefined;
+function staying(session: ClusterSession, state: Inputs): string[] {
+  const next = madeAnewAs(session, state) as Inputs | undefined;
   if (next?.node !== state.node) return [];
   const named = (given: Inputs) => ({
     ...asStrings(given.attributes),
-    ...modeValues(modesOf(given)),
+    ...nodeModesToAttributes(modesOf(given)),
   });
   return [
     ...sameIn(named(state), named(next)).map((name) =>
@@ -227,17 +247,18 @@ function staying(state: Inputs): string[] {
 
 /** @param kept the claims that are left to what takes its place */
 function planned(
+  session: ClusterSession,
   cib: Cib,
   { resourceId, node, adopt, ...given }: Inputs,
   { connection }: Inputs,
   previous: (Inputs & Outputs) | undefined,
   kept: readonly string[] = [],
 ): SettingsPlan<Outputs> {
-  const owned: OwnedNode | undefined = previous && {
+  const owned: OwnedNodeSettings | undefined = previous && {
     attributes: {
       values: {
         ...asStrings(previous.attributes),
-        ...modeValues(modesOf(previous)),
+        ...nodeModesToAttributes(modesOf(previous)),
       },
       before: previous.before?.attributes ?? {},
     },
@@ -246,15 +267,14 @@ function planned(
       before: previous.before?.utilization ?? {},
     },
   };
-  const cluster = clusterOf(connection);
   const others = new Set([
-    ...claimedElsewhere(cluster, `nodeAttributes ${resourceId}`),
+    ...claimedElsewhere(session.program, `nodeAttributes ${resourceId}`),
     ...kept,
   ]);
-  const namesOf = ({ values, before }: Owned) =>
+  const namesOf = ({ values, before }: OwnedValues) =>
     Object.keys({ ...values, ...before });
   const elsewhere = (
-    part: Owned | undefined,
+    part: OwnedValues | undefined,
     claimOf: typeof attributeClaim,
   ): ReadonlySet<string> =>
     new Set(
@@ -270,8 +290,8 @@ function planned(
     ] as const)
       for (const name of namesOf(part))
         if (others.has(claimOf(node, name)))
-          handOver(cluster, resourceId, claimOf(node, name), part.before[name]);
-  const { commands, before, left } = planNode(
+          handOver(session, resourceId, claimOf(node, name), part.before[name]);
+  const { commands, before, left } = planNodeSettings(
     cib,
     {
       what: resourceId,
@@ -301,9 +321,14 @@ function planned(
 }
 
 /** A node that is gone has nothing of ours any more. */
-function takenAway(cib: Cib, state: Inputs & Outputs): SettingsPlan<Outputs> {
+function takenAway(
+  session: ClusterSession,
+  cib: Cib,
+  state: Inputs & Outputs,
+): SettingsPlan<Outputs> {
   if (!cib.nodes.includes(state.node)) return { commands: [] };
   return planned(
+    session,
     cib,
     {
       ...{ connection: state.connection, resourceId: state.resourceId },
@@ -311,17 +336,17 @@ function takenAway(cib: Cib, state: Inputs & Outputs): SettingsPlan<Outputs> {
     },
     state,
     state,
-    staying(state),
+    staying(session, state),
   );
 }
 
 /** What is there still when the cluster has nothing left to do. */
 async function refuseStillRunning(
-  cluster: Cluster,
+  session: ClusterSession,
   what: string,
   node: string,
 ): Promise<void> {
-  const { cib, status } = await observe(cluster);
+  const { cib, status } = await observe(session);
   const held = [...status.resources.values()].filter(
     ({ nodes, managed, blocked }) =>
       nodes.includes(node) && (managed || blocked),

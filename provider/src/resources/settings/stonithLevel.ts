@@ -1,24 +1,25 @@
 import { z } from "zod";
-import { clusterOf } from "../../cluster/nodes/nodeSet";
 import { observeShared } from "../../cluster/cibReader";
-import { levelCalled } from "../../model/references";
+import { formatFencingLevel } from "../../model/references";
 import {
-  levelLike,
-  levelsIn,
-  planLevel,
-  removeLevel,
+  findMatchingFencingLevel,
+  readFencingLevels,
+  planFencingLevel,
+  planFencingLevelDeletion,
 } from "../../plan/stonithLevel";
-import type { DeclaredLevel } from "../../plan/stonithLevel";
+import type { DeclaredFencingLevel } from "../../plan/stonithLevel";
 import type { FencingTarget } from "../../pcs/commands";
 import { claimedElsewhere } from "../../manifest/claims";
 import type { StonithLevelArgs } from "../../sdk/stonithLevel";
 import { define, inputsOf } from "../../lifecycle/define";
 import { adopt, connection, id, text } from "../../lifecycle/schema";
 import { declaredNodes } from "../../lifecycle/namedNodes";
-import { isDeclared } from "../../manifest/manifest";
 import { isReplaced } from "../../lifecycle/replacements";
 import { settingsLife } from "./lifecycle";
 import { deviceClaim } from "../primitives/stonithDevice";
+import { isDeclared } from "../../manifest/queries";
+import { fencingLevelTraits } from "../../manifest/traits";
+import { fencingLevelNodes } from "../nodeInputs";
 
 const isWord = (value: string): boolean => /^[^\s\p{Cc}]+$/u.test(value);
 const levelWords = "must be a whole number from 1 to 9";
@@ -63,7 +64,7 @@ function targetOf({ node, pattern, attribute }: Inputs): FencingTarget {
     : { attribute: attribute!.name, value: attribute!.value };
 }
 
-function declared(inputs: Inputs): DeclaredLevel {
+function declared(inputs: Inputs): DeclaredFencingLevel {
   const { resourceId, level, devices } = inputs;
   return { id: resourceId, target: targetOf(inputs), level, devices };
 }
@@ -72,39 +73,42 @@ const targetText = (inputs: Inputs): string =>
   Object.values(targetOf(inputs)).join("=");
 
 const claimOf = (inputs: Inputs): string =>
-  levelCalled(inputs.level, targetText(inputs));
+  formatFencingLevel(inputs.level, targetText(inputs));
 
 const life = settingsLife<Inputs, object>({
-  plan(cib, inputs, previous) {
-    const cluster = clusterOf(inputs.connection);
+  plan(session, cib, inputs, previous) {
     const coming = claimedElsewhere(
-      cluster,
+      session.program,
       `stonithLevel ${inputs.resourceId}`,
     );
     // No two of the program declare one level: another one that has it still is to be something else.
-    const there = levelLike(cib, declared(inputs))?.id ?? inputs.resourceId;
-    const isGivenUp = there !== inputs.resourceId && isDeclared(cluster, there);
+    const there =
+      findMatchingFencingLevel(cib, declared(inputs))?.id ?? inputs.resourceId;
+    const isGivenUp =
+      there !== inputs.resourceId && isDeclared(session.program, there);
     return {
-      commands: planLevel(
+      commands: planFencingLevel(
         cib,
         declared(inputs),
         previous && declared(previous),
         inputs.adopt === "update" || isGivenUp,
         (name) =>
           coming.has(deviceClaim(name)) ||
-          (name === inputs.node && declaredNodes(cluster).includes(name)),
+          (name === inputs.node && declaredNodes(session).includes(name)),
         previous !== undefined && coming.has(claimOf(previous)),
       ),
     };
   },
-  planRemoval(cib, state) {
+  planRemoval(session, cib, state) {
     const elsewhere = claimedElsewhere(
-      clusterOf(state.connection),
+      session.program,
       `stonithLevel ${state.resourceId}`,
     );
     // A level has no name in the cluster: under another one in the program, it goes on.
-    const goesOn = elsewhere.has(claimOf(state)) && !isReplaced(state);
-    return { commands: goesOn ? [] : removeLevel(cib, declared(state)) };
+    const goesOn = elsewhere.has(claimOf(state)) && !isReplaced(session, state);
+    return {
+      commands: goesOn ? [] : planFencingLevelDeletion(cib, declared(state)),
+    };
   },
 });
 
@@ -114,10 +118,14 @@ export const stonithLevel = define<object>()({
   claims: (inputs: Inputs) => [claimOf(inputs)],
   ...life,
 
-  async read(state) {
-    const { cib } = await observeShared(clusterOf(state.connection));
+  traits: fencingLevelTraits,
+  cibSection: "fencing-topology",
+  nodeInputs: fencingLevelNodes,
+
+  async read({ session, state }) {
+    const { cib } = await observeShared(session);
     const wanted = JSON.stringify(targetOf(state));
-    const found = levelsIn(cib).find(
+    const found = readFencingLevels(cib).find(
       ({ level, target }) =>
         level === state.level && JSON.stringify(target) === wanted,
     );

@@ -1,21 +1,21 @@
 import { z } from "zod";
-import { clusterOf } from "../../cluster/nodes/nodeSet";
 import { observeShared } from "../../cluster/cibReader";
 import { PacemakerError } from "../../common/errors";
 import {
-  missingForTag,
+  missingTagResources,
   planTag,
-  removeTag,
-  tagIn,
+  planTagDeletion,
+  readTagResources,
   type DeclaredTag,
 } from "../../plan/tag";
 import type { TagArgs } from "../../sdk/tag";
 import { define, inputsOf } from "../../lifecycle/define";
 import { adopt, connection, id } from "../../lifecycle/schema";
-import { declaredOn, isAwaited } from "../../manifest/manifest";
 import { sameObject } from "../../lifecycle/replacements";
 import { settingsLife } from "./lifecycle";
 import { thereSeconds, untilThere } from "../../operations/dependencies";
+import { declaredOn } from "../../manifest/queries";
+import { tagTraits } from "../../manifest/traits";
 
 const schema = inputsOf<TagArgs<string>>()({
   connection,
@@ -37,10 +37,10 @@ const declared = ({ resourceId, resources }: Inputs): DeclaredTag => ({
 });
 
 const life = settingsLife<Inputs, object>({
-  plan(cib, inputs, previous, isAhead) {
+  plan(session, cib, inputs, previous, isAhead) {
     const wanted = declared(inputs);
     const known = sameObject(inputs, previous);
-    const missing = isAhead ? missingForTag(cib, wanted) : [];
+    const missing = isAhead ? missingTagResources(cib, wanted) : [];
     const there = wanted.resources.filter((one) => !missing.includes(one));
     // What the program may still be about to make is named once it is there.
     return {
@@ -52,8 +52,8 @@ const life = settingsLife<Inputs, object>({
       ),
     };
   },
-  planRemoval(cib, state) {
-    const { commands, kept, named } = removeTag(cib, declared(state));
+  planRemoval(session, cib, state) {
+    const { commands, kept, named } = planTagDeletion(cib, declared(state));
     return {
       commands,
       warnings:
@@ -67,10 +67,10 @@ const life = settingsLife<Inputs, object>({
             ],
     };
   },
-  ready: (cluster, inputs) =>
+  ready: (session, inputs) =>
     untilThere(
-      cluster,
-      (cib) => missingForTag(cib, declared(inputs)),
+      session,
+      (cib) => missingTagResources(cib, declared(inputs)),
       (missing) =>
         new PacemakerError(
           "conflict",
@@ -87,16 +87,17 @@ export const tag = define<object>()({
   ...life,
 
   // It may have gone with the last resource that it named, and a constraint on it cannot come back without it.
-  isWaitedFor({ connection, resourceId }) {
-    const cluster = clusterOf(connection);
-    return declaredOn(cluster, [resourceId]).some((id) =>
-      isAwaited(cluster, id),
+  blocksStart({ session, inputs: { resourceId } }) {
+    return declaredOn(session.program, [resourceId]).some((id) =>
+      session.journal.reconcile.startBlockers.has(id),
     );
   },
 
-  async read(state) {
-    const { cib } = await observeShared(clusterOf(state.connection));
-    const found = tagIn(cib, state.resourceId);
+  traits: tagTraits,
+
+  async read({ session, state }) {
+    const { cib } = await observeShared(session);
+    const found = readTagResources(cib, state.resourceId);
     return (
       found && {
         ...state,

@@ -5,7 +5,7 @@ import type * as pulumi from "@pulumi/pulumi";
  * Node.js 20.20 then loops on the stack frame "node_modules/@pulumi/output.ts" until the string overflows. Nothing is
  * lost, because Pulumi never shows the stack trace of a RunError.
  */
-export function withoutFrames(error: pulumi.RunError): pulumi.RunError {
+export function withoutStackTrace(error: pulumi.RunError): pulumi.RunError {
   error.stack = error.message;
   return error;
 }

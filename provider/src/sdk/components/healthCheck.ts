@@ -1,14 +1,17 @@
 /** Validates the `healthCheck` input of an SmtpStack, and declares the resources that implement it. */
 import * as pulumi from "@pulumi/pulumi";
-import { isPlainDuration, parseDuration } from "../../model/duration";
+import { isPcsDuration, parseDuration } from "../../model/duration";
 import {
-  banConstraint,
-  checkAgent,
+  healthCheckBanConstraint,
+  healthCheckAgent,
   healthCheckDefaults,
 } from "../../model/healthCheck";
-import { checkOperations } from "../../model/healthCheckOperations";
-import { cloneOf } from "../../model/hotStandby";
-import { agentFiles, probeAgain } from "../../postfix/healthCheck/agentFiles";
+import { healthCheckOperations } from "../../model/healthCheckOperations";
+import { hotStandbyCloneId } from "../../model/hotStandby";
+import {
+  healthCheckAgentFiles,
+  reprobeHealthCheckCommand,
+} from "../../postfix/healthCheck/agentFiles";
 import type { TimeoutsArgs } from "../args";
 import { Clone } from "../clone";
 import type { ConnectionArgs } from "../connection";
@@ -16,7 +19,7 @@ import type { FloatingIp } from "../floatingIp";
 import { LocationConstraint } from "../locationConstraint";
 import { Primitive } from "../primitive";
 import { SynchronizedFiles } from "../synchronizedFiles";
-import { withoutFrames } from "./errorWithoutStack";
+import { withoutStackTrace } from "./errorWithoutStack";
 
 /** How the cluster checks that Postfix answers. `{}` takes the defaults. */
 export interface HealthCheckArgs {
@@ -50,7 +53,7 @@ const smtpPort = 25;
 
 const isValidDuration = (value: unknown): boolean =>
   typeof value === "string" &&
-  isPlainDuration(value) &&
+  isPcsDuration(value) &&
   isInRange(parseDuration(value)! / 1000, 3600);
 
 const isInRange = (value: unknown, max: number): boolean =>
@@ -79,21 +82,21 @@ export function validateHealthCheck(name: string, given: unknown): void {
     pulumi.Output.isInstance(value) || value instanceof Promise;
   const isObject = typeof given === "object" && !Array.isArray(given);
   if (!isObject || given === null || isPending(given))
-    throw withoutFrames(
+    throw withoutStackTrace(
       new pulumi.RunError(
         `${name}: healthCheck must be a plain object, such as {}, or be left out. Its fields may be Outputs.`,
       ),
     );
   for (const [field, value] of Object.entries(given)) {
     if (!Object.hasOwn(fieldRules, field))
-      throw withoutFrames(
+      throw withoutStackTrace(
         new pulumi.RunError(
           `${name}: healthCheck has no field ${field}. Its fields are ${Object.keys(fieldRules).join(", ")}.`,
         ),
       );
     const [expected, isValid] = fieldRules[field]!;
     if (value !== undefined && !isPending(value) && !isValid(value))
-      throw withoutFrames(
+      throw withoutStackTrace(
         new pulumi.RunError(
           `${name}: healthCheck.${field} is ${JSON.stringify(value)}, but must be ${expected}.`,
         ),
@@ -122,7 +125,7 @@ function assertStopTimeoutIsLongEnough(
 ): void {
   const minStopTimeoutMs = 10_000;
   if ((parseDuration(String(stop)) ?? minStopTimeoutMs) < minStopTimeoutMs)
-    throw withoutFrames(
+    throw withoutStackTrace(
       new pulumi.RunError(
         `${name}: timeouts.stop is ${JSON.stringify(stop)}, but must be at least "10s" with healthCheck. ` +
           `A hung Postfix takes more than 5 s to stop, and Pacemaker fences a node on which a stop times out.`,
@@ -186,9 +189,12 @@ export function declareHealthCheck(
     {
       connection,
       resourceId: deriveFromId(ids.check, (id) => `${id}_agent`),
-      files: deriveFromId(ids.check, (id) => agentFiles(id).files),
-      folders: deriveFromId(ids.check, (id) => agentFiles(id).folders),
-      activate: deriveFromId(ids.check, probeAgain),
+      files: deriveFromId(ids.check, (id) => healthCheckAgentFiles(id).files),
+      folders: deriveFromId(
+        ids.check,
+        (id) => healthCheckAgentFiles(id).folders,
+      ),
+      activate: deriveFromId(ids.check, reprobeHealthCheckCommand),
       removeOnDelete: true,
     },
     { parent },
@@ -199,7 +205,7 @@ export function declareHealthCheck(
       connection,
       adopt,
       resourceId: ids.check,
-      agent: deriveFromId(ids.check, checkAgent),
+      agent: deriveFromId(ids.check, healthCheckAgent),
       options: {
         service: ids.service,
         address: ids.ip,
@@ -208,7 +214,7 @@ export function declareHealthCheck(
         timeout: settings.timeout,
         failures: settings.failures,
       },
-      operations: settings.apply(checkOperations),
+      operations: settings.apply(healthCheckOperations),
     },
     { parent, dependsOn: [agentInstallation] },
   );
@@ -217,7 +223,7 @@ export function declareHealthCheck(
     {
       connection,
       adopt,
-      resourceId: deriveFromId(ids.check, cloneOf),
+      resourceId: deriveFromId(ids.check, hotStandbyCloneId),
       resource: check,
     },
     { parent },
@@ -227,10 +233,16 @@ export function declareHealthCheck(
     {
       connection,
       adopt,
-      resourceId: deriveFromId(ids.check, (id) => banConstraint(id).id),
+      resourceId: deriveFromId(
+        ids.check,
+        (id) => healthCheckBanConstraint(id).id,
+      ),
       resource: floatingIp,
-      rule: deriveFromId(ids.check, (id) => banConstraint(id).rule),
-      score: deriveFromId(ids.check, (id) => banConstraint(id).score),
+      rule: deriveFromId(ids.check, (id) => healthCheckBanConstraint(id).rule),
+      score: deriveFromId(
+        ids.check,
+        (id) => healthCheckBanConstraint(id).score,
+      ),
     },
     { parent },
   );

@@ -1,7 +1,10 @@
 /** The SmtpStack component: Postfix behind a floating IP address. */
 import { isIPv6 } from "node:net";
 import * as pulumi from "@pulumi/pulumi";
-import { hotMeta, whyDeclaredNotHot } from "../../postfix/hotStandby";
+import {
+  hotStandbyMeta,
+  findDeclaredHotStandbyProblems,
+} from "../../postfix/hotStandby";
 import { connectionInput, type ConnectionArgs } from "../connection";
 import type { GateArgs, SurvivalArgs } from "../disruption";
 import type { VerifyArgs } from "../args";
@@ -19,7 +22,7 @@ import {
   validateHealthCheck,
   type HealthCheckArgs,
 } from "./healthCheck";
-import { withoutFrames } from "./errorWithoutStack";
+import { withoutStackTrace } from "./errorWithoutStack";
 
 export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
   /** How to reach the cluster. Default: the stack's configuration `pacemaker:connection`. */
@@ -362,7 +365,7 @@ function hotStandbyInputs({ standby, ip }: SmtpStackArgs): {
         standbyKind === "hot" ? resolved : undefined,
       );
   return {
-    meta: whenHot(hotMeta) as SystemdResourceArgs["meta"],
+    meta: whenHot(hotStandbyMeta) as SystemdResourceArgs["meta"],
     addresses: whenHot(
       pulumi.output(ip).apply((address) => [address]),
     ) as SystemdResourceArgs["addresses"],
@@ -384,10 +387,14 @@ function validatedMainParameters(
     .apply(([standbyKind, address, parameters, services]) => {
       const reasons =
         standbyKind === "hot"
-          ? whyDeclaredNotHot(parameters ?? {}, services ?? {}, address)
+          ? findDeclaredHotStandbyProblems(
+              parameters ?? {},
+              services ?? {},
+              address,
+            )
           : [];
       if (reasons.length > 0)
-        throw withoutFrames(
+        throw withoutStackTrace(
           new pulumi.RunError(
             `${name}: postfix: Postfix cannot stand by hot: ${reasons.join("; ")}. Or set standby to "cold".`,
           ),
@@ -426,7 +433,7 @@ function orderMembers(
         ({ place }) => ![undefined, "before", "after"].includes(place),
       );
       if (misplaced)
-        throw withoutFrames(
+        throw withoutStackTrace(
           new pulumi.RunError(
             `${name}: members: the place of ${misplaced.id} is ${JSON.stringify(misplaced.place)}, but must be "before" or "after", or left out.`,
           ),
@@ -435,7 +442,7 @@ function orderMembers(
         ({ place }) => place !== "before",
       );
       if (standbyKind === "hot" && memberAfterPostfix)
-        throw withoutFrames(
+        throw withoutStackTrace(
           new pulumi.RunError(
             `${name}: members: ${memberAfterPostfix.id} would start after Postfix, and with standby "hot" Postfix runs on every node, which ` +
               `${memberAfterPostfix.id} does not. Further addresses can be there, with place "before"; for anything else set standby to "cold".`,

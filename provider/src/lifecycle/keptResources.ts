@@ -3,9 +3,9 @@
  * destroy does not run the program, so its delete could not learn that otherwise.
  */
 import { isDeepStrictEqual } from "node:util";
-import { warn } from "../common/reporter";
-import type { Properties } from "./boundary";
+import type { Reporter } from "../common/reporter";
 import type { Kept } from "../sdk/collectManifest";
+import type { Properties } from "./resourceType";
 
 /** The record among some properties, to be spread into others. */
 export const keptIn = ({ __kept }: Properties): Properties =>
@@ -21,10 +21,14 @@ export const hasKeptChanged = (olds: Properties, news: Properties): boolean =>
   !isDeepStrictEqual(olds.__kept, news.__kept);
 
 /** Warns if a delete would stop retained resources, because the state has no record of them. */
-export function warnOfUnrecordedKept(olds: Properties, news: Properties): void {
+export function warnOfUnrecordedKept(
+  reporter: Reporter,
+  olds: Properties,
+  news: Properties,
+): void {
   const { retained } = keptOf(news);
   if (olds.__kept === undefined && retained.length > 0)
-    warn(
+    reporter.warn(
       String(news.resourceId),
       `its state does not record retainOnDelete on ${retained.join(", ")}, so deleting it would stop what is retained. Give it ` +
         `retainOnDelete as well, or update it once, for example with rollback: false.`,

@@ -1,0 +1,49 @@
+/** The state behind `transact`: which changes wait, and for what. */
+import { KeyedMutex } from "../../common/keyedMutex";
+import type { Announcement } from "./batchSlots";
+import type { Change } from "./changes";
+
+/** The changes that wait for one cluster. All sessions to the same nodes share a queue, so their pushes do not collide. */
+export class TransactionQueue {
+  /** The changes that wait for the running transaction. Undefined while no transaction is running. */
+  pending?: Change[];
+  /** Callbacks for the next change that joins `pending`. */
+  readonly arrivalWaiters: (() => void)[] = [];
+  /** Changes that are still being prepared, and for which the next transaction waits briefly. */
+  readonly reservedSlots = new Set<Announcement>();
+  readonly window = new BatchWindow();
+  /** Serializes work that spans several transactions, such as file rollouts. */
+  readonly locks = new KeyedMutex();
+}
+
+/** The pace at which Pulumi sends changes. batchWindow.ts uses it to decide how long a transaction waits for more. */
+export class BatchWindow {
+  /** By change that Pulumi has checked but not started: the time of the check. */
+  readonly expected = new Map<string, number>();
+  /** The time of the latest check. */
+  lastExpectedAt = 0;
+  /** The time at which the latest change started. */
+  lastStartedAt = 0;
+  /** How many changes have started in quick succession. */
+  consecutive = 0;
+  /** How many callers are waiting for more changes. */
+  waiting = 0;
+  /** How many changes have started since the window last closed. */
+  inFlight = 0;
+  /** The number of changes that Pulumi runs at once (`--parallel`), as far as it has been observed. */
+  maxInFlight = Infinity;
+}
+
+/** The transaction state of one session. */
+export class SessionTransactions {
+  /** Whether the session has submitted a change, which proves that this run is not a preview. */
+  hasBegun = false;
+  /** Changes that wait until another change creates the objects that they need. */
+  readonly blocked = new Set<Change>();
+  /** By group: the members whose preflight check or change was refused. */
+  readonly refusedMembers = new Map<string, Set<string>>();
+  /** By group: the preflight checks of its members that are still running. */
+  readonly memberChecks = new Map<string, Set<Promise<unknown>>>();
+  /** The offline nodes at the time of the last transaction, as a list in text. A warning is given when it changes. */
+  offlineNodes?: string;
+}

@@ -1,0 +1,170 @@
+/** The steps that `create` and `update` share: apply the change, wait for the result, and handle a failure. */
+import { checkWaitsForOperator } from "../cluster/await/operatorHold";
+import { downOf, runsTogether } from "../cluster/await/start";
+import { observe } from "../cluster/cibReader";
+import { PacemakerError } from "../common/errors";
+import { leaveAbandonedGroup } from "../operations/abandonedGroup";
+import { providerText } from "../sdk/providerText";
+import type { ClusterSession } from "../session/clusterSession";
+import { errorWithoutStack, messageOf, toJson } from "./boundary";
+import { incomplete } from "./changedInputs";
+import type { HandlerContext } from "./context";
+import { waitsOf } from "./orphanedWaits";
+import { takenUp } from "./reapplyDependents";
+import type {
+  Applied,
+  Inputs,
+  Properties,
+  Request,
+  ResourceType,
+} from "./resourceType";
+
+/** Applies the change. If the resource is left stopped for a dependent that Pulumi will not update, it applies that too. */
+export function applyChange(
+  session: ClusterSession,
+  type: ResourceType,
+  inputs: Inputs,
+  previous: Inputs | undefined,
+): Promise<Applied<Properties>> {
+  return session.pulumi.keepAliveDuring(async () => {
+    const applied = await type.apply({ session, inputs, previous });
+    if (previous && "group" in previous && !("group" in inputs))
+      await leaveAbandonedGroup(session, inputs.resourceId);
+    const isStaged =
+      applied.isStaged === true && !(await takenUp(session, inputs));
+    return { ...applied, isStaged };
+  });
+}
+
+/** What to do if the resource does not become ready. */
+interface OnFailure {
+  /** Undoes the change if the `rollback` input is set. It returns the words for the resulting state. */
+  readonly rollBack?: () => Promise<string>;
+  /** For an adopted object: the resources that were stopped before, and may stay so. */
+  readonly stoppedBefore?: readonly string[];
+}
+
+/** Waits until the resource is ready, and returns its state. */
+export async function finishChange(
+  context: HandlerContext,
+  inputs: Inputs,
+  applied: Applied<Properties>,
+  { rollBack, stoppedBefore = [] }: OnFailure,
+): Promise<Properties> {
+  const { deployment, type, urn } = context;
+  const session = deployment.session(inputs.connection);
+  const waits = waitsOf(session, type, inputs);
+  const state = { ...inputs, ...applied.outputs, ...waits };
+  try {
+    const outputs = applied.isStaged
+      ? stagedOutputs(session, inputs, urn)
+      : await awaitReady(type, { session, inputs, applied });
+    return toJson({ ...state, ...outputs });
+  } catch (error) {
+    if (await acceptAsStopped(session, inputs, stoppedBefore, error))
+      return toJson(state);
+    // `awaitReady` may have corrected the outputs, so they are read again.
+    const failed = { ...inputs, ...applied.outputs };
+    if (inputs.rollback !== true || !rollBack)
+      throw partialError(type, failed, messageOf(error));
+    const outcome = await session.pulumi
+      .keepAliveDuring(rollBack)
+      .catch((second: unknown) => {
+        throw partialError(
+          type,
+          failed,
+          `${messageOf(error)}\nUndoing the change failed as well: ${messageOf(second)}`,
+        );
+      });
+    throw errorWithoutStack(
+      `${messageOf(error)}\nrollback: ${inputs.resourceId} is ${outcome}; nothing else was undone.`,
+    );
+  }
+}
+
+/**
+ * Calls the type's `awaitReady`. While an operator holds the resource, for example in maintenance mode, Pacemaker does not
+ * carry out the change. A failed check of an address, a port or an SMTP dialogue is then only a warning.
+ */
+export async function awaitReady(
+  type: ResourceType,
+  request: Request<Inputs> & { applied: Applied<Properties> },
+): Promise<Properties> {
+  try {
+    return await type.awaitReady(request);
+  } catch (error) {
+    if (type.hasCibId === false) throw error;
+    const { session, inputs } = request;
+    const id = inputs.resourceId;
+    const members = (inputs.members ?? [id]) as string[];
+    const status = await checkWaitsForOperator(session, id, members, error);
+    if (!status) throw error;
+    const activeNode = runsTogether(status, type.placedResources(inputs));
+    return activeNode === undefined ? {} : { activeNode };
+  }
+}
+
+/** Marks a resource that was created stopped as incomplete, if `--target` may leave out what would start it. */
+function stagedOutputs(
+  { pulumi, reporter }: ClusterSession,
+  { resourceId, group }: Inputs,
+  urn: string | undefined,
+): Properties {
+  if (typeof group !== "string") {
+    if (!pulumi.isTargeted()) return {};
+    reporter.warn(
+      resourceId,
+      `waits, stopped, for the constraints that the program puts on it. If these are not among the targets of this run, the next ` +
+        `"pulumi up" without targets starts it.`,
+    );
+    return { [incomplete]: true };
+  }
+  const isIncluded = pulumi.includesGroup(group, urn);
+  if (isIncluded) return {};
+  reporter.warn(
+    resourceId,
+    isIncluded === false
+      ? `waits, stopped: its group ${group} is not among the targets of this run. The next "pulumi up" without targets starts it.`
+      : `waits, stopped, for its group ${group}. If this run leaves the group out, the next "pulumi up" without targets starts it.`,
+  );
+  return { [incomplete]: true };
+}
+
+/** Returns true, with a warning, if the only resources that fail to start were stopped before the adoption too. */
+async function acceptAsStopped(
+  session: ClusterSession,
+  { resourceId }: Inputs,
+  stoppedBefore: readonly string[],
+  error: unknown,
+): Promise<boolean> {
+  const isStartFailure =
+    error instanceof PacemakerError &&
+    ["cluster", "timeout"].includes(error.kind);
+  if (!isStartFailure || stoppedBefore.length === 0) return false;
+  const stopped = downOf(await observe(session), resourceId);
+  if (stopped.length === 0 || stopped.some((id) => !stoppedBefore.includes(id)))
+    return false;
+  session.reporter.warn(
+    resourceId,
+    `is taken over as it is: ${stopped.join(", ")} did not run before either.\n${error.message}`,
+  );
+  return true;
+}
+
+/** Returns an error that makes Pulumi store the resource although the call failed. The next `pulumi up` updates it. */
+export function partialError(
+  type: ResourceType,
+  state: Inputs,
+  message: string,
+): Error {
+  return Object.assign(errorWithoutStack(message), {
+    id: state.resourceId,
+    // Pulumi stores only these properties, and needs `__provider` to find the handlers again.
+    properties: toJson({
+      ...state,
+      [incomplete]: true,
+      __provider: providerText(type.name),
+    }),
+    reasons: [message],
+  });
+}

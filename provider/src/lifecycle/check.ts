@@ -1,0 +1,154 @@
+/** Pulumi's `check`: validates the inputs, records what they say about the program, and runs the preflight check. */
+import { isDeepStrictEqual } from "node:util";
+import { expectChange } from "../cluster/transaction/batchWindow";
+import type { PacemakerError } from "../common/errors";
+import { resourceInfoOf } from "../manifest/codec";
+import { readLintSettings } from "../preview/lintFindings";
+import type { ClusterSession } from "../session/clusterSession";
+import { messageOf, toCheckFailure, withoutHiddenInputs } from "./boundary";
+import { changedInputs, touchesCluster } from "./changedInputs";
+import {
+  asInputs,
+  changeKey,
+  sessionIfKnown,
+  type HandlerContext,
+} from "./context";
+import { keptIn } from "./keptResources";
+import { jumpHostRefusal } from "./jumpHosts";
+import { runPreflight } from "./preflight";
+import { markChecked } from "./renames";
+import { recordReplaceOnChanges, recordReplacement } from "./replacements";
+import {
+  objectKey,
+  type Inputs,
+  type Properties,
+  type ResourceType,
+} from "./resourceType";
+import { failuresOf, holdsUnknown, type CheckFailure } from "./schema";
+import {
+  findProgramConflict,
+  warnOfUndeclaredGroup,
+  warnOfUnlistedMembers,
+} from "./validate";
+
+export async function check(
+  context: HandlerContext,
+  olds: Properties,
+  news: Properties,
+): Promise<{ inputs: Properties; failures: CheckFailure[] }> {
+  const { deployment, type } = context;
+  const info = resourceInfoOf(news);
+  // The count is sent only in a preview, which runs many read-only commands and no others.
+  if (info.resourceCount !== undefined) deployment.transport.readInSessions();
+  const tooManyJumpHosts = jumpHostRefusal(news.connection);
+  if (tooManyJumpHosts) return tooManyJumpHosts;
+
+  const inputs = normalizedInputs(type, news);
+  const previous = withoutHiddenInputs(olds);
+  delete previous.__kept;
+  const result = (failures: CheckFailure[]) => ({
+    inputs: { ...inputs, ...keptIn(news) },
+    failures,
+  });
+  const refused = (error: PacemakerError) =>
+    result([{ property: "", reason: messageOf(error) }]);
+
+  // Stored inputs have passed the schema of their release, and stay valid as long as they do not change.
+  const isUnchanged = isDeepStrictEqual(inputs, previous);
+  const failures = isUnchanged ? [] : failuresOf(type.schema, inputs);
+  if (failures.length > 0) return result(failures.map(toCheckFailure));
+
+  const session = sessionIfKnown(deployment, inputs);
+  if (session) await recordResource(context, session, news, inputs, previous);
+  const conflict = await findProgramConflict(type, info.displayName, {
+    deployment,
+    session,
+    inputs,
+    previous,
+  });
+  if (conflict) return refused(conflict);
+
+  const needsPreflight =
+    !holdsUnknown(inputs) &&
+    touchesCluster(changedInputs(type, previous, inputs));
+  if (isUnchanged || !session || !needsPreflight) return result([]);
+  const refusal = await runPreflight(session, type, inputs, previous);
+  if (refusal) return refused(refusal);
+  expectChange(session, changeKey(type, inputs));
+  return result([]);
+}
+
+/** Returns the inputs as they are stored: without hidden inputs and nulls, and with defaults. */
+function normalizedInputs(type: ResourceType, news: Properties): Inputs {
+  const inputs = withoutNulls(
+    Object.fromEntries(
+      Object.entries(news).filter(([name]) => !name.startsWith("__")),
+    ),
+  );
+  if (isProperties(inputs.connection))
+    inputs.connection = withoutNulls(inputs.connection);
+  return asInputs(type.normalize(inputs));
+}
+
+const isProperties = (value: unknown): value is Properties =>
+  typeof value === "object" && value !== null && !Array.isArray(value);
+
+/** Pulumi omits undefined inputs, but a secret that resolves to undefined arrives as null. */
+const withoutNulls = (properties: Properties): Properties =>
+  Object.fromEntries(
+    Object.entries(properties).filter(([, value]) => value !== null),
+  );
+
+/**
+ * Records the resource and its hidden inputs, for later handler calls in this run.
+ *
+ * @param news the properties as Pulumi passed them, with the hidden inputs
+ */
+async function recordResource(
+  context: HandlerContext,
+  session: ClusterSession,
+  news: Properties,
+  inputs: Inputs,
+  previous: Properties,
+): Promise<void> {
+  const { deployment, type, urn } = context;
+  const { program, journal, pulumi } = session;
+  const info = resourceInfoOf(news);
+  const manifest = deployment.manifestDecoder.decode(
+    holdsUnknown(news.__manifest) ? undefined : news.__manifest,
+  );
+  const isNew = Object.keys(previous).length === 0;
+
+  deployment.checkedSessions.add(session);
+  program.merge(manifest);
+  readLintSettings(session, manifest);
+  // With `--target` or `--exclude` the count is never reached, so each resource keeps its own preview.
+  if (info.resourceCount !== undefined && pulumi.checksAllResources())
+    session.preview.coversWholeProgram = true;
+  markChecked(context, inputs);
+  if (info.replaceOnChanges)
+    recordReplaceOnChanges(
+      session,
+      objectKey(type, inputs.resourceId),
+      info.replaceOnChanges,
+    );
+
+  if (!holdsUnknown(inputs)) {
+    program.add(type, inputs);
+    warnOfUnlistedMembers(session, inputs.resourceId);
+  }
+  // Deletes in this run use the connection in their state, so that session must know the id too.
+  if (!isNew && !holdsUnknown(inputs.resourceId))
+    sessionIfKnown(deployment, previous)?.program.declaredIds.add(
+      inputs.resourceId,
+    );
+  if (manifest.groups && !holdsUnknown(inputs))
+    await warnOfUndeclaredGroup(session, inputs.resourceId, manifest.groups);
+  if (manifest.memberOrder && !holdsUnknown(inputs.group))
+    program.memberOrders.set(String(inputs.group), manifest.memberOrder);
+
+  if (!isNew) return;
+  if (pulumi.replaces(type.name, urn))
+    recordReplacement(session, inputs, inputs);
+  else journal.replacements.pendingCreates.set(inputs.resourceId, inputs);
+}

@@ -1,0 +1,31 @@
+/** What every verb receives beside Pulumi's properties. */
+import type { Connection } from "../common/connection";
+import type { ClusterSession } from "../session/clusterSession";
+import type { Deployment } from "../session/deployment";
+import type { Inputs, Properties, ResourceType } from "./resourceType";
+import { holdsUnknown } from "./schema";
+
+export interface HandlerContext {
+  readonly deployment: Deployment;
+  readonly type: ResourceType;
+  /** Undefined if neither the gRPC request nor `__resource` reveals it. */
+  readonly urn: string | undefined;
+}
+
+/** Types a property bag that has passed `check`. In a preview, any value in it may still be unknown. */
+export const asInputs = (properties: Properties): Inputs =>
+  properties as Inputs;
+
+/** Returns the session for the resource's connection, or undefined while that connection is unknown. */
+export function sessionIfKnown(
+  deployment: Deployment,
+  { connection }: Properties,
+): ClusterSession | undefined {
+  return holdsUnknown(connection)
+    ? undefined
+    : deployment.session(connection as Connection);
+}
+
+/** Identifies a resource's change to the batch window. */
+export const changeKey = ({ name }: ResourceType, inputs: Inputs): string =>
+  `${name} ${inputs.resourceId}`;

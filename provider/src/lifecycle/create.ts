@@ -1,0 +1,55 @@
+/** Pulumi's `create`: creates the object, or adopts an identical one, and waits until it is ready. */
+import { downOf } from "../cluster/await/start";
+import { observeShared } from "../cluster/cibReader";
+import { changeBegins } from "../cluster/transaction/batchWindow";
+import { enforceMaxDisruption } from "../preview/disruption/preApplyGate";
+import { applyChange, finishChange, partialError } from "./apply";
+import { messageOf, withoutHiddenInputs } from "./boundary";
+import { asInputs, changeKey, type HandlerContext } from "./context";
+import { confirmOwner } from "./renames";
+import { replacedBy } from "./replacements";
+import type { Properties } from "./resourceType";
+
+export async function create(
+  context: HandlerContext,
+  news: Properties,
+): Promise<{ id: string; outs: Properties }> {
+  const { deployment, type } = context;
+  const inputs = asInputs(withoutHiddenInputs(news));
+  const id = inputs.resourceId;
+  const session = deployment.session(inputs.connection);
+  const { journal } = session;
+  changeBegins(session, changeKey(type, inputs));
+  journal.replacements.pendingCreates.delete(id);
+  session.program.declaredIds.add(id);
+  // For a replacement, the delete has checked the limit.
+  if (!replacedBy(session, inputs))
+    await enforceMaxDisruption(session, type, { inputs });
+
+  // An adopted resource may stay stopped if it was stopped before, unless it is adopted in order to change it. Files do
+  // not need the CIB, and are delivered even if Pacemaker is not running.
+  const stoppedBefore =
+    inputs.adopt === "update" || type.traits.managesFiles
+      ? []
+      : downOf(await observeShared(session), id);
+  const applied = await applyChange(session, type, inputs, undefined).catch(
+    (error: unknown) => {
+      // If the object was created, it must get into the state, or no destroy would remove it.
+      throw journal.created.has(id)
+        ? partialError(type, inputs, messageOf(error))
+        : error;
+    },
+  );
+  confirmOwner(context, inputs);
+
+  const rollBack = async (): Promise<string> => {
+    journal.created.delete(id);
+    journal.replacements.sameId.delete(id);
+    const state = { ...inputs, ...applied.outputs };
+    await type.delete({ session, state, isRollback: true });
+    return "no longer in the cluster";
+  };
+  // A rollback never deletes an adopted object.
+  const onFailure = applied.existed ? { stoppedBefore } : { rollBack };
+  return { id, outs: await finishChange(context, inputs, applied, onFailure) };
+}

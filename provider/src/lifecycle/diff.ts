@@ -1,0 +1,176 @@
+/** Pulumi's `diff`: decides whether the resource needs an update or a replacement, and previews that change. */
+import { describeResource } from "../manifest/manifest";
+import { tellFindings } from "../preview/lintFindings";
+import { reportChangedInputs } from "../preview/secrets";
+import type { ClusterSession } from "../session/clusterSession";
+import { errorWithoutStack, messageOf, withoutHiddenInputs } from "./boundary";
+import { changedInputs, isUnfinished, touchesCluster } from "./changedInputs";
+import { asInputs, sessionIfKnown, type HandlerContext } from "./context";
+import { hasKeptChanged, warnOfUnrecordedKept } from "./keptResources";
+import { hasDroppedConstraints } from "./orphanedWaits";
+import { hasStaleActiveNode, needsReconcile } from "./pendingWork";
+import { runPreflight } from "./preflight";
+import { confirmOwner } from "./renames";
+import { isReplacedOn, recordReplacement } from "./replacements";
+import {
+  objectKey,
+  type Inputs,
+  type Properties,
+  type ResourceType,
+} from "./resourceType";
+import { holdsUnknown } from "./schema";
+
+/** A change of one of these inputs makes it a different object in the CIB. */
+const identityInputs: readonly string[] = ["resourceId", "agent"];
+
+export async function diff(
+  context: HandlerContext,
+  olds: Properties,
+  news: Properties,
+): Promise<{
+  changes: boolean;
+  replaces: string[];
+  deleteBeforeReplace: boolean;
+}> {
+  const { deployment, type, urn } = context;
+  const previous = asInputs(withoutHiddenInputs(olds));
+  const inputs = asInputs(withoutHiddenInputs(news));
+  const session = sessionIfKnown(deployment, inputs);
+  // Most steps need every input, and not only the connection.
+  const known = holdsUnknown(news) ? undefined : session;
+
+  const changed = changedInputs(type, olds, news);
+  const key = objectKey(type, inputs.resourceId);
+  const replaces = changed.filter(
+    (name) =>
+      (identityInputs.includes(name) ||
+        (session && isReplacedOn(session, olds, news, key, name))) &&
+      !holdsUnknown(news[name]),
+  );
+  if (session && replaces.length > 0)
+    recordReplacement(session, previous, news);
+  // An interrupted rename can leave two URNs for one CIB object. With this URN as the owner, the pending delete of the
+  // old one does nothing.
+  else if (session && !holdsUnknown(inputs.resourceId))
+    confirmOwner(context, inputs);
+
+  const isOutdated =
+    known !== undefined &&
+    ((await hasDroppedConstraints(known, olds, news)) ||
+      type.isRecordOutdated?.({ session: known, inputs, previous }) === true);
+  if (deployment.pulumi.isForCliPreview())
+    reportChangedInputs(deployment.log, urn, changed, olds, news);
+  await previewResource(context, known, {
+    inputs,
+    previous,
+    changed,
+    isReplacement: replaces.length > 0,
+  });
+
+  const changes =
+    changed.length > 0 ||
+    isOutdated ||
+    // The plugin wrote this state. Pulumi needs `__provider` in it to delete the resource through the dynamic provider.
+    (news.__provider !== undefined && olds.__provider === undefined) ||
+    isUnfinished(type, olds) ||
+    (known !== undefined && needsReconcile(known, type, inputs)) ||
+    hasKeptChanged(olds, news);
+  if (!changes) warnOfOutdatedState(context, previous, inputs);
+  if (known && type.blocksStart)
+    trackUnchanged(known, type, inputs, changes ? undefined : previous);
+  // Ids are unique in a CIB, so the old object must be deleted before the new one can be created.
+  return { changes, replaces, deleteBeforeReplace: true };
+}
+
+interface Difference {
+  readonly inputs: Inputs;
+  readonly previous: Inputs;
+  /** The names of the inputs that differ. */
+  readonly changed: readonly string[];
+  readonly isReplacement: boolean;
+}
+
+/**
+ * Reports what the change will do, and any warnings and lint findings about the resource.
+ *
+ * @param session undefined while any input is unknown
+ */
+async function previewResource(
+  { deployment, type }: HandlerContext,
+  session: ClusterSession | undefined,
+  { inputs, previous, changed, isReplacement }: Difference,
+): Promise<void> {
+  const { pulumi } = deployment;
+  if (pulumi.previewWasShown()) return;
+  const isShown = !pulumi.isForCliPreview();
+  const hasWork = isUnfinished(type, previous) || touchesCluster(changed);
+  if (session && hasWork && isShown && !isRefresh(session))
+    await type.previewChange({ session, inputs, previous, isReplacement });
+
+  // `check` skips unchanged inputs, so an unfinished file rollout has had no preflight check yet.
+  const resumesRollout =
+    hasWork && !touchesCluster(changed) && type.traits.managesFiles;
+  if (session && resumesRollout) {
+    const refusal = await runPreflight(session, type, inputs, previous);
+    if (refusal) throw errorWithoutStack(messageOf(refusal));
+  }
+
+  if (!isShown || holdsUnknown(previous)) return;
+  const storedSession = deployment.session(previous.connection);
+  // An update without changes must not contact the cluster.
+  const mayQueryNodes = hasWork || pulumi.isPreviewCommand();
+  await type.previewWarnings?.({
+    session: storedSession,
+    state: previous,
+    mayQueryNodes,
+  });
+  if (mayQueryNodes) await tellFindings(storedSession, previous.resourceId);
+}
+
+/** Whether this diff belongs to a refresh. A refresh diffs the state before Pulumi has checked any resource. */
+function isRefresh(session: ClusterSession): boolean {
+  return (
+    session.pulumi.engine !== undefined &&
+    !session.deployment.checkedSessions.has(session)
+  );
+}
+
+/** Warns about a state that is out of date in ways that must not count as a change. */
+function warnOfOutdatedState(
+  { deployment, type }: HandlerContext,
+  previous: Inputs,
+  inputs: Inputs,
+): void {
+  const session = deployment.session(previous.connection);
+  // A stale activeNode is not a change: a failover after `preview --save-plan` would make Pulumi reject the plan.
+  if (
+    hasStaleActiveNode(session, type, previous) &&
+    !isRefresh(deployment.session(inputs.connection))
+  )
+    session.reporter.warn(
+      previous.resourceId,
+      `its output activeNode is out of date. "pulumi refresh" updates it.`,
+    );
+  if (!session.pulumi.previewWasShown() && !session.pulumi.isForCliPreview())
+    warnOfUnrecordedKept(session.reporter, previous, inputs);
+}
+
+/**
+ * Records a group, a clone or a constraint that Pulumi will not update. See reapplyDependents.ts.
+ *
+ * @param previous the state if the diff is empty, and otherwise undefined
+ */
+function trackUnchanged(
+  session: ClusterSession,
+  type: ResourceType,
+  inputs: Inputs,
+  previous: Inputs | undefined,
+): void {
+  const { unchangedDependents } = session.journal.reconcile;
+  if (!previous) return void unchangedDependents.delete(inputs.resourceId);
+  const { contents, constrains } = describeResource(type, inputs);
+  unchangedDependents.set(inputs.resourceId, {
+    named: [...contents, ...constrains],
+    takeUp: () => type.apply({ session, inputs, previous }),
+  });
+}

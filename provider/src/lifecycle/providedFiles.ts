@@ -1,0 +1,66 @@
+/** Files that one resource of a program delivers and another one needs, such as a systemd unit or a resource agent. */
+import { reachEach } from "../cluster/nodes/nodeSet";
+import { PacemakerError } from "../common/errors";
+import type { ClusterSession } from "../session/clusterSession";
+import type { Properties, ResourceType } from "./resourceType";
+
+interface Resource {
+  readonly type: ResourceType;
+  readonly inputs: Properties;
+}
+
+/** Returns the path that `provider` delivers and `consumer` requires, if there is one. */
+export function neededFile(
+  provider: Resource,
+  consumer: Resource,
+): string | undefined {
+  const provided = provider.type.providedFiles?.(provider.inputs);
+  if (!provided) return undefined;
+  return consumer.type
+    .requiredFiles?.(consumer.inputs)
+    .find((path) => provided.includes(path));
+}
+
+/** Runs a preflight check. If it fails because a file is missing that the program will deliver, it only warns. */
+export async function allowPendingFiles(
+  session: ClusterSession,
+  type: ResourceType,
+  inputs: Properties,
+  preflight: () => Promise<void>,
+): Promise<void> {
+  try {
+    await preflight();
+  } catch (error) {
+    if (!(error instanceof PacemakerError && error.isOfMissing)) throw error;
+    for (const provider of [...session.program.resources.values()]) {
+      const file = neededFile(provider, { type, inputs });
+      if (file === undefined || !(await isMissingOnAnyNode(session, file)))
+        continue;
+      session.reporter.warn(
+        String(inputs.resourceId),
+        `needs ${file}, which ${provider.inputs.resourceId} brings to the nodes first: whether the cluster takes it is known only then.`,
+      );
+      return;
+    }
+    throw error;
+  }
+}
+
+/** Nodes that do not answer are not counted. They get the file with a later update. */
+async function isMissingOnAnyNode(
+  session: ClusterSession,
+  file: string,
+): Promise<boolean> {
+  const argv = ["/usr/bin/test", "-e", file];
+  const missing = await Promise.all(
+    reachEach(session).map(async (reaching) => {
+      const reached = await reaching;
+      if (!("member" in reached)) return false;
+      const result = await reached.member.host
+        .exec(argv, { reads: true })
+        .catch(() => undefined);
+      return result?.code === 1;
+    }),
+  );
+  return missing.includes(true);
+}

@@ -1,0 +1,197 @@
+/** The contract between a resource type in resources/ and the generic code, which knows no type by name. */
+import type { z } from "zod";
+import type { Connection } from "../common/connection";
+import type { PacemakerError } from "../common/errors";
+import type { Traits } from "../manifest/traits";
+import type { Cib, Primitive } from "../model/cib";
+import type { ClusterStatus } from "../model/status";
+import type { Disruption } from "../preview/effects";
+import type { ClusterSession } from "../session/clusterSession";
+
+/** A property bag as Pulumi passes it. */
+export type Properties = Record<string, unknown>;
+
+/** The inputs that every resource type has. */
+export interface CommonInputs {
+  connection: Connection;
+  resourceId: string;
+  /** Whether to undo a change after which the resource does not become ready. */
+  rollback?: boolean;
+}
+
+/** The inputs, or the state, of a resource of any type. */
+export type Inputs = CommonInputs & Properties;
+
+export interface Request<Given> {
+  readonly session: ClusterSession;
+  readonly inputs: Given;
+}
+
+export interface ChangeRequest<Given, Previous> extends Request<Given> {
+  readonly previous: Previous;
+}
+
+export interface StateRequest<State> {
+  readonly session: ClusterSession;
+  /** The stored inputs and outputs. */
+  readonly state: State;
+}
+
+export interface DeleteRequest<State> extends StateRequest<State> {
+  /** Undefined if Pulumi's request did not reveal it. */
+  readonly urn?: string | undefined;
+  /** Whether the delete undoes a create of this run, because of `rollback`. */
+  readonly isRollback: boolean;
+}
+
+/** The result of `apply`, which is passed on to `awaitReady`. */
+export interface Applied<Outputs> {
+  /** Whether the object was in the CIB before. */
+  readonly existed: boolean;
+  /** Whether it was created stopped, to be started later by its group or its constraints. It is not awaited then. */
+  readonly isStaged?: boolean;
+  /** The outputs that are known already. */
+  readonly outputs?: Outputs;
+  /** The cluster status before the change, to find resources that the change has stopped. */
+  readonly statusBefore?: ClusterStatus;
+}
+
+/** The handlers of a resource type. The functions in lifecycle/ call them with the steps that all types share. */
+export interface Lifecycle<Given, Outputs> {
+  /**
+   * Checks the inputs against the cluster without changing anything. It runs in `check`, and only if the inputs changed.
+   * `previous` has the stored inputs, or is undefined for a new resource. If its id differs, the resource is replaced.
+   *
+   * @throws PacemakerError if the cluster does not allow the change.
+   */
+  readonly preflight: (
+    request: ChangeRequest<Given, Given | undefined>,
+  ) => Promise<void>;
+  /** Reports what the cluster will do after an update or a replacement. It never throws. */
+  readonly previewChange: (
+    request: ChangeRequest<Given, Given & Outputs> & { isReplacement: boolean },
+  ) => Promise<void>;
+  /** Creates or updates the object. */
+  readonly apply: (
+    request: ChangeRequest<Given, (Given & Outputs) | undefined>,
+  ) => Promise<Applied<Outputs>>;
+  /** Waits until the resource runs, and verifies it. If this throws, the object exists but does not work. */
+  readonly awaitReady: (
+    request: Request<Given> & { applied: Applied<Outputs> },
+  ) => Promise<Outputs>;
+  /** Returns the current state, or undefined if the object is known to be absent. */
+  readonly read: (
+    request: StateRequest<Given & Outputs>,
+  ) => Promise<(Given & Outputs) | undefined>;
+  /** Deletes the object. It succeeds if the object is absent. */
+  readonly delete: (request: DeleteRequest<Given & Outputs>) => Promise<void>;
+  /** Returns the resources whose node is the `activeNode` output. The list is empty if there is no such output. */
+  readonly placedResources: (state: Given & Outputs) => readonly string[];
+
+  /** How long `preflight` may take before the preview continues without it. The default is 30. */
+  readonly preflightSeconds?: number;
+  /** Checks that the schema cannot make. Unlike `preflight`, it also runs for unchanged and partly unknown inputs. */
+  readonly validate?: (
+    request: ValidateRequest,
+  ) => Promise<PacemakerError | undefined>;
+  /** Reports warnings in every preview, even without a change. `mayQueryNodes` allows optional queries. It never throws. */
+  readonly previewWarnings?: (
+    request: StateRequest<Given & Outputs> & { mayQueryNodes: boolean },
+  ) => Promise<void>;
+  /** Whether the state records unfinished work, such as a node that was down. The resource then needs an update. */
+  readonly isUnfinished?: (state: Given & Outputs) => boolean;
+  /** Whether this run has created a stopped resource that waits for this one. The resource then needs an update. */
+  readonly blocksStart?: (request: Request<Given>) => boolean;
+  /** Returns outputs that store facts about the program. An update that does not touch the cluster refreshes them too. */
+  readonly record?: (
+    request: ChangeRequest<Given, (Given & Outputs) | undefined>,
+  ) => Outputs;
+  /** Whether the outputs of `record` need an update although the inputs are unchanged. */
+  readonly isRecordOutdated?: (
+    request: ChangeRequest<Given, Given & Outputs>,
+  ) => boolean;
+}
+
+export interface ValidateRequest {
+  /** Undefined while the connection is unknown. */
+  readonly session: ClusterSession | undefined;
+  readonly deployment: ClusterSession["deployment"];
+  readonly inputs: Properties;
+  /** The stored inputs. Empty for a new resource. */
+  readonly previous: Properties;
+}
+
+/** Where the inputs of a resource type name cluster nodes. */
+export interface NodeInputs {
+  /** Returns the node names, by the name of the input. */
+  readonly declared: (inputs: Properties) => Record<string, string[]>;
+  /** Returns the node names that the same object has in the CIB. */
+  readonly configured: (cib: Cib, inputs: Properties) => string[];
+  /** By input: how an error message refers to it, if its name alone would mislead. */
+  readonly labels?: Readonly<Record<string, string>>;
+}
+
+/** Facts about a type that the checks and the dry run use. Functions that take `Properties` may see unknown values. */
+export interface TypeFacts<Given> {
+  /** False if `resourceId` is not an id in the CIB, so that a resource of another type may have the same one. */
+  readonly hasCibId?: false;
+  /** The section of the CIB that holds the settings, if the resource has no element of its own. */
+  readonly cibSection?: string;
+  /** Returns the settings that only one resource may declare, in words: "the property stonith-enabled". */
+  readonly claims?: (inputs: Given) => readonly string[];
+  /** Returns why a clone cannot contain this resource, as the end of a sentence that starts with its id. */
+  readonly cloneRefusal?: (inputs: Given) => string;
+  readonly nodeInputs?: NodeInputs;
+  /** For a type whose agent is an input: returns the primitive that it declares. */
+  readonly asPrimitive?: (
+    inputs: Given,
+  ) => Pick<Primitive, "agent" | "options" | "meta">;
+  /** Returns the paths of which a node needs at least one, such as the places where a unit file may be. */
+  readonly requiredFiles?: (inputs: Properties) => readonly string[];
+  /** Returns the paths that the resource writes to the nodes, and that other resources may require. */
+  readonly providedFiles?: (inputs: Properties) => readonly string[];
+  /** Returns the address that the resource brings up on the network. The preview checks that it is free. */
+  readonly networkAddress?: (inputs: Properties) => string | undefined;
+  /** Returns the assumption under which the preview of a new resource holds. */
+  readonly previewProviso?: (inputs: Properties) => string | undefined;
+  /** For a type that manages files, which a dry run cannot simulate: returns the worst effect of a change. */
+  readonly estimateDisruption?: (
+    status: ClusterStatus,
+    inputs: Properties,
+    previous: Properties | undefined,
+  ) => Disruption;
+  /** Whether the CIB has the resource as several objects, none of which has its id. */
+  readonly isSpreadOverCib?: (cib: Cib, inputs: Properties) => boolean;
+  /** Whether the object starts and stops nothing, and Pacemaker accepts it before its files exist. */
+  readonly isPassive?: boolean;
+  /** Inputs that Pulumi's preview hides as a whole if any part of them is secret. */
+  readonly secretLists?: readonly string[];
+}
+
+/** With its default parameters, this is a type whose inputs the caller does not know. */
+export interface ResourceType<Given = Inputs, Outputs = Properties>
+  extends Lifecycle<Given, Outputs>, TypeFacts<Given> {
+  /** The name under which `pulumi-pacemaker/provider` exports the handlers. It is permanent, because states contain it. */
+  readonly name: string;
+  readonly traits: Traits;
+  readonly schema: z.ZodObject;
+  readonly inputNames: readonly string[];
+  /** Adds defaults, and converts values to their canonical spelling. It leaves unknown values as they are. */
+  readonly normalize: (inputs: Properties) => Properties;
+}
+
+/** All resource types, by name. */
+export type ResourceTypes = ReadonlyMap<string, ResourceType>;
+
+/** Returns a key that no two resources of a program may share: the id, with the type's name if the id is not a CIB id. */
+export function objectKey(
+  { name, hasCibId }: Pick<ResourceType, "name" | "hasCibId">,
+  id: unknown,
+): string {
+  return hasCibId === false ? `${name} ${String(id)}` : String(id);
+}
+
+/** Returns the names by which other objects can refer to a resource: its id and its claims. */
+export function referenceNames(type: ResourceType, inputs: Inputs): string[] {
+  return [inputs.resourceId, ...(type.claims?.(inputs) ?? [])];
+}

@@ -1,0 +1,94 @@
+/** Pulumi's `update`: changes the object in place, and waits until it is ready. */
+import { HalfAppliedError } from "../cluster/files/rollout";
+import { changeBegins } from "../cluster/transaction/batchWindow";
+import { markClean } from "../operations/restore";
+import { enforceMaxDisruption } from "../preview/disruption/preApplyGate";
+import type { ClusterSession } from "../session/clusterSession";
+import { applyChange, awaitReady, finishChange, partialError } from "./apply";
+import { messageOf, toJson, withoutHiddenInputs } from "./boundary";
+import {
+  changedInputs,
+  incomplete,
+  isUnfinished,
+  touchesCluster,
+} from "./changedInputs";
+import { asInputs, changeKey, type HandlerContext } from "./context";
+import { releaseDroppedHolds } from "./holdDependents";
+import { waitsOf } from "./orphanedWaits";
+import { hasStaleActiveNode, needsReconcile } from "./pendingWork";
+import {
+  referenceNames,
+  type Inputs,
+  type Properties,
+  type ResourceType,
+} from "./resourceType";
+
+export async function update(
+  context: HandlerContext,
+  olds: Properties,
+  news: Properties,
+): Promise<{ outs: Properties }> {
+  const { deployment, type } = context;
+  const inputs = asInputs(withoutHiddenInputs(news));
+  const previous = asInputs(withoutHiddenInputs(olds));
+  const session = deployment.session(inputs.connection);
+  changeBegins(session, changeKey(type, inputs));
+  await releaseDroppedHolds(session, previous, inputs);
+  const hasWork =
+    isUnfinished(type, previous) ||
+    needsReconcile(session, type, inputs) ||
+    touchesCluster(changedInputs(type, previous, inputs));
+  if (!hasWork)
+    return { outs: await updateStateOnly(session, type, inputs, previous) };
+
+  await enforceMaxDisruption(session, type, { inputs, previous });
+  const { pushCount } = session.cibCache;
+  const applied = await applyChange(session, type, inputs, previous).catch(
+    (error: unknown) => {
+      const isPartlyDone =
+        session.cibCache.pushCount !== pushCount ||
+        error instanceof HalfAppliedError;
+      // The old state is marked incomplete, so that the next update finishes the change or reverts it.
+      throw isPartlyDone
+        ? partialError(type, previous, messageOf(error))
+        : error;
+    },
+  );
+  markClean(session, referenceNames(type, inputs));
+
+  const rollBack = async (): Promise<string> => {
+    const request = {
+      session: deployment.session(previous.connection),
+      inputs: previous,
+    };
+    const current = { ...inputs, ...applied.outputs };
+    const reverted = await type.apply({ ...request, previous: current });
+    await awaitReady(type, { ...request, applied: reverted });
+    return "as it was before";
+  };
+  // If the previous change failed too, there is no working state to return to.
+  const onFailure = previous[incomplete] === true ? {} : { rollBack };
+  return { outs: await finishChange(context, inputs, applied, onFailure) };
+}
+
+/** Returns the new state for a change that does not affect the cluster, such as a new SSH key. */
+async function updateStateOnly(
+  session: ClusterSession,
+  type: ResourceType,
+  inputs: Inputs,
+  previous: Inputs,
+): Promise<Properties> {
+  const outputs: Properties = {
+    ...Object.fromEntries(
+      Object.entries(previous).filter(
+        ([name]) => !type.inputNames.includes(name),
+      ),
+    ),
+    ...type.record?.({ session, inputs, previous }),
+  };
+  const state = { ...previous, ...inputs };
+  if (hasStaleActiveNode(session, type, state))
+    outputs.activeNode = (await type.read({ session, state }))?.activeNode;
+  delete outputs.waits;
+  return toJson({ ...outputs, ...inputs, ...waitsOf(session, type, inputs) });
+}

@@ -1,0 +1,60 @@
+/** The deployment that a test file works with. It reaches nodes over SSH, unless the test gives it another transport. */
+import type { OpenHost } from "../../provider/src/cluster/nodes/nodeSet";
+import type { Connection } from "../../provider/src/common/connection";
+import type { MessageSink } from "../../provider/src/common/reporter";
+import {
+  createHandlers,
+  type Handlers,
+} from "../../provider/src/lifecycle/handlers";
+import { resourceTypes } from "../../provider/src/resources/registry";
+import type { ClusterSession } from "../../provider/src/session/clusterSession";
+import { Deployment } from "../../provider/src/session/deployment";
+import { createPool } from "../../provider/src/ssh/pool";
+
+export const pool = createPool();
+
+const urns = new WeakMap<object, string>();
+let current = { open: pool.openHost, deployment: create(pool.openHost) };
+
+function create(openHost: OpenHost, sink?: MessageSink): Deployment {
+  const transport = { openHost, readInSessions: pool.readInSessions };
+  return new Deployment({ transport, resourceTypes, sink });
+}
+
+/** Starts a new run, as a new provider process would: nothing of the previous run is remembered. */
+export function startRun(
+  open: OpenHost = current.open,
+  sink?: MessageSink,
+): Deployment {
+  current = { open, deployment: create(open, sink) };
+  return current.deployment;
+}
+
+/** Returns the current run's session for a connection. A transport other than the current one starts a new run. */
+export function sessionFor(
+  connection: Connection,
+  open: OpenHost = current.open,
+): ClusterSession {
+  if (open !== current.open) startRun(open);
+  return current.deployment.session(connection);
+}
+
+/** Gives a property bag the URN that Pulumi's gRPC request would have. */
+export function setUrn(properties: object, urn: string): void {
+  urns.set(properties, urn);
+}
+
+/** Returns the handlers of a resource type. Each call goes to the run that is current at that time. */
+export function handlersOf(name: string): Handlers {
+  const type = resourceTypes.get(name)!;
+  const bound = (properties: object) =>
+    createHandlers(current.deployment, type, urns.get(properties));
+  return {
+    check: (olds, news) => bound(news).check(olds, news),
+    diff: (id, olds, news) => bound(news).diff(id, olds, news),
+    create: (news) => bound(news).create(news),
+    update: (id, olds, news) => bound(news).update(id, olds, news),
+    read: (id, state) => bound(state).read(id, state),
+    delete: (id, state) => bound(state).delete(id, state),
+  };
+}
