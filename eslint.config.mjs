@@ -1,6 +1,7 @@
 import js from "@eslint/js";
 import prettier from "eslint-config-prettier";
 import tseslint from "typescript-eslint";
+import { noModuleState } from "./scripts/eslint/noModuleState.mjs";
 
 export default tseslint.config(
   { ignores: ["**/dist/", "**/node_modules/"] },
@@ -10,6 +11,17 @@ export default tseslint.config(
   {
     files: ["**/*.mjs"],
     languageOptions: { globals: { process: "readonly", console: "readonly" } },
+  },
+  {
+    files: ["provider/src/**/*.ts"],
+    // These files hold the only module state: caches of pure functions, and the declarations in a program's own process.
+    ignores: [
+      "provider/src/common/nodeScripts.ts",
+      "provider/src/model/{settings,xml}.ts",
+      "provider/src/sdk/{collectManifest,reference,registration}.ts",
+    ],
+    plugins: { local: { rules: { "no-module-state": noModuleState } } },
+    rules: { "local/no-module-state": "error" },
   },
   {
     // Two rules that need types. One program for all files takes two thirds of the time that `projectService` does, which makes one
