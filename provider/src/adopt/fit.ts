@@ -1,39 +1,50 @@
-/** Inputs as a kind of resource takes them: the kind's own schema says what they may be, and what is the default. */
+/**
+ * Fits the inputs derived from a CIB object to the schema of a resource type. It drops rejected attributes and default
+ * values.
+ */
 import { isDeepStrictEqual } from "node:util";
 import { withDefaults } from "../lifecycle/define";
 import type { Declaration, ConvertedObject, Inputs } from "./declaration";
 import { resourceTypes } from "../resources/registry";
 
-/** No node is asked: any connection does. */
+/** A placeholder that satisfies the schema. No node is contacted. */
 const connection = { hosts: ["localhost"] };
 
-/** Inputs that hold names and values of Pacemaker's or of an agent's: each can be left out by itself. */
-const namesAndValues =
+/**
+ * The inputs that are maps of Pacemaker attributes or agent options. A rejected entry can be dropped without affecting
+ * the others.
+ */
+const attributeMapInputs =
   "options meta properties values attributes utilization".split(" ");
 
 /**
- * The declaration of what is found. A name or a value that the kind does not take is left out, and that is said.
+ * Returns the declaration of a CIB object, or the reason why no resource type accepts it. Attributes that the schema
+ * rejects are left out, and noted in `left`.
  *
- * @param ways what it may be declared as; the first that the kind takes counts
+ * @param candidates the possible resource types, each with its inputs. The first that its schema accepts is used.
  */
 export function fitted(
   id: string,
-  ways: readonly {
+  candidates: readonly {
     readonly kind: string;
     readonly inputs: Inputs;
     readonly left?: readonly string[];
   }[],
 ): ConvertedObject {
-  let why = "";
-  for (const { kind, inputs, left = [] } of ways) {
-    const found = fit(kind, id, withoutNothing(inputs) as Inputs, left);
-    if ("kind" in found) return found;
-    why ||= found.why;
+  let firstReason = "";
+  for (const { kind, inputs, left = [] } of candidates) {
+    const result = fitToSchema(kind, id, omitEmpty(inputs) as Inputs, left);
+    if ("kind" in result) return result;
+    firstReason ||= result.why;
   }
-  return { id, why };
+  return { id, why: firstReason };
 }
 
-function fit(
+/**
+ * Validates the inputs, and drops rejected attributes one at a time until they pass. Returns the reason if any other
+ * input is rejected.
+ */
+function fitToSchema(
   kind: string,
   id: string,
   inputs: Inputs,
@@ -45,14 +56,14 @@ function fit(
     return { kind, id, inputs: withoutDefaults(schema, inputs), left };
   const [issue] = error.issues;
   const path = (issue?.path ?? []).map(String);
-  const said = `${path.join(".")} ${issue?.message}`.trim();
-  const isApart =
+  const note = `${path.join(".")} ${issue?.message}`.trim();
+  const isDroppable =
     path.length > 1 &&
-    (path[0] === "operations" || namesAndValues.includes(path.at(-2)!));
-  const others = isApart ? without(inputs, path) : inputs;
-  return isDeepStrictEqual(others, inputs)
-    ? { why: said }
-    : fit(kind, id, withoutNothing(others) as Inputs, [...left, said]);
+    (path[0] === "operations" || attributeMapInputs.includes(path.at(-2)!));
+  const remaining = isDroppable ? omitPath(inputs, path) : inputs;
+  return isDeepStrictEqual(remaining, inputs)
+    ? { why: note }
+    : fitToSchema(kind, id, omitEmpty(remaining) as Inputs, [...left, note]);
 }
 
 function withoutDefaults(schema: unknown, inputs: Inputs): Inputs {
@@ -65,36 +76,36 @@ function withoutDefaults(schema: unknown, inputs: Inputs): Inputs {
   );
 }
 
-/** The same without what stands at the path. */
-function without(value: unknown, [first, ...rest]: readonly string[]): Inputs {
-  const entries = Object.entries(value as Inputs).flatMap(([name, one]) =>
+/** Returns a copy of the value without the entry at the path. */
+function omitPath(value: unknown, [first, ...rest]: readonly string[]): Inputs {
+  const entries = Object.entries(value as Inputs).flatMap(([name, entry]) =>
     name !== first
-      ? [[name, one]]
+      ? [[name, entry]]
       : rest.length > 0
-        ? [[name, without(one, rest)]]
+        ? [[name, omitPath(entry, rest)]]
         : [],
   );
   return (
     Array.isArray(value)
-      ? entries.map(([, one]) => one)
+      ? entries.map(([, entry]) => entry)
       : Object.fromEntries(entries)
   ) as Inputs;
 }
 
-/** Leaves out what is undefined, and what holds no name any more. */
-function withoutNothing(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(withoutNothing);
+/** Recursively removes the properties whose value is undefined, an empty object or an empty array. */
+function omitEmpty(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(omitEmpty);
   if (typeof value !== "object" || value === null) return value;
   return Object.fromEntries(
     Object.entries(value)
-      .map(([name, one]) => [name, withoutNothing(one)] as const)
+      .map(([name, entry]) => [name, omitEmpty(entry)] as const)
       .filter(
-        ([, one]) =>
-          one !== undefined &&
+        ([, entry]) =>
+          entry !== undefined &&
           !(
-            typeof one === "object" &&
-            one !== null &&
-            Object.keys(one).length === 0
+            typeof entry === "object" &&
+            entry !== null &&
+            Object.keys(entry).length === 0
           ),
       ),
   );

@@ -1,4 +1,4 @@
-/** What the plugin knows about the program: only the resources that Pulumi has checked so far in this run. */
+/** Builds the manifest in the plugin, which knows only the resources that Pulumi has checked so far in this run. */
 import { haveCommonHost, type Connection } from "../common/connection";
 import { asInputs } from "../lifecycle/context";
 import type { Properties, ResourceType } from "../lifecycle/resourceType";
@@ -13,7 +13,7 @@ import { displayName } from "../sdk/collectManifest";
 import { nameIn, typeIn } from "./typeTokens";
 
 export class PluginProgram {
-  /** By URN. */
+  /** By URN: the resources that Pulumi has checked. */
   private readonly declarations = new Map<
     string,
     { readonly declaration: Declaration; readonly connection: Connection }
@@ -26,7 +26,8 @@ export class PluginProgram {
   /**
    * Records a resource that Pulumi checks, and returns the hidden inputs that a TypeScript class would have added.
    *
-   * @param isNew whether Pulumi checks it without a state. A delete before its create then concerns the old resource.
+   * @param isNew whether Pulumi checks it without stored inputs. A delete of this URN before its create then refers to
+   *   the old resource.
    */
   declare(
     urn: string,
@@ -62,9 +63,9 @@ export class PluginProgram {
   }
 
   /**
-   * Records a diff without a replacement. An earlier run may have left a predecessor with the same id pending deletion.
-   * A refresh, or the replacement of a dependency, also diffs resources that the program may no longer declare; those
-   * are not checked, or have unknown inputs.
+   * Records that a diff needs no replacement, because an earlier run may have left a predecessor with the same id
+   * pending deletion. It ignores resources that were not checked or have unknown inputs: a refresh, or the replacement
+   * of a dependency, also diffs resources that the program may no longer declare.
    */
   markKept(urn: string, inputs: Properties): void {
     if (this.declarations.has(urn) && !holdsUnknown(inputs))
@@ -84,6 +85,7 @@ export class PluginProgram {
     );
   }
 
+  /** Returns the name for messages. Resources of the same type with the same Pulumi name get distinct numbers. */
   private displayNameOf(urn: string): string {
     for (let number = 1; ; number += 1) {
       const name = displayName(nameIn(urn), number);

@@ -1,3 +1,4 @@
+/** Constructs component resources for programs in other languages. */
 import * as pulumi from "@pulumi/pulumi";
 import type { ConstructResult } from "@pulumi/pulumi/provider";
 import { SmtpStack, type SmtpStackArgs } from "../sdk/components/smtpStack";
@@ -5,13 +6,13 @@ import { configuredConnection } from "./configuration";
 import { schema } from "./schema";
 import type { PluginConfig } from "./service";
 
-const postfixParts = ["main", "master", "maps", "tls", "files", "trial"];
-const healthCheckParts = ["interval", "timeout", "failures", "port"];
+const postfixFields = ["main", "master", "maps", "tls", "files", "trial"];
+const healthCheckFields = ["interval", "timeout", "failures", "port"];
 
 /**
- * Makes a component for a program in another language.
+ * Constructs a component, and returns its URN and outputs.
  *
- * @throws Error where the plugin has no such component
+ * @throws Error if the plugin has no such component.
  */
 export function constructed(
   config: PluginConfig,
@@ -27,26 +28,32 @@ export function constructed(
   const args = {
     ...inputs,
     connection: inputs.connection ?? configuredConnection(config),
-    postfix: withParts(inputs.postfix, postfixParts),
-    healthCheck: withParts(inputs.healthCheck, healthCheckParts),
+    postfix: splitOutput(inputs.postfix, postfixFields),
+    healthCheck: splitOutput(inputs.healthCheck, healthCheckFields),
   } as unknown as SmtpStackArgs;
   const stack = new SmtpStack(name, args, {
     ...options,
     transformations: [
       ...(options.transformations ?? []),
-      inSameProcess(config),
+      pinPluginVersion(config),
     ],
   });
-  const shown = Object.keys(schema.resources[type]?.properties ?? {});
-  const outputs = shown.map((name) => [name, stack[name as keyof SmtpStack]]);
+  const outputNames = Object.keys(schema.resources[type]?.properties ?? {});
+  const outputs = outputNames.map((name) => [
+    name,
+    stack[name as keyof SmtpStack],
+  ]);
   return {
     urn: stack.urn,
     state: Object.fromEntries(outputs) as pulumi.Inputs,
   };
 }
 
-/** What is asked for in another version than the program's other resources is served by another process, which knows nothing of them. */
-const inSameProcess =
+/**
+ * Gives the component's children the plugin version that the program requested. With another version, Pulumi would
+ * start a second plugin process, which would not know the program's other resources.
+ */
+const pinPluginVersion =
   ({ version }: PluginConfig): pulumi.ResourceTransformation =>
   ({ props, opts }) => ({
     props,
@@ -54,12 +61,12 @@ const inSameProcess =
   });
 
 /** Turns an Output of an object into an object of Outputs: the component must know at once whether the input is set. */
-function withParts(input: unknown, parts: readonly string[]): unknown {
+function splitOutput(input: unknown, fields: readonly string[]): unknown {
   if (!pulumi.Output.isInstance(input)) return input;
   return Object.fromEntries(
-    parts.map((part) => [
-      part,
-      input.apply((all) => (all as Record<string, unknown>)[part]),
+    fields.map((field) => [
+      field,
+      input.apply((object) => (object as Record<string, unknown>)[field]),
     ]),
   );
 }

@@ -1,4 +1,4 @@
-/** The provider's own configuration, which stands in the state as a resource does. */
+/** Checks and reads the provider's configuration, which Pulumi stores in the state like the inputs of a resource. */
 import type { CheckResult } from "@pulumi/pulumi/provider";
 import { unknownValue, unwrapRpcSecret } from "@pulumi/pulumi/runtime/rpc";
 import type { Connection } from "../common/connection";
@@ -12,27 +12,30 @@ import type { Properties } from "../lifecycle/resourceType";
 export const isProvider = (urn: string): boolean =>
   /[:$]pulumi:providers:pacemaker::/.test(urn);
 
-/** The same with its secrets marked. Of a connection that comes as JSON, that is all of it. */
+/**
+ * Validates the provider's configuration, and returns it with its secrets marked. A connection that arrives as a JSON
+ * string becomes secret as a whole.
+ */
 export function checkedConfiguration(news: Properties): CheckResult {
   const { connection } = news;
   const refusal = jumpHostRefusal(connection, (value) =>
-    fromJson(unwrapRpcSecret(value)),
+    parseIfJson(unwrapRpcSecret(value)),
   );
   if (refusal) return refusal;
-  const isWrong =
+  const isInvalid =
     typeof connection === "string" &&
     connection !== unknownValue &&
-    connectionIn(connection) === undefined;
+    parseConnection(connection) === undefined;
   return {
     inputs: markSecrets(
       news,
       (name) => (name === "connection" ? connectionSecrets : undefined),
       wrapped,
     ),
-    failures: isWrong
+    failures: isInvalid
       ? [
           {
-            // Of a property that it is given, Pulumi prints the value, which may hold a key.
+            // Name no property: Pulumi would print its value, which may contain a private key.
             property: "",
             reason:
               `its connection must be an object. For the whole stack: pulumi config rm pacemaker:connection, then ` +
@@ -43,16 +46,18 @@ export function checkedConfiguration(news: Properties): CheckResult {
   };
 }
 
-/** How the program or the stack says that the cluster is reached, for all resources that say nothing themselves. */
+/**
+ * Returns the connection in the provider's configuration. It is the default for resources without a `connection` input.
+ */
 export function configuredConnection(
   config: PluginConfig,
 ): Connection | undefined {
   const text = config.text("connection");
-  return text === undefined ? undefined : connectionIn(text);
+  return text === undefined ? undefined : parseConnection(text);
 }
 
-/** The value that a JSON text stands for, and any other value as it is. */
-function fromJson(value: unknown): unknown {
+/** Parses a JSON string. Any other value, including invalid JSON, is returned unchanged. */
+function parseIfJson(value: unknown): unknown {
   try {
     return typeof value === "string" ? JSON.parse(value) : value;
   } catch {
@@ -60,30 +65,36 @@ function fromJson(value: unknown): unknown {
   }
 }
 
-function connectionIn(json: string): Connection | undefined {
+/** Parses and normalizes a connection. Returns undefined if the text is not a JSON object. */
+function parseConnection(json: string): Connection | undefined {
   try {
     const value = withoutNull(JSON.parse(json));
     return isObject(value)
-      ? (inOrder(inCamelCase(value)) as Connection)
+      ? (sortKeys(toCamelCaseKeys(value)) as Connection)
       : undefined;
   } catch {
     return undefined;
   }
 }
 
-/** Python's package writes the fields of a provider's connection as the program does: `private_key`. */
-function inCamelCase(connection: Properties): Properties {
+/**
+ * Converts field names to camel case. The Python SDK sends a provider's connection with names such as `private_key`.
+ */
+function toCamelCaseKeys(connection: Properties): Properties {
   return Object.fromEntries(
     Object.entries(connection).map(([name, value]) => [
       name.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase()),
-      name === "proxy" && isObject(value) ? inCamelCase(value) : value,
+      name === "proxy" && isObject(value) ? toCamelCaseKeys(value) : value,
     ]),
   );
 }
 
-/** As Pulumi hands over what a resource has: in another order, the same connection would count as another one. */
-function inOrder(value: unknown): unknown {
+/**
+ * Sorts object keys recursively, as Pulumi does for a resource's inputs. With another key order, the same connection
+ * would count as a different connection.
+ */
+function sortKeys(value: unknown): unknown {
   if (!isObject(value)) return value;
   const names = Object.keys(value).sort();
-  return Object.fromEntries(names.map((name) => [name, inOrder(value[name])]));
+  return Object.fromEntries(names.map((name) => [name, sortKeys(value[name])]));
 }

@@ -1,4 +1,7 @@
-/** An object of the cluster that is imported: Pulumi knows its id, and the plugin how to reach the cluster. */
+/**
+ * Builds the state of an imported resource from the CIB. Pulumi supplies only the id; the connection comes from the
+ * provider's configuration.
+ */
 import { convertObjects } from "../adopt";
 import {
   isDeclaration,
@@ -21,42 +24,55 @@ import type { ClusterSession } from "../session/clusterSession";
 
 type Values = Readonly<Record<string, string>>;
 
-/** By the class that a person chooses for a primitive: what it would be declared as; undefined where it is none of these. */
-const primitives: Readonly<
-  Record<string, (found: Primitive) => Inputs | undefined>
+/**
+ * By class name: converts a primitive to the inputs of that class, or returns undefined if the class cannot manage its
+ * agent.
+ */
+const primitiveConverters: Readonly<
+  Record<string, (primitive: Primitive) => Inputs | undefined>
 > = {
-  FloatingIp(found) {
-    if (found.agent !== "ocf:heartbeat:IPaddr2") return undefined;
-    const { ip, cidr_netmask: netmask, nic, ...options } = found.options;
-    void [netmask, nic]; // which are read with the rest of the state
-    return { ...member(found), ip, options: unlessEmpty(options) };
-  },
-  SystemdResource(found) {
-    if (!found.agent.startsWith("systemd:")) return undefined;
-    const unit = shortUnitName(found.agent.slice("systemd:".length));
-    return { ...member(found), unit };
-  },
-  Primitive(found) {
-    if (found.agent.startsWith("stonith:")) return undefined;
+  FloatingIp(primitive) {
+    if (primitive.agent !== "ocf:heartbeat:IPaddr2") return undefined;
+    const { ip, cidr_netmask: netmask, nic, ...options } = primitive.options;
+    void [netmask, nic]; // `read` fills in these two inputs.
     return {
-      agent: shortAgentName(found.agent),
-      group: found.group,
-      meta: metaOf(found.meta),
-      options: unlessEmpty(found.options),
-      // No operations: pcs has written the agent's own there, and a program that names none leaves them alone.
+      ...memberInputs(primitive),
+      ip,
+      options: toInputUnlessEmpty(options),
+    };
+  },
+  SystemdResource(primitive) {
+    if (!primitive.agent.startsWith("systemd:")) return undefined;
+    const unit = shortUnitName(primitive.agent.slice("systemd:".length));
+    return { ...memberInputs(primitive), unit };
+  },
+  Primitive(primitive) {
+    if (primitive.agent.startsWith("stonith:")) return undefined;
+    return {
+      agent: shortAgentName(primitive.agent),
+      group: primitive.group,
+      meta: declarableMeta(primitive.meta),
+      options: toInputUnlessEmpty(primitive.options),
+      // `operations` is omitted: pcs has written the agent's defaults to the CIB, and undeclared operations are left
+      // unchanged.
     };
   },
 };
 
-/** What the state holds beside the inputs, of settings: what is taken over stays as it is when it is declared no more. */
-const outputs: Readonly<Record<string, (inputs: Settings) => Properties>> = {
+/**
+ * By class name: returns the state fields that an import needs besides the inputs. For settings, `before` records the
+ * imported values as the originals, so that a delete leaves them unchanged.
+ */
+const extraStateFields: Readonly<
+  Record<string, (inputs: Settings) => Properties>
+> = {
   ClusterProperties: ({ properties }) => ({ before: asStrings(properties) }),
   ColocationConstraint: importedConstraint,
   LocationConstraint: importedConstraint,
   OrderConstraint: importedConstraint,
   TicketConstraint: importedConstraint,
-  ResourceDefaults: beforeOfDefaults,
-  OperationDefaults: beforeOfDefaults,
+  ResourceDefaults: importedDefaults,
+  OperationDefaults: importedDefaults,
   NodeAttributes: ({ attributes, utilization }) => ({
     before: {
       attributes: asStrings(attributes),
@@ -65,117 +81,147 @@ const outputs: Readonly<Record<string, (inputs: Settings) => Properties>> = {
   }),
 };
 
-type Given = Parameters<typeof asStrings>[0];
+type AttributeValues = Parameters<typeof asStrings>[0];
 type Settings = Partial<
-  Record<"properties" | "values" | "attributes" | "utilization", Given>
+  Record<
+    "properties" | "values" | "attributes" | "utilization",
+    AttributeValues
+  >
 > & { readonly rule?: string };
 
-/** An import cannot know which of a constraint's resources the program owns: see resources/constraintOwnership.ts. */
+/**
+ * Marks a constraint as imported, because an import cannot know which of its resources the program owns. See
+ * resources/constraints/ownership.ts.
+ */
 function importedConstraint(): Properties {
   return { isImported: true };
 }
 
-function beforeOfDefaults({ values, rule }: Settings): Properties {
+function importedDefaults({ values, rule }: Settings): Properties {
   return { before: asStrings(values), spelledRule: rule };
 }
 
 /**
- * The state that a program would have that declares an object as it is.
+ * Returns the state of a resource that declares the CIB object exactly as it is.
  *
- * @param type the end of its type token
- * @throws PacemakerError where the cluster has no such object: Pulumi would tell the user to update the plugin
+ * @param className the last part of the type token, such as "FloatingIp"
+ * @throws PacemakerError if the cluster has no such object. With an empty result, Pulumi would tell the user to update
+ *   the plugin.
  */
 export async function stateOfFound(
   session: ClusterSession,
-  type: string,
+  className: string,
   id: string,
 ): Promise<Properties> {
-  const { traits, normalize } = resourceTypeFor(type).type;
+  const { traits, normalize } = resourceTypeFor(className).type;
   if (traits.managesFiles)
     throw new PacemakerError(
       "validation",
-      `${id}: resources of the type ${type} cannot be imported. The nodes have its files, and the cluster's configuration does not ` +
+      `${id}: resources of the type ${className} cannot be imported. The nodes have its files, and the cluster's configuration does not ` +
         `name them. Write them into the program with the content that the nodes have: "pulumi up" takes them over.`,
     );
   const { cib } = await observeShared(session);
   const primitive = cib.primitives.get(id);
-  const inputs = primitive && primitives[type]?.(primitive);
-  const found = inputs ? { id, inputs } : declarationOf(cib, type, id);
+  const inputs = primitive && primitiveConverters[className]?.(primitive);
+  const declaration = inputs
+    ? { id, inputs }
+    : findDeclaration(cib, className, id);
   return {
-    ...normalize({ ...found.inputs, resourceId: found.id }),
-    ...outputs[type]?.(found.inputs),
+    ...normalize({ ...declaration.inputs, resourceId: declaration.id }),
+    ...extraStateFields[className]?.(declaration.inputs),
     connection: session.connection,
   };
 }
 
-/** @throws PacemakerError that says what the id is of, or which ids there are */
-function declarationOf(
+/**
+ * Returns the declaration that `adopt` would write for the object with this class and id.
+ *
+ * @throws PacemakerError unless exactly one object matches.
+ */
+function findDeclaration(
   cib: Cib,
-  type: string,
+  className: string,
   id: string,
 ): Pick<Declaration, "id" | "inputs"> {
-  const all = cib.memo(listObjects, cib);
-  const named = all.filter((one) => selectableNames(one).includes(id));
-  const isWanted = (one: ConvertedObject): one is Declaration =>
-    isDeclaration(one) && one.kind === kindOf(type);
-  const [found, ...others] = named.filter(isWanted);
-  if (!found || others.length > 0)
+  const objects = cib.memo(listObjects, cib);
+  const objectsWithId = objects.filter((object) =>
+    selectableNames(object).includes(id),
+  );
+  const hasRequestedType = (object: ConvertedObject): object is Declaration =>
+    isDeclaration(object) && object.kind === kindOf(className);
+  const [match, ...others] = objectsWithId.filter(hasRequestedType);
+  if (!match || others.length > 0)
     throw new PacemakerError(
       "validation",
-      found
-        ? `${type} ${id} is in the cluster's configuration more than once. A program declares one: take the others out there.`
-        : whyNone(type, id, named, all.filter(isWanted)),
+      match
+        ? `${className} ${id} is in the cluster's configuration more than once. A program declares one: take the others out there.`
+        : formatNotFound(
+            className,
+            id,
+            objectsWithId,
+            objects.filter(hasRequestedType),
+          ),
     );
-  // The agent's own operations stand there too: as of a Primitive, they are left alone.
-  return { id: found.id, inputs: omit(found.inputs, "operations") };
+  // The CIB also has the agent's default operations. As for a Primitive, they are not declared, and stay unchanged.
+  return { id: match.id, inputs: omit(match.inputs, "operations") };
 }
 
-/** @param named what has the id, and is not of the type */
-function whyNone(
-  type: string,
+/**
+ * Returns the error message for an id that matches no object of the class.
+ *
+ * @param objectsWithId the objects that have the id, but another type
+ * @param objectsOfType the objects that have the type, but another id
+ */
+function formatNotFound(
+  className: string,
   id: string,
-  named: readonly ConvertedObject[],
-  wanted: readonly Declaration[],
+  objectsWithId: readonly ConvertedObject[],
+  objectsOfType: readonly Declaration[],
 ): string {
-  const what = `${type} ${id}`;
-  const other = named[0];
+  const subject = `${className} ${id}`;
+  const other = objectsWithId[0];
   if (!other) {
-    const ids = wanted.map((one) => one.id).join(", ");
-    return `the cluster's configuration has no ${what}. What it has of that type: ${ids || "nothing"}.`;
+    const ids = objectsOfType.map((object) => object.id).join(", ");
+    return `the cluster's configuration has no ${subject}. What it has of that type: ${ids || "nothing"}.`;
   }
   if (!isDeclaration(other))
-    return `${what} cannot be declared by a program. ${other.id} ${other.why}.`;
-  const own = typeOf(other.kind);
-  return `${id} is no ${type}, but a resource of the type ${own}. So it can be imported: pulumi import pacemaker:index:${own} NAME ${id}`;
+    return `${subject} cannot be declared by a program. ${other.id} ${other.why}.`;
+  const actualClassName = typeOf(other.kind);
+  return `${id} is no ${className}, but a resource of the type ${actualClassName}. So it can be imported: pulumi import pacemaker:index:${actualClassName} NAME ${id}`;
 }
 
-/** The same with all marked that may be a secret: what a program would take from the stack's configuration. */
+/**
+ * Marks as secret every value that may be a secret: the values that `adopt` would move to the stack's configuration.
+ */
 export function withSecrets(
   value: unknown,
   name = "",
-  within?: string,
+  parentName?: string,
 ): unknown {
   if (Array.isArray(value))
-    return value.map((one) => withSecrets(one, name, within));
+    return value.map((item) => withSecrets(item, name, parentName));
   if (isObject(value))
     return Object.fromEntries(
-      Object.entries(value).map(([key, one]) => [
+      Object.entries(value).map(([key, item]) => [
         key,
-        withSecrets(one, key, name),
+        withSecrets(item, key, name),
       ]),
     );
-  return isSecretInput(name, value, within) ? wrapped(value) : value;
+  return isSecretInput(name, value, parentName) ? wrapped(value) : value;
 }
 
-const member = ({ group, meta }: Primitive): Inputs => ({
+const memberInputs = ({ group, meta }: Primitive): Inputs => ({
   group,
-  meta: metaOf(meta),
+  meta: declarableMeta(meta),
   monitorInterval: "",
 });
 
-/** What Pacemaker runs is the operator's to say; the rest of ours are marks. */
-const metaOf = (meta: Values): Inputs | undefined =>
-  unlessEmpty(
+/**
+ * Returns the meta attributes to declare. It omits `target-role`, which the operator controls, and our `pulumi-*`
+ * marks.
+ */
+const declarableMeta = (meta: Values): Inputs | undefined =>
+  toInputUnlessEmpty(
     Object.fromEntries(
       Object.entries(meta).filter(
         ([name]) => name !== "target-role" && !name.startsWith("pulumi-"),
@@ -183,7 +229,7 @@ const metaOf = (meta: Values): Inputs | undefined =>
     ),
   );
 
-const unlessEmpty = (values: Values): Inputs | undefined =>
+const toInputUnlessEmpty = (values: Values): Inputs | undefined =>
   Object.keys(values).length > 0 ? toTypedValues(values) : undefined;
 
 const listObjects = (cib: Cib): readonly ConvertedObject[] =>

@@ -1,4 +1,4 @@
-/** The plugin that serves programs in any language: Pulumi runs it as pulumi-resource-pacemaker. */
+/** The entry point of the plugin for programs in any language. Pulumi runs it as pulumi-resource-pacemaker. */
 import { main } from "@pulumi/pulumi/provider";
 import { registerWithPlugin } from "../sdk/registration";
 import { schema, version } from "./schema";

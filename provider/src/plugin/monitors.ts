@@ -10,9 +10,9 @@ import type { Properties } from "../lifecycle/resourceType";
 import { resourceTypes } from "../resources/registry";
 
 /** Whether resources of a type, such as "Primitive", have the input `monitors`. */
-export function takesMonitors(type: string): boolean {
+export function takesMonitors(className: string): boolean {
   const names: readonly string[] =
-    resourceTypes.get(kindOf(type))?.inputNames ?? [];
+    resourceTypes.get(kindOf(className))?.inputNames ?? [];
   return names.includes("operations");
 }
 
@@ -24,22 +24,25 @@ export function hasListInOperations({ operations }: Properties): boolean {
 /** Returns the properties with a list in `operations.monitor` moved to `monitors`. Secrets stay secret. */
 export function withMonitorsApart(properties: Properties): Properties {
   const { operations, ...others } = properties;
-  const all: unknown = unwrapRpcSecret(operations);
-  if (!isObject(all) || !Array.isArray(unwrapRpcSecret(all.monitor)))
+  const unwrappedOperations: unknown = unwrapRpcSecret(operations);
+  if (
+    !isObject(unwrappedOperations) ||
+    !Array.isArray(unwrapRpcSecret(unwrappedOperations.monitor))
+  )
     return properties;
-  const { monitor, ...rest } = all;
-  const mark = (value: unknown): unknown =>
+  const { monitor, ...rest } = unwrappedOperations;
+  const keepSecret = (value: unknown): unknown =>
     isRpcSecret(operations) ? wrapped(value) : value;
   return {
     ...others,
-    ...(Object.keys(rest).length > 0 ? { operations: mark(rest) } : {}),
-    monitors: mark(monitor),
+    ...(Object.keys(rest).length > 0 ? { operations: keepSecret(rest) } : {}),
+    monitors: keepSecret(monitor),
   };
 }
 
 /**
- * Returns the checked inputs with the program's own `operations` and `monitors` if one of them holds an unknown value. The handlers'
- * form does not say which of the two an unknown value came from.
+ * Returns the checked inputs, with the program's original `operations` and `monitors` if either contains an unknown
+ * value. The handlers merge the two inputs, so their result does not show which of them was unknown.
  */
 export function withUnknownMonitors(
   checked: Properties,
@@ -53,25 +56,26 @@ export function withUnknownMonitors(
 }
 
 /**
- * Returns the properties whose secrets say what is secret in a result. Secrets in a list are matched by position, and a refresh drops
- * the monitors that the cluster has lost. If that shifts a list with a secret, the whole list becomes secret.
+ * Returns the properties from which to copy secret marks to a result. Secrets in a list are matched by position, and a
+ * refresh drops monitors that are missing in the CIB. If that changes the length of a list that contains a secret, the
+ * whole list becomes secret.
  */
 export function secretPlaces(
   given: Properties,
   result: Properties,
 ): Properties {
-  const places = withMonitorsApart(given);
-  const { monitors } = places;
+  const template = withMonitorsApart(given);
+  const { monitors } = template;
   const isShifted =
     Array.isArray(monitors) &&
     Array.isArray(result.monitors) &&
     monitors.length !== result.monitors.length;
-  return isShifted && holdsSecret(monitors)
-    ? { ...places, monitors: wrapped(monitors) }
-    : places;
+  return isShifted && containsSecret(monitors)
+    ? { ...template, monitors: wrapped(monitors) }
+    : template;
 }
 
-function holdsSecret(value: unknown): boolean {
+function containsSecret(value: unknown): boolean {
   if (typeof value !== "object" || value === null) return false;
-  return isRpcSecret(value) || Object.values(value).some(holdsSecret);
+  return isRpcSecret(value) || Object.values(value).some(containsSecret);
 }

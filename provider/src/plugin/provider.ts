@@ -1,3 +1,4 @@
+/** The plugin's implementation of Pulumi's provider interface. */
 import { isDeepStrictEqual } from "node:util";
 import type { Inputs } from "@pulumi/pulumi";
 import type { Provider } from "@pulumi/pulumi/provider";
@@ -44,8 +45,8 @@ import { type Handlers, createHandlers } from "../lifecycle/handlers";
 import { lintSettings } from "../sdk/lintSettings";
 
 /**
- * What Pulumi calls for a program in any language: the same handlers that the dynamic provider runs for one in TypeScript. What
- * there the classes do for the inputs is done here.
+ * Creates the provider for programs in any language. It runs the same handlers as the dynamic provider of a TypeScript
+ * program, and prepares the inputs as the TypeScript classes do.
  */
 export function createProvider(
   deployment: Deployment,
@@ -55,7 +56,7 @@ export function createProvider(
   const handlersFor = (urn: string): Handlers =>
     createHandlers(deployment, resourceTypeFor(typeIn(urn)).type, urn);
 
-  /** Returns the state of an object of which only the id is known. `atBoundary` keeps stack traces from the user. */
+  /** Returns the state of an object of which only the id is known. `atBoundary` removes the stack trace from errors. */
   const importedState = atBoundary(
     async (urn: string, id: string, given: Properties) => {
       const connection = given.connection ?? configuredConnection(config);
@@ -75,16 +76,16 @@ export function createProvider(
       if (refusal) return refusal;
       const { type } = resourceTypeFor(typeIn(urn));
       const name = nameIn(urn);
-      const declared = unwrapped(news);
-      const mistakes = takesMonitors(typeIn(urn))
+      const declared = unwrapProperties(news);
+      const monitorFailures = takesMonitors(typeIn(urn))
         ? monitorsFailures(declared)
         : [];
-      if (mistakes.length > 0)
+      if (monitorFailures.length > 0)
         return {
           inputs: news,
-          failures: withoutSecretsIn(news, mistakes.map(toCheckFailure)),
+          failures: redactFailures(news, monitorFailures.map(toCheckFailure)),
         };
-      const given = plain(urn, news);
+      const given = toHandlerForm(urn, news);
       const connection = given.connection ?? configuredConnection(config);
       if (connection === undefined)
         return {
@@ -93,57 +94,78 @@ export function createProvider(
             { property: "connection", reason: noConnection(name).message },
           ],
         };
-      const own = {
+      const withDefaults = {
         ...given,
         connection,
         resourceId: given.resourceId ?? name,
       };
-      const before = plain(urn, olds);
+      const before = toHandlerForm(urn, olds);
       const isNew = Object.keys(before).length === 0;
       const inputs = {
-        ...own,
-        ...program.declare(urn, type, own, isNew, lintSettings(config.text)),
+        ...withDefaults,
+        ...program.declare(
+          urn,
+          type,
+          withDefaults,
+          isNew,
+          lintSettings(config.text),
+        ),
       };
-      // The inputs of what was imported do not have it.
+      // The stored inputs of an imported resource have no connection.
       if (before.resourceId !== undefined) before.connection ??= connection;
       const result = await handlersFor(urn).check(before, inputs);
       return {
-        inputs: secured(
+        inputs: toPluginForm(
           urn,
           news,
           withUnknownMonitors(result.inputs, declared),
         ),
-        failures: withoutSecretsIn(news, result.failures),
+        failures: redactFailures(news, result.failures),
       };
     },
 
     async diff(id, urn, olds: Properties, news: Properties) {
-      const [before, after] = [plain(urn, olds), plain(urn, news)];
-      const found = await handlersFor(urn).diff(id, before, after);
-      if (found.replaces.length === 0) program.markKept(urn, after);
-      const [stored, declared] = [unwrapped(olds), unwrapped(news)];
+      const [before, after] = [
+        toHandlerForm(urn, olds),
+        toHandlerForm(urn, news),
+      ];
+      const result = await handlersFor(urn).diff(id, before, after);
+      if (result.replaces.length === 0) program.markKept(urn, after);
+      const [stored, declared] = [
+        unwrapProperties(olds),
+        unwrapProperties(news),
+      ];
       const previous = withMonitorsApart(stored);
       const changed = Object.keys(declared).filter(
         (name) => !isDeepStrictEqual(declared[name], previous[name]),
       );
       return {
-        ...found,
-        // Without an update, Pulumi hands the dynamic provider's outputs to the program, whose SDK cannot read a list in `operations`.
-        // That update only rewrites the state.
-        changes: found.changes || hasListInOperations(stored),
-        replaces: [...found.replaces, ...(found.changes ? noted(changed) : [])],
+        ...result,
+        // Without an update, Pulumi passes the dynamic provider's stored outputs to the program, whose SDK cannot read
+        // a list in `operations`. The forced update only rewrites the state.
+        changes: result.changes || hasListInOperations(stored),
+        replaces: [
+          ...result.replaces,
+          ...(result.changes ? noted(changed) : []),
+        ],
       };
     },
 
     async create(urn, inputs: Properties) {
-      const given = plain(urn, inputs);
+      const given = toHandlerForm(urn, inputs);
       program.markCreated(urn, given);
-      return keepingSecrets(urn, inputs, () => handlersFor(urn).create(given));
+      return withSecretOutputs(urn, inputs, () =>
+        handlersFor(urn).create(given),
+      );
     },
 
     async update(id, urn, olds: Properties, news: Properties) {
-      return keepingSecrets(urn, news, () =>
-        handlersFor(urn).update(id, plain(urn, olds), plain(urn, news)),
+      return withSecretOutputs(urn, news, () =>
+        handlersFor(urn).update(
+          id,
+          toHandlerForm(urn, olds),
+          toHandlerForm(urn, news),
+        ),
       );
     },
 
@@ -151,30 +173,32 @@ export function createProvider(
       // Pulumi does not call check for a resource that a program looks up.
       const refusal = jumpHostRefusal(state.connection, unwrapRpcSecret);
       if (refusal) throw errorWithoutStack(refusal.failures[0]!.reason);
-      const known = plain(urn, state);
-      // Of what is imported, Pulumi has the id alone, and of what is looked up, also what the program says.
+      const known = toHandlerForm(urn, state);
+      // For an import, Pulumi sends only the id. For a lookup (`get`), it also sends the properties that the program
+      // gives.
       const isImported =
         known.resourceId === undefined || known.connection === undefined;
       const given = isImported ? await importedState(urn, id, known) : known;
-      const found = await handlersFor(urn).read(id, given);
-      const inputs = { ...found.inputs };
-      // Pulumi writes a program of these, with all that is secret in plain text. The configured connection need not stand there.
+      const result = await handlersFor(urn).read(id, given);
+      const inputs = { ...result.inputs };
+      // `pulumi import` generates code from these inputs, with secrets in plain text. Omit the connection, which the
+      // provider's configuration supplies.
       if (isImported) delete inputs.connection;
-      const withMarks = (values: Properties | undefined) =>
-        secured(
+      const withSecretMarks = (values: Properties | undefined) =>
+        toPluginForm(
           urn,
           state,
           isImported ? (withSecrets(values) as Properties | undefined) : values,
         );
       return {
-        id: found.id ?? "",
-        props: withMarks(found.props),
-        inputs: withMarks(inputs),
+        id: result.id ?? "",
+        props: withSecretMarks(result.props),
+        inputs: withSecretMarks(inputs),
       };
     },
 
     async delete(id, urn, state: Properties) {
-      const given = plain(urn, state);
+      const given = toHandlerForm(urn, state);
       if (!program.isAdopted(urn, given))
         return handlersFor(urn).delete(id, given);
       deployment
@@ -194,29 +218,35 @@ export function createProvider(
 }
 
 /** Returns the properties without wrapped secrets and without nulls. */
-function unwrapped(properties: Properties): Properties {
+function unwrapProperties(properties: Properties): Properties {
   return withoutNull(revealed(properties)) as Properties;
 }
 
 /** Hides the secrets of the inputs in the reasons of failures. */
-function withoutSecretsIn(
+function redactFailures(
   inputs: Properties,
   failures: readonly CheckFailure[],
 ): CheckFailure[] {
-  return failures.map((one) => ({
-    ...one,
-    reason: withoutSecrets(inputs, one.reason),
+  return failures.map((failure) => ({
+    ...failure,
+    reason: withoutSecrets(inputs, failure.reason),
   }));
 }
 
-/** As the handlers take them. */
-function plain(urn: string, properties: Properties): Properties {
-  const values = unwrapped(properties);
+/**
+ * Converts properties to the form that the handlers take: no secret wrappers, no nulls, and `monitors` merged into
+ * `operations`.
+ */
+function toHandlerForm(urn: string, properties: Properties): Properties {
+  const values = unwrapProperties(properties);
   return takesMonitors(typeIn(urn)) ? withMonitorsInOperations(values) : values;
 }
 
-/** In the form of the plugin's schema, with the secrets marked: what was given as one, and what is one whatever the program says. */
-function secured<Values extends Properties | undefined>(
+/**
+ * Converts a handler's result to the form of the plugin's schema. It marks as secret the values that were secret in
+ * `given`, and those that the resource type always treats as secret.
+ */
+function toPluginForm<Values extends Properties | undefined>(
   urn: string,
   given: Properties,
   values: Values,
@@ -224,27 +254,27 @@ function secured<Values extends Properties | undefined>(
   if (values === undefined) return values;
   const { secrets } = resourceTypeFor(typeIn(urn));
   const result = withMonitorsApart(values);
-  // What was there before stands in the state under the same names.
-  const places = { ...secretPlaces(given, result), before: given };
-  return wrappedAs(places, markSecrets(result, secrets, wrapped)) as Values;
+  // The `before` output stores the original values under the names of the inputs, so the same secret marks apply.
+  const template = { ...secretPlaces(given, result), before: given };
+  return wrappedAs(template, markSecrets(result, secrets, wrapped)) as Values;
 }
 
-/** The same for what a change leaves in the state, also where its outcome was not reached. */
-async function keepingSecrets<Result extends { outs: Properties }>(
+/** Runs a create or an update, and marks the secrets in its outputs, or in the partial state that its error carries. */
+async function withSecretOutputs<Result extends { outs: Properties }>(
   urn: string,
   given: Properties,
   change: () => Promise<Result>,
 ): Promise<Result> {
   try {
     const result = await change();
-    return { ...result, outs: secured(urn, given, result.outs) };
+    return { ...result, outs: toPluginForm(urn, given, result.outs) };
   } catch (error) {
     const { properties } = error as { properties?: Properties };
     if (properties) {
-      // It is the dynamic provider that needs it.
+      // Only the dynamic provider needs `__provider`.
       delete properties.__provider;
       Object.assign(error as Error, {
-        properties: secured(urn, given, properties),
+        properties: toPluginForm(urn, given, properties),
       });
     }
     throw error;

@@ -1,3 +1,4 @@
+/** Loads the package's version and its Pulumi schema. */
 import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 
@@ -7,16 +8,22 @@ interface Schema {
   >;
 }
 
-/** Found by name, because this module runs from dist/ and, in tests, from provider/src. */
-const root = dirname(require.resolve("pulumi-pacemaker/package.json"));
+/**
+ * The package's directory. It is resolved by package name, because this module runs from dist/ and, in tests, from
+ * provider/src.
+ */
+const packageRoot = dirname(require.resolve("pulumi-pacemaker/package.json"));
 
-const read = (name: string): unknown =>
-  JSON.parse(readFileSync(join(root, name), "utf8"));
+const readJson = (name: string): unknown =>
+  JSON.parse(readFileSync(join(packageRoot, name), "utf8"));
 
-export const { version } = read("package.json") as { version: string };
+export const { version } = readJson("package.json") as { version: string };
 
-/** What other languages know the package by. The version is the package's, and does not stand in the file. */
+/**
+ * The Pulumi schema from which the SDKs of other languages are generated. schema.json has no version, so it is added
+ * here.
+ */
 export const schema = {
-  ...(read("schema.json") as Schema),
+  ...(readJson("schema.json") as Schema),
   version,
 };

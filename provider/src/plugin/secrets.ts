@@ -1,4 +1,7 @@
-/** Pulumi hands the plugin what is secret, and other resources, in a wrapping. The handlers know none of it. */
+/**
+ * Pulumi sends secrets and resource references to the plugin in wrapper objects. These functions remove the wrappers
+ * for the handlers, and restore the secret wrappers afterwards.
+ */
 import {
   isRpcSecret,
   specialResourceSig,
@@ -13,79 +16,79 @@ type Values = Record<string, unknown>;
 export const isObject = (value: unknown): value is Values =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 
-/** The same values without any wrapping. A resource that is given by itself is its id, as in a program in TypeScript. */
+/** Recursively removes the wrappers. A resource reference becomes the resource's id, as in a TypeScript program. */
 export function revealed(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(revealed);
   if (isRpcSecret(value)) return revealed(unwrapRpcSecret(value));
   if (!isObject(value)) return value;
-  // Of one that is yet to be made, the id is empty; a component has none.
+  // The id is empty if the resource has not been created yet. A component has no id, so its URN is used.
   if (value[specialSigKey] === specialResourceSig)
     return value.id === "" ? unknownValue : (value.id ?? value.urn);
   return Object.fromEntries(
-    Object.entries(value).map(([name, one]) => [name, revealed(one)]),
+    Object.entries(value).map(([name, item]) => [name, revealed(item)]),
   );
 }
 
 /**
- * The same without what is null: so programs in Python say that something is not given. Only for a parameter in `main` of Postfix's
- * configuration it means something, which is Postfix's own default, and for a service in `master`, which is taken out.
+ * Recursively removes null properties, which Python programs send for omitted inputs. Nulls in Postfix's `main` and
+ * `master` are kept: there, null resets a parameter to Postfix's default, or removes a service.
  */
 export function withoutNull(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutNull);
   if (!isObject(value)) return value;
   return Object.fromEntries(
     Object.entries(value)
-      .filter(([, one]) => one !== null)
-      .map(([name, one]) => [
+      .filter(([, item]) => item !== null)
+      .map(([name, item]) => [
         name,
-        ["main", "master"].includes(name) ? one : withoutNull(one),
+        ["main", "master"].includes(name) ? item : withoutNull(item),
       ]),
   );
 }
 
-/** A secret as Pulumi takes it. */
+/** Wraps a value as a secret in Pulumi's RPC format. */
 export function wrapped(value: unknown): Values {
   return { [specialSigKey]: specialSecretSig, value: revealed(value) };
 }
 
-/** The same value, and what stands where a secret was given is a secret again. */
-export function wrappedAs(given: unknown, value: unknown): unknown {
+/** Returns `value` with a secret wrapper at every path at which `template` has one. */
+export function wrappedAs(template: unknown, value: unknown): unknown {
   if (value === undefined || isRpcSecret(value)) return value;
-  if (isRpcSecret(given)) return wrapped(value);
-  if (Array.isArray(given) && Array.isArray(value))
-    return value.map((one, at) => wrappedAs(given[at], one));
-  if (!isObject(given) || !isObject(value)) return value;
+  if (isRpcSecret(template)) return wrapped(value);
+  if (Array.isArray(template) && Array.isArray(value))
+    return value.map((item, index) => wrappedAs(template[index], item));
+  if (!isObject(template) || !isObject(value)) return value;
   return Object.fromEntries(
-    Object.entries(value).map(([name, one]) => [
+    Object.entries(value).map(([name, item]) => [
       name,
-      wrappedAs(given[name], one),
+      wrappedAs(template[name], item),
     ]),
   );
 }
 
-/** A secret of fewer characters is only found in quotes. */
-const shortest = 6;
+/** A shorter secret is redacted only if it appears in quotes. */
+const minUnquotedSecretLength = 6;
 
-/** A message about values, in which no text is shown that was given as a secret. */
+/** Replaces every secret string in `given` with "[secret]" in the message. */
 export function withoutSecrets(given: unknown, message: string): string {
   if (isRpcSecret(given)) {
     const value = revealed(given);
     if (typeof value === "object" && value !== null)
       return Object.values(value).reduce<string>(
-        (text, one) => withoutSecrets(wrapped(one), text),
+        (text, item) => withoutSecrets(wrapped(item), text),
         message,
       );
-    // Of a number, others may have the digits.
+    // Numbers are not redacted, because the same digits may occur in other values.
     if (typeof value !== "string") return message;
-    const quoted = message.replaceAll(JSON.stringify(value), "[secret]");
-    // A short one may stand in any word.
-    return value.length < shortest
-      ? quoted
-      : quoted.replaceAll(value, "[secret]");
+    const redacted = message.replaceAll(JSON.stringify(value), "[secret]");
+    // A short secret may occur by chance inside any word.
+    return value.length < minUnquotedSecretLength
+      ? redacted
+      : redacted.replaceAll(value, "[secret]");
   }
   if (typeof given !== "object" || given === null) return message;
   return Object.values(given).reduce<string>(
-    (text, one) => withoutSecrets(one, text),
+    (text, item) => withoutSecrets(item, text),
     message,
   );
 }

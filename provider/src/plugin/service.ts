@@ -1,4 +1,7 @@
-/** What Pulumi's server for plugins leaves out of the requests that it is given. */
+/**
+ * Patches the gRPC service definition of Pulumi's Node.js provider server, which omits parts of the protocol that the
+ * plugin needs.
+ */
 import { ResourceProviderService } from "@pulumi/pulumi/proto/provider_grpc_pb";
 import type {
   ConfigureRequest,
@@ -18,21 +21,24 @@ export class PluginConfig {
     this.variables.get(`pacemaker:config:${name}`);
 }
 
-/** Stands before the name of an input that has changed, among those for which a resource is replaced. */
-const changedMark = "~";
+/** The prefix that marks an entry of a diff's `replaces` list as an input that has only changed. */
+const changedPrefix = "~";
 
-/** The inputs that have changed, for the answer of a diff: the server has no place of their own for them. */
+/**
+ * Encodes the names of changed inputs for a diff's `replaces` list, because Pulumi's server has no field for them.
+ * `patchDiffResponse` decodes them.
+ */
 export function noted(changed: readonly string[]): string[] {
-  return changed.map((name) => changedMark + name);
+  return changed.map((name) => changedPrefix + name);
 }
 
 /**
- * Has the server give the plugin its configuration, to check as well, read what is imported, of which there is an id alone, and
- * say which inputs have changed: Pulumi asks for that where a program has the option `replaceOnChanges`.
+ * Patches Pulumi's provider server so that it passes the configuration to the plugin, supports CheckConfig, accepts an
+ * import that has only an id, and reports the changed inputs of a diff, which `replaceOnChanges` needs.
  */
 export function completeService(config: PluginConfig): void {
-  checkConfiguration();
-  tellChanged();
+  routeCheckConfig();
+  patchDiffResponse();
   onRequest<ConfigureRequest>("configure", (request) => {
     config.variables = new Map(
       request
@@ -43,11 +49,12 @@ export function completeService(config: PluginConfig): void {
     const { version } = request.getArgs()?.toJavaScript() ?? {};
     config.version = version as string | undefined;
   });
-  // The server stumbles over a null where something depends on another resource. What does has its dependencies with it.
+  // The server fails on a null inside an input that has dependencies. Drop that list: the outputs in the input carry
+  // their own dependencies.
   onRequest<ConstructRequest>("construct", (request) => {
     const inputs = request.getInputs()?.toJavaScript() ?? {};
     for (const [name, value] of Object.entries(inputs))
-      if (holdsNull(value)) request.getInputdependenciesMap().del(name);
+      if (containsNull(value)) request.getInputdependenciesMap().del(name);
   });
   onRequest<ReadRequest>("read", (request) => {
     if (!request.hasProperties())
@@ -57,48 +64,53 @@ export function completeService(config: PluginConfig): void {
   });
 }
 
-const holdsNull = (value: unknown): boolean =>
+const containsNull = (value: unknown): boolean =>
   value === null ||
-  (typeof value === "object" && Object.values(value).some(holdsNull));
+  (typeof value === "object" && Object.values(value).some(containsNull));
 
-function tellChanged(): void {
+/** Moves the entries that `encodeChangedInputs` added to a diff response from `replaces` to `diffs`. */
+function patchDiffResponse(): void {
   const definition = ResourceProviderService.diff as unknown as {
     responseSerialize: (response: DiffResponse) => Buffer;
   };
-  const write = definition.responseSerialize;
+  const serialize = definition.responseSerialize;
   definition.responseSerialize = (response) => {
-    const [changed, replaces] = [true, false].map((is) =>
+    const [changed, replaces] = [true, false].map((isChanged) =>
       response
         .getReplacesList()
-        .filter((name) => name.startsWith(changedMark) === is),
+        .filter((name) => name.startsWith(changedPrefix) === isChanged),
     );
     response.setReplacesList(replaces!);
     response.setDiffsList(changed!.map((name) => name.slice(1)));
-    return write(response);
+    return serialize(response);
   };
 }
 
+/** Calls `intercept` with each request of an RPC method, before Pulumi's server handles the request. */
 function onRequest<Request>(
-  call: "configure" | "construct" | "read",
-  look: (request: Request) => void,
+  method: "configure" | "construct" | "read",
+  intercept: (request: Request) => void,
 ): void {
-  const definition = ResourceProviderService[call] as unknown as {
+  const definition = ResourceProviderService[method] as unknown as {
     requestDeserialize: (bytes: Buffer) => Request;
   };
-  const read = definition.requestDeserialize;
+  const deserialize = definition.requestDeserialize;
   definition.requestDeserialize = (bytes) => {
-    const request = read(bytes);
-    look(request);
+    const request = deserialize(bytes);
+    intercept(request);
     return request;
   };
 }
 
-/** The server has no answer to CheckConfig. Its messages are those of a resource's check, which answers in its place. */
-function checkConfiguration(): void {
+/**
+ * Routes CheckConfig, which Pulumi's server does not implement, to its Check handler. Both methods use the same message
+ * types.
+ */
+function routeCheckConfig(): void {
   const service = ResourceProviderService as unknown as Record<string, object>;
   const { checkConfig } = service;
   if (!checkConfig) return;
   delete service.checkConfig;
-  // The server looks for a function of the definition's name, and then for one of this name.
+  // gRPC looks for a handler under the definition's key first, and then under `originalName`.
   service.checkedAsResource = { ...checkConfig, originalName: "check" };
 }

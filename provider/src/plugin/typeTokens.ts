@@ -14,12 +14,12 @@ export const nameIn = (urn: string): string =>
   urn.split("::").slice(3).join("::");
 
 /** Converts a class name to the name of its resource type: "FloatingIp" to "floatingIp". */
-export const kindOf = (type: string): string =>
-  type.charAt(0).toLowerCase() + type.slice(1);
+export const kindOf = (className: string): string =>
+  className.charAt(0).toLowerCase() + className.slice(1);
 
 /** Converts the name of a resource type to its class name. */
-export const typeOf = (kind: string): string =>
-  kind.charAt(0).toUpperCase() + kind.slice(1);
+export const typeOf = (typeName: string): string =>
+  typeName.charAt(0).toUpperCase() + typeName.slice(1);
 
 /**
  * Returns the resource type of a class name, and which of its inputs are secret.

@@ -1,3 +1,4 @@
+/** The Clone resource type, which runs a primitive or a group (its "content") on several nodes. */
 import type { z } from "zod";
 import type * as pulumi from "@pulumi/pulumi";
 import {
@@ -71,47 +72,48 @@ const schema = inputsOf<CloneArgs<pulumi.Input<string>>>()({
 
 type Inputs = z.output<typeof schema>;
 
-/** In state, besides what it shows. */
-interface Known extends CloneOutputs {
-  /** Whether the program declared what it is of, when the clone was last made or changed. */
+/** The outputs, and the state fields that are not public. */
+interface CloneState extends CloneOutputs {
+  /** Whether the program declared the cloned resource when the clone was last created or updated. */
   contentIsDeclared?: boolean;
 }
 
-export const clone = define<Known>()({
+export const clone = define<CloneState>()({
   name: "clone",
   schema,
   traits: cloneTraits,
 
   async preflight({ session, inputs, previous }) {
-    const { cib: seen } = await observeShared(session);
-    const known = sameObject(inputs, previous);
-    const cib = withoutReplaced(seen, inputs, previous);
+    const { cib: currentCib } = await observeShared(session);
+    const previousOfSameObject = sameObject(inputs, previous);
+    const cib = withoutReplaced(currentCib, inputs, previous);
     assertNoCloneConflict(
       cib,
-      declared(inputs),
-      last(inputs, known) !== undefined,
+      toDeclaredClone(inputs),
+      baselineOf(inputs, previousOfSameObject) !== undefined,
       !cib.ids.has(inputs.resource),
     );
-    const isNew = !known && !seen.clones.has(inputs.resourceId);
-    // Of a new one, Pulumi asks nothing else in preview.
+    const isNew =
+      !previousOfSameObject && !currentCib.clones.has(inputs.resourceId);
+    // Pulumi calls only `check` when it previews a new resource, so the effect of a new clone is previewed here.
     if (
       isNew &&
       clonedPrimitives(cib, inputs.resource).length > 0 &&
       !session.pulumi.previewWasShown()
     )
-      await foretellChange(session, inputs, last(inputs, undefined));
+      await previewCloneChange(session, inputs, baselineOf(inputs, undefined));
   },
 
   async apply({ session, inputs, previous }) {
     const { resourceId, resource } = inputs;
-    const { status } = await contentExists(session, inputs);
+    const { status } = await waitForContent(session, inputs);
 
-    const plan: Plan = ({ cib }, coming) => [
+    const plan: Plan = ({ cib }, createdInBatch) => [
       ...planClone(
         cib,
-        declared(inputs),
-        last(inputs, previous),
-        awaits(session, cib, [resourceId, resource], coming),
+        toDeclaredClone(inputs),
+        baselineOf(inputs, previous),
+        awaits(session, cib, [resourceId, resource], createdInBatch),
         isOwnOn(session.program, resource),
       ),
       ...keepRole(
@@ -119,43 +121,44 @@ export const clone = define<Known>()({
         cib,
         resourceId,
         replacedId(session, inputs),
-        coming,
+        createdInBatch,
       ),
     ];
     const { cib: before } = await transact(session, resourceId, plan, {
       makes: resourceId,
     });
-    // Of what another process makes at the same moment, such as a constraint on it, neither has seen the other.
+    // Plan again: another process may have created a related object, such as a constraint on the clone, at the same
+    // time. Neither transaction would then have seen the other and started the content.
     await transact(session, `start what waits for ${resourceId}`, plan);
     session.journal.reconcile.startBlockers.delete(resourceId);
     const { cib } = await observeRecent(session);
     await reclaim(session, cib.clones.get(resourceId));
     const content = clonedPrimitives(cib, resource);
     await cleanUpFailures(session, status, content);
-    // What is only taken over stays as it is.
+    // Only an update retries failed instances. Adopting a clone leaves them as they are.
     if (previous) await tryEverywhere(session, status, content);
     await freeLeftAlone(session, status, content);
-    const waits = content.some((one) =>
-      hasStagedMark(cib.primitives.get(one)!),
+    const isStaged = content.some((primitiveId) =>
+      hasStagedMark(cib.primitives.get(primitiveId)!),
     );
     return {
       existed: before.clones.has(resourceId),
-      isStaged: waits,
+      isStaged,
       statusBefore: status,
       outputs: {
-        // A run with targets may not have asked about it.
+        // In a targeted run, Pulumi may not have checked the cloned resource, so the stored value is kept.
         contentIsDeclared:
           isDeclared(session.program, resource) ||
           (session.pulumi.isTargeted() && previous?.contentIsDeclared === true),
-        ...(waits ? { nodes: [], promotedNodes: [] } : {}),
+        ...(isStaged ? { nodes: [], promotedNodes: [] } : {}),
       },
     };
   },
 
   async previewChange({ session, inputs, previous, isReplacement }) {
     if (!isReplacement)
-      return foretellChange(session, inputs, declared(previous));
-    // Pacemaker would see no difference between the two, but one goes before the other comes.
+      return previewCloneChange(session, inputs, toDeclaredClone(previous));
+    // A simulation would show no difference, but Pulumi deletes the old clone before it creates the new clone.
     session.reporter.warn(
       inputs.resourceId,
       `takes the place of the clone ${previous.resourceId}: ${previous.resource} stops on every node, and starts again in the ` +
@@ -175,84 +178,94 @@ export const clone = define<Known>()({
 
   async read({ session, state }) {
     const { cib, status } = await observeShared(session);
-    const found = cib.clones.get(state.resourceId);
-    if (!found) return undefined;
-    const wanted = asMeta(state);
-    const there = readAttributes(found.meta, wanted) ?? {};
-    const flagOf = (given: boolean | undefined, name: string) =>
-      given === undefined
+    const configured = cib.clones.get(state.resourceId);
+    if (!configured) return undefined;
+    const wanted = metaAttributesOf(state);
+    const configuredMeta = readAttributes(configured.meta, wanted) ?? {};
+    const readFlag = (declaredValue: boolean | undefined, name: string) =>
+      declaredValue === undefined
         ? undefined
-        : name in there
-          ? there[name] === String(given)
-            ? given
-            : !given
+        : name in configuredMeta
+          ? configuredMeta[name] === String(declaredValue)
+            ? declaredValue
+            : !declaredValue
           : undefined;
     return {
       ...state,
-      resource: found.content,
-      promotable: flagOf(state.promotable, "promotable"),
-      unique: flagOf(state.unique, "globally-unique"),
-      meta: readAttributes(found.meta, state.meta),
-      ...instancesOf(status, clonedPrimitives(cib, found.content)),
-      // A run that was to take it away may have ended in between.
+      resource: configured.content,
+      promotable: readFlag(state.promotable, "promotable"),
+      unique: readFlag(state.unique, "globally-unique"),
+      meta: readAttributes(configured.meta, state.meta),
+      ...instancesOf(status, clonedPrimitives(cib, configured.content)),
+      // An interrupted delete may have left the content stopped and waiting for this clone.
       ...(idsWaitingFor(cib, state.resourceId).length > 0
         ? { incomplete: true }
         : {}),
     };
   },
 
-  async delete({ session, state, isRollback: undoes }) {
+  async delete({ session, state, isRollback }) {
     const { resourceId } = state;
     await untilItsTurn(session, resourceId);
-    const { cib: seen } = await observeRecent(session);
-    const found = seen.clones.get(resourceId);
-    if (!found) return;
+    const { cib: initialCib } = await observeRecent(session);
+    const configured = initialCib.clones.get(resourceId);
+    if (!configured) return;
     const fate = contentFate(session, state);
-    if (fate === "may stay" && !undoes && !isDisabled(found))
+    if (fate === "may stay" && !isRollback && !isDisabled(configured))
       return abandon(session, resourceId, resourceId, {
-        staying: [found.content],
+        staying: [configured.content],
         uncertain: [],
       });
     const isOwn = isOwnOn(session.program, state.resource);
-    const references = seen.references.filter(({ id }) => !isOwn(id));
-    warnOfReferences(session, { ...seen, references }, resourceId);
-    // Then what it was of stays stopped: the operator has not enabled that.
-    const wasDisabled = isDisabled(found);
+    const references = initialCib.references.filter(({ id }) => !isOwn(id));
+    warnOfReferences(session, { ...initialCib, references }, resourceId);
+    // If an operator has disabled the clone, its content stays stopped after the delete.
+    const wasDisabled = isDisabled(configured);
     if (wasDisabled) session.journal.removed.disabled.add(resourceId);
     const content = (cib: Cib) =>
       clonedPrimitives(cib, cib.clones.get(resourceId)?.content ?? "");
-    // What is one resource on many nodes must not become one of them by chance.
-    await sayingWhatStays(session, content(seen), async () => {
+    // Stop all instances first. Otherwise it would be a matter of chance which instance becomes the uncloned resource.
+    await sayingWhatStays(session, content(initialCib), async () => {
       await stopResources(session, resourceId, content, resourceId);
-      // What goes too stays stopped until then, and what is not the program's is left as pcs would leave it.
+      // Content that is about to be deleted or cloned again stays stopped. Other content runs alone, as after `pcs
+      // resource unclone`.
       const staying = (cib: Cib) => (fate === "waits" ? [] : content(cib));
       const { cib } = await transact(
         session,
         `delete ${resourceId}`,
-        (observation, coming) => {
-          const { cib: now } = observation;
-          markDependentsDirty(session, now, resourceId);
+        (observation, createdInBatch) => {
+          const { cib: current } = observation;
+          markDependentsDirty(session, current, resourceId);
           return [
-            ...holdDependents(session, observation, resourceId, coming),
-            ...planCloneDeletion(now, resourceId, isOwn),
-            // In this transaction already: a run that ends here leaves nobody who would start it.
-            ...planStaying(now, state.resource, staying(now), wasDisabled),
+            ...holdDependents(session, observation, resourceId, createdInBatch),
+            ...planCloneDeletion(current, resourceId, isOwn),
+            // Start the content in the same transaction: if the run is interrupted after it, no later run would start
+            // it.
+            ...planContentRestart(
+              current,
+              state.resource,
+              staying(current),
+              wasDisabled,
+            ),
           ];
         },
       );
-      const stays = staying(cib);
-      if (stays.length > 0) await startedOn(session, state.resource, stays);
+      const remaining = staying(cib);
+      if (remaining.length > 0)
+        await startedOn(session, state.resource, remaining);
     });
   },
 });
 
 /**
- * What becomes of the resource in a deleted clone. It "waits", stopped, for its own delete or for the next clone; it "runs alone"
- * if it is known to stay without the clone; and it "may stay" if Pulumi retains it or may leave it out of this run.
+ * Returns what happens to the cloned resource when its clone is deleted:
+ * - "waits": it stays stopped until its own delete, or until the replacement clone exists.
+ * - "runs alone": it is known to stay in the cluster without the clone.
+ * - "may stay": Pulumi retains it, or may leave it out of this run.
  */
 function contentFate(
   session: ClusterSession,
-  state: Inputs & Partial<Known>,
+  state: Inputs & Partial<CloneState>,
 ): "waits" | "runs alone" | "may stay" {
   if (isMadeAnew(session, state)) return "waits";
   if (isDeclared(session.program, state.resource)) return "runs alone";
@@ -265,14 +278,19 @@ function contentFate(
   return session.pulumi.isTargeted() ? "may stay" : "waits";
 }
 
-/** Starts what was stopped for its clone to go, unless an operator had disabled that. */
-function planStaying(
+/**
+ * Returns the commands that start the primitives which were stopped for the clone's delete. If an operator had disabled
+ * the clone, the commands leave the content disabled instead.
+ */
+function planContentRestart(
   cib: Cib,
   content: string,
-  stays: readonly string[],
+  remaining: readonly string[],
   wasDisabled: boolean,
 ): PcsCommand[] {
-  const staged = stays.filter((one) => hasStagedMark(cib.primitives.get(one)!));
+  const staged = remaining.filter((primitiveId) =>
+    hasStagedMark(cib.primitives.get(primitiveId)!),
+  );
   if (!wasDisabled) return releaseHeldStoppedCommands(staged);
   const group = cib.groups.get(content);
   return group && staged.length > 0
@@ -285,7 +303,7 @@ function planStaying(
     : leaveDisabled(cib, staged);
 }
 
-function foretellChange(
+function previewCloneChange(
   session: ClusterSession,
   inputs: Inputs,
   before: Pick<DeclaredClone, "meta"> | undefined,
@@ -293,19 +311,25 @@ function foretellChange(
   return foretell(session, {
     what: inputs.resourceId,
     resources: [inputs.resource],
-    step: ({ cib }) => ({ commands: planClone(cib, declared(inputs), before) }),
+    step: ({ cib }) => ({
+      commands: planClone(cib, toDeclaredClone(inputs), before),
+    }),
   });
 }
 
-function declared(inputs: Inputs): DeclaredClone {
+function toDeclaredClone(inputs: Inputs): DeclaredClone {
   return {
     id: inputs.resourceId,
     content: inputs.resource,
-    meta: asMeta(inputs),
+    meta: metaAttributesOf(inputs),
   };
 }
 
-function asMeta({ meta, promotable, unique }: Inputs): Record<string, string> {
+function metaAttributesOf({
+  meta,
+  promotable,
+  unique,
+}: Inputs): Record<string, string> {
   return {
     ...asStrings(meta),
     ...(promotable === undefined ? {} : { promotable: String(promotable) }),
@@ -313,18 +337,20 @@ function asMeta({ meta, promotable, unique }: Inputs): Record<string, string> {
   };
 }
 
-function last(
+/** Returns the previous declaration. For a new clone, it is empty with `adopt: "update"`, and otherwise undefined. */
+function baselineOf(
   inputs: Inputs,
   previous: Inputs | undefined,
 ): Pick<DeclaredClone, "meta"> | undefined {
   return previous
-    ? declared(previous)
+    ? toDeclaredClone(previous)
     : inputs.adopt === "update"
       ? { meta: {} }
       : undefined;
 }
 
-function contentExists(
+/** Waits until the cloned resource is in the CIB. Pulumi may be creating it concurrently. */
+function waitForContent(
   session: ClusterSession,
   { resource, resourceId }: Inputs,
 ): Promise<Observation> {

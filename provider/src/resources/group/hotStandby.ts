@@ -1,4 +1,7 @@
-/** What a group of resources is while it stands by hot: its service in a clone, its addresses bound to that. */
+/**
+ * The steps of a ResourceGroup in hot standby. Such a group has no group element in the CIB: its last member, the
+ * service, runs in a clone on every node, and constraints bind the other members, the addresses, to that clone.
+ */
 import { cleanUpFailures, freeLeftAlone } from "../../operations/member";
 import { warnOfReferences } from "../../operations/references";
 import {
@@ -48,105 +51,126 @@ import type { ClusterSession } from "../../session/clusterSession";
 import { isOwnOn } from "../../manifest/queries";
 
 /**
- * Brings the members to standing by hot, or from that back to a group, by one change.
+ * Creates or updates a hot standby, or converts between hot standby and an ordinary group, in one transaction.
  *
- * @param replaced the id of the group whose place it takes: where an operator had disabled that, it stays so
+ * @param replacedGroupId the id of the group that this group replaces. If an operator had disabled that group, this
+ *   group is disabled too.
  */
 export async function changeStandby(
   session: ClusterSession,
   observation: Observation,
   wanted: DeclaredGroup,
-  last: PreviousGroup | undefined,
-  replaced: string,
+  previous: PreviousGroup | undefined,
+  replacedGroupId: string,
 ): Promise<{ existed: boolean }> {
   const { cib, status } = observation;
-  // Whatever forbids the change must be known before a failure is forgotten.
-  planGroupOrHotStandby(cib, wanted, last);
-  // Where it is cold from now on, there may be members after the service.
-  const hot = wanted.standby === "hot" ? wanted : (last ?? wanted);
-  const { service, clone } = hotStandbyParts(hot, cib);
-  // The change to cold standby stops the service on all nodes but one, and is finished only after that.
+  // Plan once and discard the result, so that a conflict throws before any failure is cleaned up.
+  planGroupOrHotStandby(cib, wanted, previous);
+  // When changing to cold standby, find the service in the old member list: the new list may have members after it.
+  const hotDeclaration =
+    wanted.standby === "hot" ? wanted : (previous ?? wanted);
+  const { service, clone } = hotStandbyParts(hotDeclaration, cib);
+  // A change to cold standby must stop the service on all nodes but one, so Pacemaker must be managing the service.
   if (clone && wanted.standby !== "hot")
     refuseWhereHeld(observation, wanted.id, [service]);
   await cleanUpFailures(session, status, wanted.members);
-  const gone = wanted.standby === "hot" ? cib.groups.get(wanted.id) : clone;
-  if (gone) {
-    const seen = withoutBindings(cib, hot.members);
-    // Those on a group go with it.
-    const told =
-      wanted.standby === "hot" ? seen : withoutOwn(session, seen, service);
-    warnOfReferences(session, told, gone.id);
+  const removedContainer =
+    wanted.standby === "hot" ? cib.groups.get(wanted.id) : clone;
+  if (removedContainer) {
+    const withoutStandby = withoutStandbyConstraints(
+      cib,
+      hotDeclaration.members,
+    );
+    // The program's constraints on a group are deleted with the group, so they are reported. Those on a clone move to
+    // the service.
+    const cibToReport =
+      wanted.standby === "hot"
+        ? withoutStandby
+        : withoutOwnConstraints(session, withoutStandby, service);
+    warnOfReferences(session, cibToReport, removedContainer.id);
   }
-  const holder =
+  const containerId =
     wanted.standby === "hot" ? hotStandbyCloneId(service) : wanted.id;
-  const { cib: before } = await transact(session, wanted.id, (now) => [
+  const { cib: before } = await transact(session, wanted.id, (current) => [
     ...planGroupOrHotStandby(
-      now.cib,
+      current.cib,
       wanted,
-      last,
+      previous,
       isOwnOn(session.program, service),
     ),
-    ...keepRole(session, now.cib, holder, replaced),
+    ...keepRole(session, current.cib, containerId, replacedGroupId),
   ]);
   await freeLeftAlone(session, status, wanted.members);
-  // Hot, it is to run where it failed as well, though it runs elsewhere: not before, or it could move there.
-  const hasFailed = status.failures.some((one) => one.resource === service);
+  // In hot standby, the service must also start on the nodes on which it had failed. Clean up only after the change,
+  // because the service could otherwise have moved to such a node.
+  const hasFailed = status.failures.some(
+    (failure) => failure.resource === service,
+  );
   if (wanted.standby === "hot" && hasFailed) await cleanUp(session, service);
   return {
     existed:
       before.groups.has(wanted.id) ||
-      hotStandbyParts(hot, before).clone !== undefined,
+      hotStandbyParts(hotDeclaration, before).clone !== undefined,
   };
 }
 
 /**
- * What a member that is made again returns to, as `returnToPlace` does with a group: what stood by hot does so again, by the
- * change that makes the last of its members.
+ * Returns the commands that restore a hot standby when its members are created again, as `returnToPlace` does for an
+ * ordinary group. Only the last missing member returns commands.
  */
 export function returnToStandby(
   session: ClusterSession,
   cib: Cib,
   { resourceId, group }: { resourceId: string; group?: string },
-  coming: ReadonlySet<string>,
+  createdInBatch: ReadonlySet<string>,
 ): PcsCommand[] {
-  const left = leftStandby(session, {
+  const removedStandby = leftStandby(session, {
     resourceId,
     ...(group === undefined ? {} : { group }),
   });
-  if (!left || group === undefined || cib.primitives.has(resourceId)) return [];
-  const going = session.journal.removed.deleting;
-  const making = comingTo(session, group, coming).filter(
-    (id) => left.members.includes(id) && !cib.primitives.has(id),
+  if (!removedStandby || group === undefined || cib.primitives.has(resourceId))
+    return [];
+  const deleting = session.journal.removed.deleting;
+  const createdMembers = comingTo(session, group, createdInBatch).filter(
+    (id) => removedStandby.members.includes(id) && !cib.primitives.has(id),
   );
-  const isComplete = left.members.every(
+  const isComplete = removedStandby.members.every(
     (id) =>
       id === resourceId ||
-      making.includes(id) ||
-      (cib.primitives.has(id) && !going.has(id)),
+      createdMembers.includes(id) ||
+      (cib.primitives.has(id) && !deleting.has(id)),
   );
-  if (!isComplete || (making.at(-1) ?? resourceId) !== resourceId) return [];
-  const made = new Map(cib.primitives);
-  for (const id of new Set([...making, resourceId]))
-    made.set(id, {
+  if (!isComplete || (createdMembers.at(-1) ?? resourceId) !== resourceId)
+    return [];
+  const primitives = new Map(cib.primitives);
+  for (const id of new Set([...createdMembers, resourceId]))
+    primitives.set(id, {
       ...{ kind: "primitive", id, agent: "", options: {} },
       ...{ operations: [], isAlone: true, meta: heldStoppedMeta(group) },
     });
-  const clone = hotStandbyCloneId(left.members.at(-1)!);
+  const clone = hotStandbyCloneId(removedStandby.members.at(-1)!);
   return [
     ...planGroupOrHotStandby(
-      { ...cib, primitives: made },
-      { id: group, standby: "hot", ...left },
-      { standby: "hot", ...left },
+      { ...cib, primitives },
+      { id: group, standby: "hot", ...removedStandby },
+      { standby: "hot", ...removedStandby },
     ),
     ...(cib.clones.has(clone)
       ? []
       : returnConstraints(session, cib, [clone], new Set())),
-    ...finishMoveCommands(cib, left.beside),
+    ...finishMoveCommands(cib, removedStandby.beside),
   ];
 }
 
-/** The program's constraints on the service are left to it when its clone goes. */
-function withoutOwn(session: ClusterSession, cib: Cib, service: string): Cib {
+/**
+ * Returns the CIB without the references from the program's own constraints on the service. Those constraints move to
+ * the service when its clone is deleted, so they need no warning.
+ */
+function withoutOwnConstraints(
+  session: ClusterSession,
+  cib: Cib,
+  service: string,
+): Cib {
   const isOwn = isOwnOn(session.program, service);
   const references = cib.references.filter(
     ({ kind, id }) => kind !== "constraint" || !isOwn(id),
@@ -154,10 +178,10 @@ function withoutOwn(session: ClusterSession, cib: Cib, service: string): Cib {
   return { ...cib, references };
 }
 
-/** The constraints that are ours need not be told. */
-function withoutBindings(cib: Cib, members: readonly string[]): Cib {
+/** Returns the CIB without the references from the hot standby's own constraints, whose deletion needs no warning. */
+function withoutStandbyConstraints(cib: Cib, members: readonly string[]): Cib {
   const { service, addresses } = hotStandbyParts({ members }, cib);
-  const ours = findStandbyConstraints(
+  const standbyConstraints = findStandbyConstraints(
     cib,
     addresses,
     hotStandbyCloneId(service),
@@ -165,23 +189,27 @@ function withoutBindings(cib: Cib, members: readonly string[]): Cib {
   return {
     ...cib,
     references: cib.references.filter(
-      (one) => !ours.some(({ id }) => id === one.id),
+      (reference) => !standbyConstraints.some(({ id }) => id === reference.id),
     ),
   };
 }
 
-/** Once what ran on every node runs on one, it is as if it had never been otherwise. */
+/**
+ * Removes the `pulumi-leaves-others` mark after a change from hot to cold standby, once the service runs on only one
+ * node.
+ */
 export async function endNarrowing(
   session: ClusterSession,
   cib: Cib,
   members: readonly string[],
 ): Promise<void> {
   if (clearHotToColdCommands(cib, members).length > 0)
-    await transact(session, `let go ${members.join(" and ")}`, (now) =>
-      clearHotToColdCommands(now.cib, members),
+    await transact(session, `let go ${members.join(" and ")}`, (current) =>
+      clearHotToColdCommands(current.cib, members),
     );
 }
 
+/** Waits until the service runs on every node that allows it, and the addresses have started. */
 export async function settleStandby(
   session: ClusterSession,
   id: string,
@@ -194,7 +222,9 @@ export async function settleStandby(
   return standsBy(session, id, { service, addresses });
 }
 
-/** How the members stand by now; undefined where they neither are in the group nor in a clone of ours. */
+/**
+ * Returns "cold" if the CIB has the group, "hot" if it has the service's hot standby clone, and otherwise undefined.
+ */
 export function standbyFound(
   cib: Cib,
   id: string,
@@ -205,12 +235,10 @@ export function standbyFound(
   return clone?.content === service ? "hot" : undefined;
 }
 
-/**
- * What somebody else has changed of it, as lines that a person reads.
- */
+/** Returns one line of text for each difference between the hot standby in the CIB and its declaration. */
 export function standbyDrift(cib: Cib, declared: DeclaredGroup): string[] {
   const { service, addresses, clone } = hotStandbyParts(declared, cib);
-  const between = findStandbyConstraints(
+  const configured = findStandbyConstraints(
     cib,
     addresses,
     hotStandbyCloneId(service),
@@ -219,12 +247,15 @@ export function standbyDrift(cib: Cib, declared: DeclaredGroup): string[] {
     addresses,
     hotStandbyCloneId(service),
   ).filter(
-    (binding) => !between.some((one) => matchesStandbyConstraint(one, binding)),
+    (desired) =>
+      !configured.some((constraint) =>
+        matchesStandbyConstraint(constraint, desired),
+      ),
   );
   const meta = { interleave: "true", ...declared.meta };
   return [
     ...missing.map(({ id }) =>
-      between.some((one) => one.id === id)
+      configured.some((constraint) => constraint.id === id)
         ? `the constraint ${id} was changed`
         : `the constraint ${id} is gone`,
     ),
@@ -235,7 +266,7 @@ export function standbyDrift(cib: Cib, declared: DeclaredGroup): string[] {
           `${name} of ${hotStandbyCloneId(service)} is ${clone?.meta[name] ?? "not set"}, declared is ${value}`,
       ),
     ...declared.members
-      // Stopped to be deleted, or to be changed, each waits for itself.
+      // A member that was stopped for a delete or an update has its own id in `pulumi-staged`, so any value counts.
       .filter((member) =>
         hasStagedMark(cib.primitives.get(member) ?? { meta: {} }),
       )
@@ -243,7 +274,7 @@ export function standbyDrift(cib: Cib, declared: DeclaredGroup): string[] {
   ];
 }
 
-/** Tells what somebody else has changed. */
+/** Warns if the hot standby in the CIB differs from its declaration, and returns whether it does. */
 export function tellDrift(
   session: ClusterSession,
   cib: Cib,
@@ -258,13 +289,14 @@ export function tellDrift(
   return lines.length > 0;
 }
 
+/** Whether a change from hot to cold standby is unfinished: a member still has the `pulumi-leaves-others` mark. */
 export function isNarrowing(cib: Cib, members: readonly string[]): boolean {
   return members.some(
     (id) => hotToColdMark in (cib.primitives.get(id)?.meta ?? {}),
   );
 }
 
-/** The node that holds the addresses, where the service runs there too. */
+/** Returns the node that runs both the addresses and the service, or undefined if there is none. */
 export function servingNode(
   { status }: Observation,
   members: readonly string[],
@@ -276,7 +308,11 @@ export function servingNode(
     : undefined;
 }
 
-/** The addresses drop, the service stops everywhere, and then all that was said of them goes. */
+/**
+ * Stops the addresses and the service, and then deletes the clone and the constraints. The members stay in the CIB.
+ *
+ * @param staying the members to start again as standalone resources
+ */
 export async function removeStandby(
   session: ClusterSession,
   id: string,
@@ -286,24 +322,28 @@ export async function removeStandby(
   const { cib } = await observeRecent(session);
   const { clone } = hotStandbyParts({ members }, cib);
   if (!clone) return;
-  const seen = withoutBindings(cib, members);
-  warnOfReferences(session, withoutOwn(session, seen, clone.content), clone.id);
-  const present = (now: Cib) =>
-    members.filter((member) => now.primitives.has(member));
-  await sayingWhatStays(session, present(cib), async () => {
-    await stopResources(session, id, present);
-    await transact(session, `delete ${id}`, ({ cib: now }) =>
-      hotStandbyParts({ members }, now).clone
+  const withoutStandby = withoutStandbyConstraints(cib, members);
+  warnOfReferences(
+    session,
+    withoutOwnConstraints(session, withoutStandby, clone.content),
+    clone.id,
+  );
+  const existingMembers = (current: Cib) =>
+    members.filter((member) => current.primitives.has(member));
+  await sayingWhatStays(session, existingMembers(cib), async () => {
+    await stopResources(session, id, existingMembers);
+    await transact(session, `delete ${id}`, ({ cib: current }) =>
+      hotStandbyParts({ members }, current).clone
         ? [
             ...planHotStandbyTeardown(
-              now,
+              current,
               members,
               isOwnOn(session.program, clone.content),
             ).commands,
-            // In this transaction already: a run that ends here leaves nobody who would start them.
+            // Start them in the same transaction: if the run is interrupted after it, no later run would start them.
             ...releaseHeldStoppedCommands(
-              staying.filter((one) =>
-                hasStagedMark(now.primitives.get(one) ?? { meta: {} }),
+              staying.filter((member) =>
+                hasStagedMark(current.primitives.get(member) ?? { meta: {} }),
               ),
             ),
           ]

@@ -1,3 +1,7 @@
+/**
+ * The ResourceGroup resource type: members that run on the same node and start in order. Hot standby is in
+ * hotStandby.ts.
+ */
 import { z } from "zod";
 import {
   type Observation,
@@ -148,13 +152,13 @@ const schema = inputsOf<ResourceGroupArgs>()({
 
 type Inputs = z.output<typeof schema>;
 
-/** In state, besides what it shows. */
-interface Known extends ResourceGroupOutputs {
-  /** Members that the program names and does not declare: they stay when the group goes. */
+/** The outputs, and the state fields that are not public. */
+interface GroupState extends ResourceGroupOutputs {
+  /** The members that the program lists but does not declare. They stay in the cluster when the group is deleted. */
   foreign?: string[];
 }
 
-export const resourceGroup = define<Known>()({
+export const resourceGroup = define<GroupState>()({
   name: "resourceGroup",
   schema,
   traits: groupTraits,
@@ -169,72 +173,95 @@ export const resourceGroup = define<Known>()({
 
   async preflight({ session, inputs, previous }) {
     const { cib, status } = await observeShared(session);
-    const known = sameObject(inputs, previous);
-    await refuseToStrandByNarrowing(session, { cib, status }, inputs, known);
-    sayingWhoWaits(cib, inputs, () =>
+    const previousOfSameObject = sameObject(inputs, previous);
+    await refuseToStrandByNarrowing(
+      session,
+      { cib, status },
+      inputs,
+      previousOfSameObject,
+    );
+    withWaitingMembersInError(cib, inputs, () =>
       foreseeGroup(
         withoutReplaced(cib, inputs, previous),
-        wantedOf(session, cib, inputs),
-        known ? declared(known) : adopted(inputs, cib),
+        desiredGroup(session, cib, inputs),
+        previousOfSameObject
+          ? toDeclaredGroup(previousOfSameObject)
+          : adoptionBaseline(inputs, cib),
       ),
     );
   },
 
   async apply({ session, inputs, previous }) {
     const { resourceId, members } = inputs;
-    const seen = await membersExist(session, inputs, previous?.members ?? []);
-    const { cib, status } = seen;
-    const wanted = wantedOf(session, cib, inputs);
-    const last = previous ? declared(previous) : adopted(inputs, cib);
-    await refuseToStrandByNarrowing(session, seen, inputs, previous);
+    const observation = await waitForMembers(
+      session,
+      inputs,
+      previous?.members ?? [],
+    );
+    const { cib, status } = observation;
+    const wanted = desiredGroup(session, cib, inputs);
+    const baseline = previous
+      ? toDeclaredGroup(previous)
+      : adoptionBaseline(inputs, cib);
+    await refuseToStrandByNarrowing(session, observation, inputs, previous);
     if (inputs.standby === "hot" || previous?.standby === "hot") {
-      const changed = await changeStandby(
+      const result = await changeStandby(
         session,
-        seen,
+        observation,
         wanted,
-        last,
+        baseline,
         replacedId(session, inputs),
       );
       if (inputs.standby === "hot")
         await reclaim(session, hotStandbyParts(inputs, cib).clone);
       noteArranged(session, resourceId, members);
-      return { ...changed, outputs: foreignIn(session, inputs, previous) };
+      return {
+        ...result,
+        outputs: recordForeignMembers(session, inputs, previous),
+      };
     }
-    // Whatever forbids the change must be known before a member is stopped.
-    sayingWhoWaits(cib, inputs, () => planGroup(cib, wanted, last));
-    const leaving = departingMembers(cib, wanted, last?.members ?? []);
+    // Plan once and discard the result, so that a conflict throws before any member is stopped.
+    withWaitingMembersInError(cib, inputs, () =>
+      planGroup(cib, wanted, baseline),
+    );
+    const leaving = departingMembers(cib, wanted, baseline?.members ?? []);
     const moving = [...incomingMembersByGroup(cib, wanted)].flatMap(
       ([, ids]) => ids,
     );
-    refuseWhereHeld(seen, resourceId, [...moving, ...leaving]);
+    refuseWhereHeld(observation, resourceId, [...moving, ...leaving]);
     await cleanUpFailures(session, status, members);
     for (const [group, arriving] of incomingMembersByGroup(cib, wanted))
       await leaveGroup(session, group, arriving, resourceId);
-    // The first of them leaves last, when others have joined: the group is never empty in between.
-    const leave = (those: readonly string[]) =>
-      leaveGroup(session, resourceId, those, undefined, wanted.clone);
+    // The first departing member is removed last, after the new members have joined, so that the group is never empty.
+    const leave = (departing: readonly string[]) =>
+      leaveGroup(session, resourceId, departing, undefined, wanted.clone);
     await leave(leaving.slice(1));
-    announceRestarts(session, cib, wanted);
+    warnAboutRestarts(session, cib, wanted);
     const { cib: before } = await transact(
       session,
       resourceId,
-      (now, coming) => [
+      (current, createdInBatch) => [
         ...planGroup(
-          now.cib,
+          current.cib,
           {
             ...wanted,
-            awaits: awaits(session, now.cib, [resourceId, ...members], coming),
+            awaits: awaits(
+              session,
+              current.cib,
+              [resourceId, ...members],
+              createdInBatch,
+            ),
           },
-          last,
+          baseline,
         ),
         ...keepRole(
           session,
-          now.cib,
+          current.cib,
           resourceId,
           replacedId(session, inputs),
-          coming,
+          createdInBatch,
         ),
-        ...removeHolds(holdsWaitingForGroup(now.cib, resourceId)),
+        ...removeHolds(holdsWaitingForGroup(current.cib, resourceId)),
       ],
       { makes: resourceId },
     );
@@ -242,49 +269,60 @@ export const resourceGroup = define<Known>()({
     noteArranged(session, resourceId, members);
     await freeLeftAlone(session, status, members);
     await leave(leaving.slice(0, 1));
-    // A run with targets may not make what the program puts on them.
-    const awaitedBy: AwaitedBy = (now, member, coming) =>
-      session.pulumi.isTargeted() ? [] : awaits(session, now, [member], coming);
-    // Also those that an earlier run had taken out, and got no further.
+    // A targeted run may never create the constraints or the clone that the program declares on a member, so the member
+    // does not wait for them.
+    const findStartBlockers: AwaitedBy = (
+      currentCib,
+      member,
+      createdInBatch,
+    ) =>
+      session.pulumi.isTargeted()
+        ? []
+        : awaits(session, currentCib, [member], createdInBatch);
+    // This includes members that an interrupted run removed from the group but did not start.
     await startAlone(
       session,
-      (last?.members ?? []).filter((member) => !members.includes(member)),
-      awaitedBy,
+      (baseline?.members ?? []).filter((member) => !members.includes(member)),
+      findStartBlockers,
     );
     const { cib: after } = await observeRecent(session);
-    await startLeft(
+    await startFormerMembers(
       session,
-      (previous ? letGo(session, previous, after) : []).filter(
-        (member) => !members.includes(member),
-      ),
+      (previous
+        ? findStoppedFormerMembers(session, previous, after)
+        : []
+      ).filter((member) => !members.includes(member)),
       isDisabled(cib.groups.get(resourceId) ?? { meta: {} }),
-      awaitedBy,
+      findStartBlockers,
     );
-    // Pulumi may have left a constraint as it is that somebody has deleted: nobody else would make it, and start them.
+    // A former member may wait for a constraint that was deleted outside Pulumi. Pulumi sees no diff for that
+    // constraint, so create it again here, and wait for the member to start.
     for (const member of previous?.members ?? [])
       if (
         !members.includes(member) &&
         (await takenUp(session, { resourceId: member }))
       )
         await startedOn(session, member, [member]);
-    const { cib: made } = await observeRecent(session);
+    const { cib: finalCib } = await observeRecent(session);
     const waiting = (previous?.members ?? []).filter((member) => {
-      const found = made.primitives.get(member);
-      const isLeft =
-        found?.group === undefined && found?.meta[stagedMark] === resourceId;
-      return isLeft && !members.includes(member);
+      const primitive = finalCib.primitives.get(member);
+      const waitsOutsideGroup =
+        primitive?.group === undefined &&
+        primitive?.meta[stagedMark] === resourceId;
+      return waitsOutsideGroup && !members.includes(member);
     });
-    // Pulumi may ask about one that stands alone only later: it has to start itself then, though its inputs are the same.
+    // Pulumi may diff a former member after this update. Mark it dirty, so that it is updated and starts although its
+    // inputs are unchanged.
     for (const member of waiting) session.journal.reconcile.dirty.add(member);
     return {
       outputs: {
-        ...foreignIn(session, inputs, previous),
-        ...leftForLater(session, inputs, waiting),
+        ...recordForeignMembers(session, inputs, previous),
+        ...recordDeferredMembers(session, inputs, waiting),
       },
       existed: before.groups.has(resourceId),
       isStaged: members.some((member) => {
-        const found = made.primitives.get(member);
-        return found?.group === resourceId && hasStagedMark(found);
+        const primitive = finalCib.primitives.get(member);
+        return primitive?.group === resourceId && hasStagedMark(primitive);
       }),
     };
   },
@@ -293,8 +331,8 @@ export const resourceGroup = define<Known>()({
     foretellGroup(
       session,
       inputs.members,
-      (cib) => wantedOf(session, cib, inputs),
-      declared(previous),
+      (cib) => desiredGroup(session, cib, inputs),
+      toDeclaredGroup(previous),
       isReplacement,
     ),
 
@@ -303,8 +341,8 @@ export const resourceGroup = define<Known>()({
 
   async awaitReady({ session, inputs }) {
     const { resourceId, members, standby } = inputs;
-    const { cib: seen } = await observeRecent(session);
-    const clone = ownClone(session.program, seen.groups.get(resourceId));
+    const { cib: initialCib } = await observeRecent(session);
+    const clone = ownClone(session.program, initialCib.groups.get(resourceId));
     if (clone !== undefined) {
       await cloneSettles(session, clone);
       return {};
@@ -312,9 +350,10 @@ export const resourceGroup = define<Known>()({
     const started =
       standby === "hot"
         ? await settleStandby(session, resourceId, members)
-        : // In other languages, its clone may come meanwhile, and waits for the instances itself.
-          await startedOn(session, resourceId, (now) =>
-            ownClone(session.program, now.groups.get(resourceId)) === undefined
+        : // In a program in another language, a Clone may take the group over during the wait. The Clone then waits for the instances itself.
+          await startedOn(session, resourceId, (currentCib) =>
+            ownClone(session.program, currentCib.groups.get(resourceId)) ===
+            undefined
               ? members
               : [],
           );
@@ -326,7 +365,7 @@ export const resourceGroup = define<Known>()({
     );
     const addresses = running.flatMap((member) => addressOf(cib, member));
     await checkAddresses(session, activeNode, addresses);
-    // Of a member that an operator keeps stopped, nothing can be expected.
+    // Skip the port and `verify` checks if an operator keeps a member stopped.
     if (running.length === inputs.members.length)
       await checkPorts(
         session,
@@ -344,16 +383,16 @@ export const resourceGroup = define<Known>()({
     standby === "hot" ? members.slice(0, -1) : members,
 
   async read({ session, state }) {
-    const seen = await observeShared(session);
-    const { cib, status } = seen;
+    const observation = await observeShared(session);
+    const { cib, status } = observation;
     const standby = standbyFound(cib, state.resourceId, state.members);
     if (standby === undefined) return undefined;
     const isHot = standby === "hot";
-    const found = cib.groups.get(state.resourceId);
+    const group = cib.groups.get(state.resourceId);
     const node = isHot
-      ? servingNode(seen, state.members)
+      ? servingNode(observation, state.members)
       : runsTogether(status, state.members);
-    const isProved =
+    const isHealthy =
       node === undefined ||
       (await isStillProved(session, {
         resource: state.resourceId,
@@ -362,26 +401,27 @@ export const resourceGroup = define<Known>()({
         ports: state.listeningPorts ?? [],
       }));
     const { clone } = hotStandbyParts(state, cib);
-    // An update that was to let them go may have ended in between, and nobody else knows of them.
-    const leaving = found ? letGo(session, state, cib) : [];
-    const changed =
+    // An interrupted update may have removed members without starting them. Only this group's state still lists them.
+    const leaving = group ? findStoppedFormerMembers(session, state, cib) : [];
+    const needsUpdate =
       leaving.length > 0 ||
-      (isHot && tellDrift(session, cib, declared(state))) ||
+      (isHot && tellDrift(session, cib, toDeclaredGroup(state))) ||
       isNarrowing(cib, state.members) ||
-      // What they waited for may not be declared any more.
-      (found?.members ?? []).some(
+      // A member is still held stopped. The object that it waits for may no longer be declared, so the group needs an
+      // update.
+      (group?.members ?? []).some(
         (id) =>
           state.members.includes(id) &&
           hasStagedMark(cib.primitives.get(id) ?? { meta: {} }),
       );
-    const isSeen =
-      !isProved || (await isVerified(session, state, { node, cib, status }));
+    const passesVerify =
+      !isHealthy || (await isVerified(session, state, { node, cib, status }));
     return {
       ...state,
       standby: isHot ? standby : undefined,
-      // A member that was put there by somebody else is theirs, and no drift; one that still waits for the group to start it
-      // is.
-      members: (found?.members ?? state.members)
+      // A member that was added outside Pulumi is not drift. A member that still waits for the group to start it is
+      // drift, and is left out of the list.
+      members: (group?.members ?? state.members)
         .filter(
           (id) =>
             state.members.includes(id) &&
@@ -389,74 +429,81 @@ export const resourceGroup = define<Known>()({
             cib.primitives.get(id)?.meta[stagedMark] !== state.resourceId,
         )
         .concat(leaving),
-      meta: readAttributes((found ?? clone)?.meta ?? {}, state.meta),
-      ...(isProved && isSeen && !changed ? {} : { incomplete: true }),
+      meta: readAttributes((group ?? clone)?.meta ?? {}, state.meta),
+      ...(isHealthy && passesVerify && !needsUpdate
+        ? {}
+        : { incomplete: true }),
       activeNode: nodeOf(
         status,
-        isHot ? state.members.slice(0, -1) : (found?.members ?? []),
+        isHot ? state.members.slice(0, -1) : (group?.members ?? []),
       ),
     };
   },
 
-  async delete({ session, state, isRollback: undoes }) {
+  async delete({ session, state, isRollback }) {
     await untilItsTurn(session, state.resourceId);
     const { cib } = await observeRecent(session);
-    const found = cib.groups.get(state.resourceId);
-    // Where an earlier run got no further, its members still wait to be started.
-    if (!found && state.standby !== "hot")
+    const configuredGroup = cib.groups.get(state.resourceId);
+    // An interrupted run may have deleted the group without starting its former members.
+    if (!configuredGroup && state.standby !== "hot")
       return startAlone(session, state.members);
     const isInAbandonedClone = isAbandoned(
-      cib.clones.get(found?.parent?.id ?? ""),
+      cib.clones.get(configuredGroup?.parent?.id ?? ""),
     );
-    if (!isInAbandonedClone) assertNotInCloneOrBundle(found);
-    assertNoSharedParts(found);
-    const holder =
-      state.standby === "hot" ? hotStandbyParts(state, cib).clone : found;
-    if (holder && isDisabled(holder))
+    if (!isInAbandonedClone) assertNotInCloneOrBundle(configuredGroup);
+    assertNoSharedParts(configuredGroup);
+    const container =
+      state.standby === "hot"
+        ? hotStandbyParts(state, cib).clone
+        : configuredGroup;
+    if (container && isDisabled(container))
       session.journal.removed.disabled.add(state.resourceId);
-    const isForGood = !undoes && !isMadeAnew(session, state);
-    const held = state.members.filter((member) => {
-      const one = cib.primitives.get(member);
+    const isPermanent = !isRollback && !isMadeAnew(session, state);
+    const heldMembers = state.members.filter((member) => {
+      const primitive = cib.primitives.get(member);
       return (
-        one !== undefined &&
-        one.group === found?.id &&
-        !(movingMark in one.meta) &&
-        !isLeftAlone(session, state, member)
+        primitive !== undefined &&
+        primitive.group === configuredGroup?.id &&
+        !(movingMark in primitive.meta) &&
+        !mustBeStartedByGroup(session, state, member)
       );
     });
-    const survivors = survivorsOf(session, state, held);
+    const survivors = survivorsOf(session, state, heldMembers);
     // If all members are known to stay, nothing stops and no mail is stranded.
-    const allStay = state.members.every((one) =>
-      survivors.staying.includes(one),
+    const allStay = state.members.every((member) =>
+      survivors.staying.includes(member),
     );
-    if (isForGood && !allStay) {
+    if (isPermanent && !allStay) {
       await refuseToStrandAll(session, cib, state);
       for (const id of state.members)
         session.journal.checks.mailQueuesChecked.add(id);
     }
     const mayStopSurvivor = [...survivors.staying, ...survivors.uncertain].some(
-      (one) => !isTargetRoleStopped(cib.primitives.get(one)!),
+      (member) => !isTargetRoleStopped(cib.primitives.get(member)!),
     );
-    if (holder && isInAbandonedClone)
-      return abandon(session, state.resourceId, holder.id, {
+    if (container && isInAbandonedClone)
+      return abandon(session, state.resourceId, container.id, {
         staying: survivors.staying,
-        uncertain: held.filter((one) => !survivors.staying.includes(one)),
+        uncertain: heldMembers.filter(
+          (member) => !survivors.staying.includes(member),
+        ),
       });
-    if (holder && isForGood && mayStopSurvivor && !isDisabled(holder)) {
-      await abandon(session, state.resourceId, holder.id, survivors);
-      const leaving = (found?.members ?? []).filter(
-        (one) => cib.primitives.get(one)?.meta[movingMark] === one,
+    if (container && isPermanent && mayStopSurvivor && !isDisabled(container)) {
+      await abandon(session, state.resourceId, container.id, survivors);
+      const leaving = (configuredGroup?.members ?? []).filter(
+        (member) => cib.primitives.get(member)?.meta[movingMark] === member,
       );
       await leaveGroup(session, state.resourceId, leaving);
       return startAlone(session, leaving);
     }
-    if (!found) {
-      const wasDisabled = holder !== undefined && isDisabled(holder);
+    if (!configuredGroup) {
+      const wasDisabled = container !== undefined && isDisabled(container);
       const staying = isMadeAnew(session, state)
         ? []
         : state.members.filter(
-            (one) =>
-              cib.primitives.has(one) && isLeftAlone(session, state, one),
+            (member) =>
+              cib.primitives.has(member) &&
+              mustBeStartedByGroup(session, state, member),
           );
       await removeStandby(
         session,
@@ -464,43 +511,44 @@ export const resourceGroup = define<Known>()({
         state.members,
         wasDisabled ? [] : staying,
       );
-      return startLeft(session, staying, wasDisabled);
+      return startFormerMembers(session, staying, wasDisabled);
     }
-    const ours = (current: Cib): string[] =>
+    const declaredMembersIn = (current: Cib): string[] =>
       (current.groups.get(state.resourceId)?.members ?? []).filter((member) =>
         state.members.includes(member),
       );
-    if (ours(cib).length === found.members.length)
+    if (declaredMembersIn(cib).length === configuredGroup.members.length)
       warnOfReferences(session, cib, state.resourceId);
-    await sayingWhatStays(session, ours(cib), async () => {
+    await sayingWhatStays(session, declaredMembersIn(cib), async () => {
       await stopResources(session, state.resourceId, (current) => {
         assertNotInCloneOrBundle(current.groups.get(state.resourceId));
-        return ours(current);
+        return declaredMembersIn(current);
       });
       const { cib: stopped } = await transact(
         session,
         `delete ${state.resourceId}`,
-        (observation, coming) => {
+        (observation, createdInBatch) => {
           const { cib: current } = observation;
           const group = current.groups.get(state.resourceId);
           if (!group) return [];
           assertNotInCloneOrBundle(group);
           assertNoSharedParts(group);
           markDependentsDirty(session, current, group.id);
-          const members = ours(current);
-          // In this transaction already: a run that ends here leaves nobody who would start them.
+          const members = declaredMembersIn(current);
+          // Start the remaining members in the same transaction: if the run is interrupted after it, no later run would
+          // start them.
           const staying = isMadeAnew(session, state)
             ? []
-            : members.filter((one) => {
-                const { meta } = current.primitives.get(one)!;
-                // What was told to leave starts by its own mark.
+            : members.filter((member) => {
+                const { meta } = current.primitives.get(member)!;
+                // A member that is marked to become standalone (`pulumi-moves-to`) is started by `startAlone` below.
                 return (
-                  isLeftAlone(session, state, one) &&
+                  mustBeStartedByGroup(session, state, member) &&
                   hasStagedMark({ meta }) &&
-                  meta[movingMark] !== one
+                  meta[movingMark] !== member
                 );
               });
-          const kept = [
+          const roleCommands = [
             ...keepDisabled(current, group, members),
             ...(isDisabled(group)
               ? leaveDisabled(current, staying)
@@ -508,27 +556,31 @@ export const resourceGroup = define<Known>()({
           ];
           if (members.length === group.members.length)
             return [
-              ...holdDependents(session, observation, group.id, coming),
+              ...holdDependents(session, observation, group.id, createdInBatch),
               ...removeFromTagsCommands(current, group.id),
               ...ungroupCommands(current, group),
-              ...kept,
+              ...roleCommands,
             ];
           const foreign = group.members.filter(
             (member) => !members.includes(member),
           );
           const constraints = current.constraints.filter(({ id }) =>
             current.references.some(
-              (one) => one.id === id && one.resources.includes(group.id),
+              (reference) =>
+                reference.id === id && reference.resources.includes(group.id),
             ),
           );
-          const isLeft = leftToResources(session, current);
-          const isOwn = ({ id }: { id: string }): boolean => isLeft(id);
-          const on = constraints.filter((one) => !isOwn(one));
+          const isRemovedWithResources = leftToResources(session, current);
+          const isOwn = ({ id }: { id: string }): boolean =>
+            isRemovedWithResources(id);
+          const remainingConstraints = constraints.filter(
+            (constraint) => !isOwn(constraint),
+          );
           session.reporter.warn(
             group.id,
             `is left in the cluster, because it holds ${foreign.join(", ")}, which this program did not declare.` +
-              (on.length > 0
-                ? ` So are the constraints on it: ${on.map(({ id }) => id).join(", ")}.`
+              (remainingConstraints.length > 0
+                ? ` So are the constraints on it: ${remainingConstraints.map(({ id }) => id).join(", ")}.`
                 : ""),
           );
           return [
@@ -538,66 +590,73 @@ export const resourceGroup = define<Known>()({
                 planConstraintDeletion(current, kind, id),
               ),
             ...(members.length > 0
-              ? [...removeMembersCommands(current, group, members), ...kept]
+              ? [
+                  ...removeMembersCommands(current, group, members),
+                  ...roleCommands,
+                ]
               : []),
           ];
         },
       );
-      await startAlone(session, ours(stopped));
+      await startAlone(session, declaredMembersIn(stopped));
       if (!isMadeAnew(session, state))
-        await startLeft(
+        await startFormerMembers(
           session,
-          ours(stopped)
-            .filter((one) => isLeftAlone(session, state, one))
-            .concat(letGo(session, state, stopped)),
-          holder !== undefined && isDisabled(holder),
+          declaredMembersIn(stopped)
+            .filter((member) => mustBeStartedByGroup(session, state, member))
+            .concat(findStoppedFormerMembers(session, state, stopped)),
+          container !== undefined && isDisabled(container),
         );
     });
   },
 });
 
-/** For the state: the members that the program does not declare. */
-function foreignIn(
+/** Returns the `foreign` state field: the members that the program lists but does not declare. */
+function recordForeignMembers(
   session: ClusterSession,
   { members }: Inputs,
-  previous: (Inputs & Partial<Known>) | undefined,
-): Pick<Known, "foreign"> {
-  // Of a program in another language, a run with targets asks about these alone: what was its own still is.
-  const wasOwn = (member: string): boolean =>
+  previous: (Inputs & Partial<GroupState>) | undefined,
+): Pick<GroupState, "foreign"> {
+  // In a targeted run, the plugin sees only the targeted resources. A member that the program declared before is
+  // assumed to be declared still.
+  const wasDeclared = (member: string): boolean =>
     session.pulumi.isTargeted() &&
     previous?.members.includes(member) === true &&
     previous.foreign?.includes(member) !== true;
   const foreign = members.filter(
-    (member) => !isDeclared(session.program, member) && !wasOwn(member),
+    (member) => !isDeclared(session.program, member) && !wasDeclared(member),
   );
   return foreign.length > 0 ? { foreign } : {};
 }
 
 /**
- * For the state: members that have left, and that Pulumi does not ask about in this run, are members still. Whether they are to stand
- * alone or to go shows in the next run, in which nothing else would have changed.
+ * Returns state fields that keep listing former members which this targeted run may skip, and warns about them. The
+ * next run then updates the group again, and can tell whether those members become standalone or are deleted.
  */
-function leftForLater(
+function recordDeferredMembers(
   session: ClusterSession,
   { resourceId, members }: Inputs,
   waiting: readonly string[],
 ): { members?: string[]; incomplete?: true } {
-  const left = waiting.filter((id) => session.pulumi.mayExclude(id));
-  for (const member of left)
+  const deferred = waiting.filter((id) => session.pulumi.mayExclude(id));
+  for (const member of deferred)
     session.reporter.warn(
       member,
       `has left the group ${resourceId} and is stopped: it is not among the targets of this run. The next "pulumi up" without ` +
         `targets starts it, or deletes it.`,
     );
-  return left.length > 0
-    ? { members: [...members, ...left], incomplete: true }
+  return deferred.length > 0
+    ? { members: [...members, ...deferred], incomplete: true }
     : {};
 }
 
-/** Whether nobody else starts a member that its group lets go: it is somebody else's, or was never declared to be in one. */
-function isLeftAlone(
+/**
+ * Whether the group must start a member that leaves it, because no other update will. That is so if the member is
+ * foreign, or if the program declares it without a group.
+ */
+function mustBeStartedByGroup(
   session: ClusterSession,
-  group: Pick<Inputs & Known, "resourceId" | "foreign">,
+  group: Pick<Inputs & GroupState, "resourceId" | "foreign">,
   member: string,
 ): boolean {
   return isDeclared(session.program, member)
@@ -605,76 +664,92 @@ function isLeftAlone(
     : group.foreign?.includes(member) === true;
 }
 
-/** The members that the group has let go already, and that wait for nobody else to start them. */
-function letGo(
+/**
+ * Returns the former members that are still stopped and waiting for this group, and that no other update will start.
+ */
+function findStoppedFormerMembers(
   session: ClusterSession,
-  group: Pick<Inputs & Known, "resourceId" | "members" | "foreign">,
+  group: Pick<Inputs & GroupState, "resourceId" | "members" | "foreign">,
   { primitives }: Cib,
 ): string[] {
   return group.members.filter((member) => {
-    const found = primitives.get(member);
+    const primitive = primitives.get(member);
     return (
-      isLeftAlone(session, group, member) &&
-      found?.group === undefined &&
-      found?.meta[stagedMark] === group.resourceId
+      mustBeStartedByGroup(session, group, member) &&
+      primitive?.group === undefined &&
+      primitive?.meta[stagedMark] === group.resourceId
     );
   });
 }
 
-/** Starts members that stay though their group has let them go: nobody deletes them, and nobody else would start them. */
-async function startLeft(
+/**
+ * Starts former members that stay in the cluster as standalone resources, and waits for them.
+ *
+ * @param wasDisabled whether an operator had disabled the group. The members then stay stopped.
+ * @param findStartBlockers returns the objects that must exist before a member may start
+ */
+async function startFormerMembers(
   session: ClusterSession,
-  left: readonly string[],
+  members: readonly string[],
   wasDisabled: boolean,
-  awaitedBy: AwaitedBy = () => [],
+  findStartBlockers: AwaitedBy = () => [],
 ): Promise<void> {
-  if (left.length === 0) return;
+  if (members.length === 0) return;
   let waiting: ReadonlyMap<string, PcsCommand> = new Map();
-  await transact(session, `start ${left.join(" and ")}`, ({ cib }, coming) => {
-    const staged = left.filter((one) =>
-      hasStagedMark(cib.primitives.get(one) ?? { meta: {} }),
-    );
-    if (wasDisabled) return leaveDisabled(cib, staged);
-    waiting = waitingOnes(cib, staged, awaitedBy, coming);
-    const starting = staged.filter((one) => !waiting.has(one));
-    return [...releaseHeldStoppedCommands(starting), ...waiting.values()];
-  });
-  for (const id of left)
+  await transact(
+    session,
+    `start ${members.join(" and ")}`,
+    ({ cib }, createdInBatch) => {
+      const staged = members.filter((member) =>
+        hasStagedMark(cib.primitives.get(member) ?? { meta: {} }),
+      );
+      if (wasDisabled) return leaveDisabled(cib, staged);
+      waiting = waitingOnes(cib, staged, findStartBlockers, createdInBatch);
+      const starting = staged.filter((member) => !waiting.has(member));
+      return [...releaseHeldStoppedCommands(starting), ...waiting.values()];
+    },
+  );
+  for (const id of members)
     if (!waiting.has(id)) await startedOn(session, id, [id]);
 }
 
-/** What is declared, with what else the program says of it and its members. */
-function wantedOf(
+/** Returns the declared group, with its clone and the members that are still in another group of the program. */
+function desiredGroup(
   session: ClusterSession,
   cib: Cib,
   inputs: Inputs,
 ): DeclaredGroup {
   const { resourceId: id, members } = inputs;
   return {
-    ...withClone(session.program, cib, id, declared(inputs)),
+    ...withClone(session.program, cib, id, toDeclaredGroup(inputs)),
     expected: heldElsewhere(session.program, cib, { id, members }),
   };
 }
 
-/** Members that the program declares without Pulumi's knowing the order are created at the same time. */
-function membersExist(
+/**
+ * Waits until all members are in the CIB. Pulumi creates a member concurrently with its group if it knows of no
+ * dependency between them.
+ *
+ * @throws PacemakerError if a member was deleted outside Pulumi, or does not appear in time.
+ */
+function waitForMembers(
   session: ClusterSession,
   { resourceId, members }: Inputs,
   previous: readonly string[],
 ): Promise<Observation> {
-  const going = session.journal.removed.deleting;
-  // It is deleted to be made again.
-  const returns = (member: string): boolean =>
-    going.has(member) ||
+  const deleting = session.journal.removed.deleting;
+  // Whether a missing member was deleted only to be created again.
+  const willReturn = (member: string): boolean =>
+    deleting.has(member) ||
     hasPlace(session, { resourceId: member, group: resourceId });
   return untilThere(
     session,
     ({ primitives }) => {
       const missing = members.filter(
-        (member) => !primitives.has(member) || going.has(member),
+        (member) => !primitives.has(member) || deleting.has(member),
       );
       const deleted = missing.filter(
-        (member) => previous.includes(member) && !returns(member),
+        (member) => previous.includes(member) && !willReturn(member),
       );
       if (deleted.length > 0)
         throw new PacemakerError(
@@ -695,14 +770,17 @@ function membersExist(
   );
 }
 
-/** What a refusal leaves down: members that were made before, such as by a run without a preview, wait for the group. */
-function sayingWhoWaits(
+/**
+ * Runs `check`. If it throws a PacemakerError, the message is extended with the members that stay stopped until the
+ * group exists. A run without a preview may have created them already.
+ */
+function withWaitingMembersInError(
   cib: Cib,
   { resourceId, members }: Inputs,
-  look: () => void,
+  check: () => void,
 ): void {
   try {
-    look();
+    check();
   } catch (error) {
     const waiting = members.filter(
       (id) => cib.primitives.get(id)?.meta[stagedMark] === resourceId,
@@ -715,29 +793,33 @@ function sayingWhoWaits(
   }
 }
 
-/** A member that starts before others which run already makes Pacemaker restart those. */
-function announceRestarts(
+/** Warns if a new member joins before existing members, because Pacemaker then restarts those. */
+function warnAboutRestarts(
   session: ClusterSession,
   cib: Cib,
   wanted: DeclaredGroup,
 ): void {
   const current = cib.groups.get(wanted.id)?.members ?? [];
-  const first = wanted.members.findIndex((id) => !current.includes(id));
+  const firstNewIndex = wanted.members.findIndex((id) => !current.includes(id));
   const restarted = wanted.members
-    .slice(first + 1)
+    .slice(firstNewIndex + 1)
     .filter((id) => current.includes(id));
-  if (first >= 0 && restarted.length > 0)
+  if (firstNewIndex >= 0 && restarted.length > 0)
     session.reporter.warn(
       wanted.id,
-      `${wanted.members[first]} joins before ${restarted.join(", ")}: Pacemaker restarts what comes after it.`,
+      `${wanted.members[firstNewIndex]} joins before ${restarted.join(", ")}: Pacemaker restarts what comes after it.`,
     );
 }
 
+/**
+ * Returns the IP address of an IPaddr2 member as a list of one. The list is empty for other agents, and for an address
+ * in a network namespace.
+ */
 function addressOf(cib: Cib, member: string) {
-  const found = cib.primitives.get(member);
-  if (found?.agent !== "ocf:heartbeat:IPaddr2") return [];
-  const { ip, cidr_netmask: netmask } = found.options;
-  if (ip === undefined || isInNetworkNamespace(found)) return [];
+  const primitive = cib.primitives.get(member);
+  if (primitive?.agent !== "ocf:heartbeat:IPaddr2") return [];
+  const { ip, cidr_netmask: netmask } = primitive.options;
+  if (ip === undefined || isInNetworkNamespace(primitive)) return [];
   const prefix = netmask === undefined ? netmask : parsePrefix(netmask);
   return [
     {
@@ -748,18 +830,21 @@ function addressOf(cib: Cib, member: string) {
   ];
 }
 
-/** What counts as declared before for a new group that may change the existing one. An abandoned group may have lost members. */
-function adopted(inputs: Inputs, cib: Cib) {
-  const found =
+/**
+ * Returns an empty previous declaration if a new resource may take over and change an existing group: with `adopt:
+ * "update"`, or if the group is abandoned, in which case it may have lost members. Otherwise returns undefined.
+ */
+function adoptionBaseline(inputs: Inputs, cib: Cib) {
+  const container =
     inputs.standby === "hot"
       ? hotStandbyParts(inputs, cib).clone
       : cib.groups.get(inputs.resourceId);
-  return inputs.adopt === "update" || isAbandoned(found)
+  return inputs.adopt === "update" || isAbandoned(container)
     ? { members: [], meta: {} }
     : undefined;
 }
 
-function declared(inputs: Inputs): DeclaredGroup {
+function toDeclaredGroup(inputs: Inputs): DeclaredGroup {
   return {
     id: inputs.resourceId,
     members: inputs.members,

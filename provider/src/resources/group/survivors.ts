@@ -1,14 +1,18 @@
-/** Which members outlive their group. Pulumi deletes a group before its members, and does not say whether their deletes follow. */
+/**
+ * Determines which members outlive their group. Pulumi deletes a group before its members, and does not tell the
+ * provider whether it will delete the members too.
+ */
 import type { Survivors } from "../../operations/abandonedGroup";
 import type { ClusterSession } from "../../session/clusterSession";
 import { keptOf } from "../../lifecycle/keptResources";
 import { declaredAs } from "../../manifest/queries";
 
-const memberKinds = ["floatingIp", "systemdResource", "primitive"];
+const memberTypeNames = ["floatingIp", "systemdResource", "primitive"];
 
 /**
- * A member counts as deleted only if the run is known to cover all resources, the program no longer declares the member, and Pulumi
- * does not retain it.
+ * Returns the members that are known to stay after the group is deleted, and those that may stay. A member counts as
+ * deleted only if the run covers all resources, the program no longer declares it in the group, and Pulumi does not
+ * retain it.
  *
  * @param group the state of the group that is deleted
  */
@@ -18,12 +22,12 @@ export function survivorsOf(
   members: readonly string[],
 ): Survivors {
   const kept = keptOf(group);
-  const isPartial = session.pulumi.isTargeted();
+  const isTargeted = session.pulumi.isTargeted();
   const isStillMember = (id: string): boolean =>
-    memberKinds.some(
-      (kind) =>
+    memberTypeNames.some(
+      (typeName) =>
         (
-          declaredAs(session.program, kind, id) as
+          declaredAs(session.program, typeName, id) as
             { group?: string } | undefined
         )?.group === group.resourceId,
     );
@@ -31,11 +35,12 @@ export function survivorsOf(
     (id) =>
       isStillMember(id) ||
       kept.retained.includes(id) ||
-      // A whole run fails before any delete if a resource is protected, so there the protection has been removed since.
-      (isPartial && kept.protected.includes(id)),
+      // An untargeted run fails before any delete if a resource is protected. If such a run gets here, the recorded
+      // protection is outdated.
+      (isTargeted && kept.protected.includes(id)),
   );
   return {
     staying,
-    uncertain: isPartial ? members.filter((id) => !staying.includes(id)) : [],
+    uncertain: isTargeted ? members.filter((id) => !staying.includes(id)) : [],
   };
 }

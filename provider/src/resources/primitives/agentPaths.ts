@@ -1,4 +1,4 @@
-/** Where a node keeps the file of a resource agent or a systemd unit. */
+/** The paths at which a node may have the file of a resource agent or a systemd unit. */
 import { shortUnitName } from "../../model/unit";
 
 /** Returns the possible paths of an agent such as "ocf:heartbeat:Dummy". */

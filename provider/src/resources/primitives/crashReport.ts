@@ -1,4 +1,7 @@
-/** What the input `reportCrashes` adds to each step of a SystemdResource's life. */
+/**
+ * Implements the `reportCrashes` input of a SystemdResource: a systemd drop-in and a script on every node that report a
+ * crash of the unit to Pacemaker at once.
+ */
 import {
   crashReportFiles,
   dropInFolder,
@@ -21,15 +24,18 @@ import { permitUpTo } from "../files/lifecycle";
 import type { CommonInputs } from "../../lifecycle/resourceType";
 import type { ClusterSession } from "../../session/clusterSession";
 
-/** What the state records. */
+/** The state fields of `reportCrashes`. */
 export interface CrashReportState {
-  /** The units whose files may be on a node: the registered one, and earlier ones until every node has been reached. */
+  /**
+   * The units that may have the drop-in on some node: the registered unit, and earlier units until their files have
+   * been removed from every node.
+   */
   crashReportUnits?: string[] | undefined;
-  /** By node and path: what the last refresh found to be different. */
+  /** By node and path: how the last refresh found a file to differ from its expected content or effect. */
   drift?: Record<string, Record<string, string>> | undefined;
 }
 
-interface Service extends CommonInputs, CrashReportState {
+interface ServiceState extends CommonInputs, CrashReportState {
   readonly unit: string;
   readonly reportCrashes?: boolean | undefined;
   readonly maxDisruption?: unknown;
@@ -37,51 +43,56 @@ interface Service extends CommonInputs, CrashReportState {
   readonly pendingNodes?: readonly string[] | undefined;
 }
 
-/** The unit that Pacemaker is to run, and whether the CIB has the resource with this unit already. */
+/** The unit that Pacemaker will run, and whether the CIB already has the resource with this unit. */
 export interface Registration {
   readonly unit: string;
   readonly isRegistered: boolean;
 }
 
-/** The state of a create that failed has no outputs. */
-function unitsWithFiles(state: Service | undefined): string[] {
+/**
+ * Returns the units that may have the drop-in on some node. The state of a failed create has no outputs, so the inputs
+ * are the fallback.
+ */
+function unitsWithFiles(state: ServiceState | undefined): string[] {
   if (state?.crashReportUnits) return state.crashReportUnits;
   return state?.reportCrashes ? [state.registeredUnit ?? state.unit] : [];
 }
 
-/** Whether the nodes have to be asked about the files at all. */
+/** Whether `reportCrashes` is set, or files of an earlier run may remain. Otherwise no node needs to be queried. */
 export function involvesCrashReport(
-  inputs: Service,
-  previous: Service | undefined,
+  inputs: ServiceState,
+  previous: ServiceState | undefined,
 ): boolean {
   return inputs.reportCrashes === true || unitsWithFiles(previous).length > 0;
 }
 
 /**
- * Finds what has to be done on each node. Without the input, now and before, it runs no command and returns undefined.
+ * Plans the changes to the drop-in on each node, and checks that they are possible. If `reportCrashes` is not set and
+ * no files remain from an earlier run, it runs no command and returns undefined.
  *
- * @throws PacemakerError if the files cannot be written, would have no effect, or need a reload that is not allowed.
+ * @throws PacemakerError if the files cannot be written, would have no effect, or need a reload of the unit that
+ *   `maxDisruption` does not allow.
  */
 export async function checkCrashReport(
   session: ClusterSession,
-  inputs: Service,
-  previous: Service | undefined,
+  inputs: ServiceState,
+  previous: ServiceState | undefined,
   { unit, isRegistered }: Registration,
-  tell: Warn,
+  warn: Warn,
 ): Promise<CrashReportPlan | undefined> {
   if (!involvesCrashReport(inputs, previous)) return undefined;
   const { resourceId: resource } = inputs;
-  const wanted = inputs.reportCrashes ? unit : undefined;
+  const wantedUnit = inputs.reportCrashes ? unit : undefined;
   const plan = await planCrashReport({
     session,
     resource,
-    unit: wanted,
-    dropped: unitsWithFiles(previous).filter((one) => one !== wanted),
+    unit: wantedUnit,
+    dropped: unitsWithFiles(previous).filter((other) => other !== wantedUnit),
     isRegistered,
   }).catch((error: unknown) => {
     if (!(error instanceof PacemakerError) || error.kind !== "rights")
       throw error;
-    // A preview only warns of an error of the kind "rights".
+    // Rethrow as a conflict so that the preview fails. It would report a "rights" error only as a warning.
     throw new PacemakerError(
       "conflict",
       `${resource}: reportCrashes writes to /etc/systemd/system on every node, which needs root. Nothing was changed.\n${error.message}`,
@@ -92,27 +103,34 @@ export async function checkCrashReport(
     resource,
     plan.nodes.map(({ at }) => ({ ...at.looked, node: at.node })),
   );
-  const never = nodesWhere(plan, (one) => one.mainProcess === "never");
-  if (never !== "")
+  const withoutMainProcess = formatNodesWhere(
+    plan,
+    (node) => node.mainProcess === "never",
+  );
+  if (withoutMainProcess !== "")
     throw new PacemakerError(
       "conflict",
-      `${resource}: reportCrashes cannot work for ${fullUnitName(unit)} on ${never}: the unit has no main process, so systemd ` +
+      `${resource}: reportCrashes cannot work for ${fullUnitName(unit)} on ${withoutMainProcess}: the unit has no main process, so systemd ` +
         `does not notice a crash. Set unit to the service that runs the daemon, or remove reportCrashes. Nothing was changed.`,
     );
-  const unknown = nodesWhere(plan, (one) => one.mainProcess === "unknown");
-  if (unknown !== "")
-    tell(
+  const withUnknownMainProcess = formatNodesWhere(
+    plan,
+    (node) => node.mainProcess === "unknown",
+  );
+  if (withUnknownMainProcess !== "")
+    warn(
       resource,
-      `systemd does not know the main process of ${fullUnitName(unit)} on ${unknown}, so a crash is reported only when all its ` +
+      `systemd does not know the main process of ${fullUnitName(unit)} on ${withUnknownMainProcess}, so a crash is reported only when all its ` +
         `processes have ended. Set PIDFile in the unit.`,
     );
-  const permit = permitUpTo(resource, inputs.maxDisruption, resource);
+  const assertAllowed = permitUpTo(resource, inputs.maxDisruption, resource);
   for (const { at, reloads } of plan.nodes)
-    if (reloads) permit(at, { argv: [["systemctl", "reload", unit]] });
+    if (reloads) assertAllowed(at, { argv: [["systemctl", "reload", unit]] });
   return plan;
 }
 
-function nodesWhere(
+/** Returns the names of the nodes that pass the test, sorted and separated by commas. */
+function formatNodesWhere(
   { nodes }: CrashReportPlan,
   test: (node: NodePlan) => boolean,
 ): string {
@@ -123,35 +141,41 @@ function nodesWhere(
     .join(", ");
 }
 
-/** Says in the preview what is installed, reloaded and removed. */
+/** Reports in the preview which files the plan installs and removes, and on which nodes it reloads the unit. */
 export function describeCrashReport(plan: CrashReportPlan | undefined): void {
   if (!plan) return;
   const { session, resource, unit = "" } = plan;
-  const say = (nodes: string, text: string): void => {
+  const reportIfAny = (nodes: string, text: string): void => {
     if (nodes !== "") session.reporter.previewOnce(resource, text);
   };
   for (const dropped of plan.dropped) {
-    const nodes = nodesWhere(plan, (one) => one.dropped.includes(dropped));
-    say(
+    const nodes = formatNodesWhere(plan, (node) =>
+      node.dropped.includes(dropped),
+    );
+    reportIfAny(
       nodes,
       `this change will remove ${dropInPath(resource, dropped)} and its script from ${nodes}.`,
     );
   }
-  const installs = nodesWhere(plan, ({ files }) => files.paths.length > 0);
-  say(
+  const installs = formatNodesWhere(
+    plan,
+    ({ files }) => files.paths.length > 0,
+  );
+  reportIfAny(
     installs,
     `this change will install ${dropInPath(resource, unit)} and its script on ${installs}, so that systemd reports a crash to Pacemaker.`,
   );
-  const reloads = nodesWhere(plan, (one) => one.reloads);
-  say(
+  const reloads = formatNodesWhere(plan, (node) => node.reloads);
+  reportIfAny(
     reloads,
     `this change will reload ${fullUnitName(unit)} on ${reloads}, so that systemd finds its main process.`,
   );
 }
 
 /**
- * Carries out the plan around the change of the CIB. A unit that is new to Pacemaker gets its files first, so that its first start
- * has them. Otherwise the files come last, so that a change that is refused leaves the nodes as they were.
+ * Runs `change`, which changes the CIB, and carries out the plan. For a unit that is new to Pacemaker, the files are
+ * installed first, so that they apply to its first start. Otherwise they are installed last, so that a refused change
+ * leaves the nodes untouched.
  */
 export async function withCrashReport<Result>(
   session: ClusterSession,
@@ -164,13 +188,13 @@ export async function withCrashReport<Result>(
 }> {
   if (!plan) return { result: await change(), pendingNodes: [], state: {} };
   const { resource, unit, dropped, down, isRegistered } = plan;
-  const wanted = unit === undefined ? [] : [unit];
+  const wantedUnits = unit === undefined ? [] : [unit];
   let result: Result;
-  let lost: readonly string[] = [];
+  let lostNodes: readonly string[] = [];
   try {
-    if (!isRegistered) lost = await installCrashReport(plan);
+    if (!isRegistered) lostNodes = await installCrashReport(plan);
     result = await change();
-    if (isRegistered) lost = await installCrashReport(plan);
+    if (isRegistered) lostNodes = await installCrashReport(plan);
   } catch (error) {
     await undoInstall(session, plan);
     throw error;
@@ -181,15 +205,18 @@ export async function withCrashReport<Result>(
       resource,
       `the drop-in of reportCrashes could not be brought up to date on ${down.join(", ")}: offline. Run "pulumi up" again when it is back.`,
     );
-  const units = [...wanted, ...(down.length > 0 ? dropped : [])];
+  const units = [...wantedUnits, ...(down.length > 0 ? dropped : [])];
   return {
     result,
-    pendingNodes: [...down, ...lost],
+    pendingNodes: [...down, ...lostNodes],
     state: units.length > 0 ? { crashReportUnits: units } : {},
   };
 }
 
-/** The state does not record the files of a change that failed, so nothing would remove them later. */
+/**
+ * Removes the files from the nodes that did not have them before. The state does not record the files of a failed
+ * change, so no later run would remove them.
+ */
 async function undoInstall(
   session: ClusterSession,
   plan: CrashReportPlan,
@@ -202,11 +229,16 @@ async function undoInstall(
     ),
   );
   await removeCrashReport({ ...plan, nodes }, [unit]).catch(() =>
-    warnOfLeftFiles(session, resource, [unit], nodesWhere(plan, needsInstall)),
+    warnAboutRemainingFiles(
+      session,
+      resource,
+      [unit],
+      formatNodesWhere(plan, needsInstall),
+    ),
   );
 }
 
-function warnOfLeftFiles(
+function warnAboutRemainingFiles(
   session: ClusterSession,
   resource: string,
   units: readonly string[],
@@ -219,10 +251,10 @@ function warnOfLeftFiles(
   );
 }
 
-/** Finds the files of a resource that is deleted or replaced. */
+/** Plans the removal of the files of a resource that is deleted or replaced. Returns undefined if it has none. */
 export async function planCrashReportRemoval(
   session: ClusterSession,
-  state: Service,
+  state: ServiceState,
   unitInCib: string | undefined,
 ): Promise<CrashReportPlan | undefined> {
   const units = unitsWithFiles(state);
@@ -236,6 +268,7 @@ export async function planCrashReportRemoval(
   });
 }
 
+/** Removes the files in the plan, and warns about offline nodes, which keep theirs. */
 export async function deleteCrashReport(
   session: ClusterSession,
   plan: CrashReportPlan | undefined,
@@ -243,13 +276,21 @@ export async function deleteCrashReport(
   if (!plan) return;
   await removeCrashReport(plan, plan.dropped);
   if (plan.down.length > 0)
-    warnOfLeftFiles(session, plan.resource, plan.dropped, plan.down.join(", "));
+    warnAboutRemainingFiles(
+      session,
+      plan.resource,
+      plan.dropped,
+      plan.down.join(", "),
+    );
 }
 
-/** Compares the nodes with the state, for a refresh. If they cannot be asked, the state stays as it is. */
+/**
+ * Returns the drift of the drop-in on each node, for a refresh. If the nodes cannot be queried, it warns and leaves the
+ * state unchanged.
+ */
 export async function readCrashReport(
   session: ClusterSession,
-  state: Service,
+  state: ServiceState,
 ): Promise<CrashReportState> {
   if (!state.reportCrashes) return {};
   const { resourceId: resource, pendingNodes = [] } = state;
@@ -271,17 +312,19 @@ export async function readCrashReport(
     return {};
   }
   const drift: NonNullable<CrashReportState["drift"]> = {};
-  for (const one of plan.nodes.filter(needsInstall)) {
-    const { node } = one.at;
+  for (const nodePlan of plan.nodes.filter(needsInstall)) {
+    const { node } = nodePlan.at;
     if (pendingNodes.includes(node)) continue;
     drift[node] =
-      one.files.paths.length > 0
-        ? { ...one.files.differences }
+      nodePlan.files.paths.length > 0
+        ? { ...nodePlan.files.differences }
         : { [dropInPath(resource, unit)]: "is not in effect yet" };
-    const found = Object.entries(drift[node]).map((pair) => pair.join(" "));
+    const differences = Object.entries(drift[node]).map((pair) =>
+      pair.join(" "),
+    );
     session.reporter.warn(
       resource,
-      `the drop-in of reportCrashes is not as declared on ${node}: ${found.join("; ")}. "pulumi up" restores it.`,
+      `the drop-in of reportCrashes is not as declared on ${node}: ${differences.join("; ")}. "pulumi up" restores it.`,
     );
   }
   return { drift: Object.keys(drift).length > 0 ? drift : undefined };

@@ -1,3 +1,4 @@
+/** The FloatingIp resource type: an IP address that the agent ocf:heartbeat:IPaddr2 manages. */
 import type { z } from "zod";
 import { observeShared } from "../../cluster/cibReader";
 import { refuseNamedAddress } from "../../postfix/remote/instance";
@@ -46,16 +47,16 @@ import {
 import { primitivesDeclared } from "../../manifest/queries";
 import { addressTraits } from "../../manifest/traits";
 
-const own = "it has an input of its own";
+const hasOwnInput = "it has an input of its own";
 
 const schema = inputsOf<FloatingIpArgs>()({
   ip,
   cidrNetmask: prefix.optional(),
   nic: networkInterface.optional(),
   options: attributes({
-    ip: own,
-    cidr_netmask: `${own}, cidrNetmask`,
-    nic: own,
+    ip: hasOwnInput,
+    cidr_netmask: `${hasOwnInput}, cidrNetmask`,
+    nic: hasOwnInput,
   }).optional(),
   ...gateSchema,
   ...memberSchema,
@@ -70,35 +71,45 @@ export const floatingIp = define<FloatingIpOutputs>()({
   schema,
 
   ...primitiveLife({
-    declared,
-    refuse: refuseOtherHolder,
+    toDeclaredPrimitive,
+    assertNoConflict: assertNewAddressIsFree,
 
-    async look(session, seen, inputs: Inputs) {
+    async checkOnNodes(session, observation, inputs: Inputs) {
       const { resourceId, group } = inputs;
-      const held = seen.cib.primitives.get(resourceId)?.options.ip;
-      if (held !== undefined && !sameAddress(held, inputs.ip))
-        await refuseNamedAddress(session, seen, resourceId, held);
-      const options = optionsToTry(seen.cib, declared(inputs));
-      // The program may make it in this very run.
-      const isMade =
-        options?.nic !== undefined &&
-        [seen.cib.primitives, primitivesDeclared(session.program)].some((all) =>
-          isClusterManagedInterface(all, options?.nic),
+      const configuredIp =
+        observation.cib.primitives.get(resourceId)?.options.ip;
+      if (configuredIp !== undefined && !sameAddress(configuredIp, inputs.ip))
+        await refuseNamedAddress(
+          session,
+          observation,
+          resourceId,
+          configuredIp,
         );
-      if (options && !isMade)
+      const options = optionsToValidate(
+        observation.cib,
+        toDeclaredPrimitive(inputs),
+      );
+      // If a cluster resource creates the interface, possibly in this run, the nodes may not have it yet, and the agent
+      // cannot validate the options.
+      const isManagedInterface =
+        options?.nic !== undefined &&
+        [observation.cib.primitives, primitivesDeclared(session.program)].some(
+          (primitives) => isClusterManagedInterface(primitives, options?.nic),
+        );
+      if (options && !isManagedInterface)
         await refuseWhereInvalid(
           session,
-          seen,
+          observation,
           {
             ...{ resource: resourceId, group, options },
             ...{ provider: "heartbeat", type: "IPaddr2" },
-            alike: whatMatters(options),
+            alike: validationCacheKey(options),
           },
           'Correct "ip", "nic", "cidrNetmask" or "options" ("ip address" and "ip route" show what a node has; where no route leads to the address, both nic and cidrNetmask are needed)',
         );
     },
 
-    async prove(session, inputs, started) {
+    async checkHealth(session, inputs, started) {
       if (
         started &&
         !isInNetworkNamespace({ options: asStrings(inputs.options) })
@@ -117,7 +128,7 @@ export const floatingIp = define<FloatingIpOutputs>()({
     `FloatingIp for each of the nodes instead (examples/active-active), or a Primitive with agent ` +
     `"ocf:heartbeat:IPaddr2" where the nodes are to share the address.`,
 
-  // Behind a load balancer that has the same address, the address is on a loopback or dummy interface.
+  // An address on a loopback or dummy interface is not checked: a load balancer has the same address on purpose.
   networkAddress: ({ ip, nic = "" }) =>
     holdsUnknown(ip) || /^(lo|dummy)/.test(String(nic))
       ? undefined
@@ -125,17 +136,18 @@ export const floatingIp = define<FloatingIpOutputs>()({
 
   async read({ session, state }) {
     const { cib, status } = await observeShared(session);
-    const found = cib.primitives.get(state.resourceId);
-    if (!found || found.agent !== "ocf:heartbeat:IPaddr2") return undefined;
+    const primitive = cib.primitives.get(state.resourceId);
+    if (!primitive || primitive.agent !== "ocf:heartbeat:IPaddr2")
+      return undefined;
     const node = runsTogether(status, [state.resourceId]);
-    const { ip, cidr_netmask: netmask } = found.options;
+    const { ip, cidr_netmask: netmask } = primitive.options;
     const prefix = netmask === undefined ? undefined : parsePrefix(netmask);
-    const isProved =
-      // A member's group looks at it.
+    const isHealthy =
+      // The address of a group member is checked by the group's refresh.
       state.group !== undefined ||
       node === undefined ||
       ip === undefined ||
-      isInNetworkNamespace(found) ||
+      isInNetworkNamespace(primitive) ||
       (await isStillProved(session, {
         resource: state.resourceId,
         node,
@@ -148,24 +160,24 @@ export const floatingIp = define<FloatingIpOutputs>()({
         ],
         ports: [],
       }));
-    const isSeen =
-      !isProved ||
+    const passesVerify =
+      !isHealthy ||
       state.group !== undefined ||
       (await isVerified(session, state, { node, cib, status }));
     return {
       ...state,
-      ip: sameAddress(found.options.ip ?? "", state.ip)
+      ip: sameAddress(primitive.options.ip ?? "", state.ip)
         ? state.ip
-        : (found.options.ip ?? ""),
+        : (primitive.options.ip ?? ""),
       cidrNetmask: prefix,
-      nic: found.options.nic,
-      monitorInterval: readMonitorInterval(found, state.monitorInterval),
-      options: readOptions(session, found, state),
-      timeouts: readTimeouts(found, state.timeouts),
-      meta: readAttributes(found.meta, state.meta),
-      ...incompleteIfInterrupted(found),
-      ...incompleteIfHeldStopped(found, state.group),
-      ...(isProved && isSeen ? {} : { incomplete: true }),
+      nic: primitive.options.nic,
+      monitorInterval: readMonitorInterval(primitive, state.monitorInterval),
+      options: readOptions(session, primitive, state),
+      timeouts: readTimeouts(primitive, state.timeouts),
+      meta: readAttributes(primitive.meta, state.meta),
+      ...incompleteIfInterrupted(primitive),
+      ...incompleteIfHeldStopped(primitive, state.group),
+      ...(isHealthy && passesVerify ? {} : { incomplete: true }),
       activeNode:
         state.group === undefined
           ? status.resources.get(state.resourceId)?.nodes[0]
@@ -174,49 +186,58 @@ export const floatingIp = define<FloatingIpOutputs>()({
   },
 });
 
-/** Where an address is held twice already, that is somebody's wish: only a new one is looked at. */
-function refuseOtherHolder(
+/**
+ * Throws if another resource in the CIB has the same IP address. Only a new or changed address is checked: an existing
+ * duplicate is assumed to be intentional.
+ */
+function assertNewAddressIsFree(
   cib: Cib,
   { resourceId, ip: address, nic }: Inputs,
   previous: Pick<Inputs, "ip"> | undefined,
 ): void {
-  const held = cib.primitives.get(resourceId)?.options.ip;
+  const configuredIp = cib.primitives.get(resourceId)?.options.ip;
   const isNew =
     (!previous || !sameAddress(previous.ip, address)) &&
-    (held === undefined || !sameAddress(held, address));
+    (configuredIp === undefined || !sameAddress(configuredIp, address));
   if (isNew) assertAddressNotInUse(cib, resourceId, address, nic);
 }
 
-/** The options that the agent is to be given, where they are not those that it has. */
-function optionsToTry(
+/** Returns all the options that the primitive will have after the change, or undefined if none of them changes. */
+function optionsToValidate(
   cib: Cib,
   { id, options, absent = [] }: DeclaredPrimitive,
 ): Record<string, string> | undefined {
-  const found = cib.primitives.get(id)?.options ?? {};
-  const isNew =
+  const configured = cib.primitives.get(id)?.options ?? {};
+  const hasChanged =
     Object.entries(options).some(
       ([name, value]) =>
-        !sameOption("ocf:heartbeat:IPaddr2", name, found[name], value),
-    ) || absent.some((name) => found[name] !== undefined);
-  if (!isNew) return undefined;
-  const kept = Object.entries(found).filter(([name]) => !absent.includes(name));
+        !sameOption("ocf:heartbeat:IPaddr2", name, configured[name], value),
+    ) || absent.some((name) => configured[name] !== undefined);
+  if (!hasChanged) return undefined;
+  const kept = Object.entries(configured).filter(
+    ([name]) => !absent.includes(name),
+  );
   return { ...Object.fromEntries(kept), ...options };
 }
 
 /**
- * What it depends on whether the agent takes the options (resource-agents, findif.sh): with an interface and a prefix
- * given, any address will do; else a route to its network is looked for.
+ * Returns a cache key that is equal for options which IPaddr2 validates alike (see findif.sh in resource-agents). With
+ * both an interface and a prefix length, the agent accepts any address. Otherwise it looks for a route to the address's
+ * network.
  */
-function whatMatters({ ip: address = "", ...others }: Record<string, string>) {
+function validationCacheKey({
+  ip: address = "",
+  ...others
+}: Record<string, string>) {
   const prefix = parsePrefix(others.cidr_netmask ?? "");
-  const place =
+  const network =
     prefix === undefined
       ? address
       : networkKey(address, others.nic === undefined ? prefix : 0);
-  return JSON.stringify([place, Object.entries(others).sort()]);
+  return JSON.stringify([network, Object.entries(others).sort()]);
 }
 
-function declared(inputs: Inputs): DeclaredPrimitive {
+function toDeclaredPrimitive(inputs: Inputs): DeclaredPrimitive {
   return {
     id: inputs.resourceId,
     agents: ["ocf:heartbeat:IPaddr2"],

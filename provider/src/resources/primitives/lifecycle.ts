@@ -1,4 +1,7 @@
-/** The life of every kind that is one primitive of the cluster: the declared one against the one that is there. */
+/**
+ * The handlers that FloatingIp, Primitive and StonithDevice share. Each of these types manages one primitive in the
+ * CIB.
+ */
 import { isDeepStrictEqual } from "node:util";
 import {
   freeLeftAlone,
@@ -59,44 +62,45 @@ export interface PrimitiveInputs extends CommonInputs, Taking {
   options?: OptionsState["options"];
   group?: string;
   adopt?: "update";
-  /** Where a change of it makes another resource. */
+  /** Only for types whose agent is an input. Changing it replaces the resource. */
   agent?: string;
 }
 
-/** What a kind says of its primitive. */
-interface PrimitiveKind<Inputs> {
-  readonly declared: (inputs: Inputs) => DeclaredPrimitive;
+/** The parts of the lifecycle that differ between resource types. */
+interface PrimitiveHooks<Inputs> {
+  /** Converts the inputs to the primitive that they declare. */
+  readonly toDeclaredPrimitive: (inputs: Inputs) => DeclaredPrimitive;
   /**
-   * Looks at what else the configuration holds.
+   * Checks the inputs against the other objects in the CIB.
    *
-   * @param previous what was declared before of the same object
-   * @throws PacemakerError where that forbids it.
+   * @param previous the stored inputs, or undefined if the resource is new or is being replaced
+   * @throws PacemakerError if another object conflicts with the inputs.
    */
-  readonly refuse?: (
+  readonly assertNoConflict?: (
     cib: Cib,
     inputs: Inputs,
     previous: Inputs | undefined,
   ) => void;
-  /** Asks the nodes, in preview. */
-  readonly look?: (
+  /** The part of the preflight check that queries the nodes. */
+  readonly checkOnNodes?: (
     session: ClusterSession,
-    seen: Observation,
+    observation: Observation,
     inputs: Inputs,
   ) => Promise<void>;
-  /** Looks whether what has started is as it should be. */
-  readonly prove?: (
+  /** Checks that the resource works after it has started. */
+  readonly checkHealth?: (
     session: ClusterSession,
     inputs: Inputs,
     started: Started | undefined,
   ) => Promise<void>;
 }
 
-interface Placed {
+interface SharedOutputs {
   activeNode?: string;
   exactOptions?: true;
 }
 
-type Life =
+type SharedMembers =
   | "preflight"
   | "apply"
   | "previewChange"
@@ -105,15 +109,24 @@ type Life =
   | "delete"
   | "traits";
 
+/** Returns every required handler except `read` for a resource type that manages one primitive. */
 export function primitiveLife<Inputs extends PrimitiveInputs>({
-  declared,
-  refuse = () => undefined,
-  look,
-  prove,
-}: PrimitiveKind<Inputs>): Pick<ResourceType<Inputs, Placed>, Life> {
-  const last = (inputs: Inputs, previous: Inputs | undefined) =>
+  toDeclaredPrimitive,
+  assertNoConflict = () => undefined,
+  checkOnNodes,
+  checkHealth,
+}: PrimitiveHooks<Inputs>): Pick<
+  ResourceType<Inputs, SharedOutputs>,
+  SharedMembers
+> {
+  // The previous declaration, against which the plan finds the attributes to change or remove. It is undefined for a
+  // new resource, unless that may update an existing primitive (`adopt: "update"`).
+  const baselineOf = (inputs: Inputs, previous: Inputs | undefined) =>
     previous
-      ? { ...declared(previous), keepsSpellings: keepsSpellings(previous) }
+      ? {
+          ...toDeclaredPrimitive(previous),
+          keepsSpellings: keepsSpellings(previous),
+        }
       : inputs.adopt === "update"
         ? adoptedPrimitiveBaseline
         : undefined;
@@ -122,62 +135,79 @@ export function primitiveLife<Inputs extends PrimitiveInputs>({
     traits: primitiveTraits,
 
     async preflight({ session, inputs, previous }) {
-      if (look && !previous) expectLooks(session);
-      const seen = await observeShared(session);
-      const known = sameObject(inputs, previous);
-      if (previous && !known)
-        refuseReplacedInClone(seen.cib, previous.resourceId);
-      const cib = withoutReplaced(seen.cib, inputs, previous);
-      refuse(withoutLeaving(session, cib, inputs), inputs, known);
+      if (checkOnNodes && !previous) expectLooks(session);
+      const observation = await observeShared(session);
+      const previousOfSameObject = sameObject(inputs, previous);
+      if (previous && !previousOfSameObject)
+        assertNotReplacedInClone(observation.cib, previous.resourceId);
+      const cib = withoutReplaced(observation.cib, inputs, previous);
+      assertNoConflict(
+        withoutLeaving(session, cib, inputs),
+        inputs,
+        previousOfSameObject,
+      );
       planPrimitive(
         cib,
-        withClone(session.program, cib, inputs.resourceId, declared(inputs)),
-        last(inputs, known),
+        withClone(
+          session.program,
+          cib,
+          inputs.resourceId,
+          toDeclaredPrimitive(inputs),
+        ),
+        baselineOf(inputs, previousOfSameObject),
       );
-      await look?.(session, seen, inputs);
+      await checkOnNodes?.(session, observation, inputs);
     },
 
     async apply({ session, inputs, previous }) {
-      const seen = await awaitHandover(session, inputs);
-      const { status } = seen;
-      const plan: Plan = (observation, coming) => {
-        const { cib } = observation;
-        refuse(cib, inputs, previous);
+      const observation = await awaitHandover(session, inputs);
+      const { status } = observation;
+      const plan: Plan = (current, createdInBatch) => {
+        const { cib } = current;
+        assertNoConflict(cib, inputs, previous);
         const wanted = withAwaited(
           session,
           cib,
           inputs,
-          declared(inputs),
-          coming,
+          toDeclaredPrimitive(inputs),
+          createdInBatch,
         );
-        const commands = planPrimitive(cib, wanted, last(inputs, previous));
-        refuseHeldAddress(observation, wanted, previous && declared(previous));
+        const commands = planPrimitive(
+          cib,
+          wanted,
+          baselineOf(inputs, previous),
+        );
+        refuseHeldAddress(
+          current,
+          wanted,
+          previous && toDeclaredPrimitive(previous),
+        );
         return commands;
       };
-      // Whatever forbids the change must be known before anything is stopped.
-      plan(seen, new Set());
+      // Plan once and discard the result, so that a conflict throws before any resource is stopped.
+      plan(observation, new Set());
       await prepareMember(session, inputs, previous);
       const commit = () =>
         transact(
           session,
           inputs.resourceId,
-          (now, coming) => [
-            ...plan(now, coming),
+          (current, createdInBatch) => [
+            ...plan(current, createdInBatch),
             ...returnToPlace(
               session,
-              now.cib,
+              current.cib,
               inputs,
-              coming,
+              createdInBatch,
               replacedId(session, inputs),
             ),
-            ...returnToStandby(session, now.cib, inputs, coming),
+            ...returnToStandby(session, current.cib, inputs, createdInBatch),
           ],
           { group: inputs.group, makes: inputs.resourceId },
         );
       const { cib: before } = await withProbedAddressStopped(
         session,
-        seen,
-        declared(inputs),
+        observation,
+        toDeclaredPrimitive(inputs),
         plan,
         commit,
       );
@@ -195,13 +225,20 @@ export function primitiveLife<Inputs extends PrimitiveInputs>({
     },
 
     async previewChange({ session, inputs, previous, isReplacement }) {
-      // What comes of a member that changes groups shows with these, when the whole program is looked at: here it is as if it stayed.
+      // Preview the change as if the resource stayed in its old group. The effect of a move between groups appears in
+      // the preview of the whole program.
       const { group } = previous;
-      const staying = { ...inputs };
-      if (group === undefined) delete staying.group;
-      else staying.group = group;
+      const inputsInOldGroup = { ...inputs };
+      if (group === undefined) delete inputsInOldGroup.group;
+      else inputsInOldGroup.group = group;
       const hasMoved = group !== inputs.group;
-      if (hasMoved && isDeepStrictEqual(declared(staying), declared(previous)))
+      if (
+        hasMoved &&
+        isDeepStrictEqual(
+          toDeclaredPrimitive(inputsInOldGroup),
+          toDeclaredPrimitive(previous),
+        )
+      )
         return;
       await foretellPrimitive(
         session,
@@ -210,8 +247,8 @@ export function primitiveLife<Inputs extends PrimitiveInputs>({
         ({ cib, status }) => {
           refuseHeldAddress(
             { cib, status },
-            declared(inputs),
-            declared(previous),
+            toDeclaredPrimitive(inputs),
+            toDeclaredPrimitive(previous),
           );
           const commands = planPrimitive(
             cib,
@@ -219,11 +256,13 @@ export function primitiveLife<Inputs extends PrimitiveInputs>({
               session.program,
               cib,
               inputs.resourceId,
-              declared(
-                cib.primitives.has(previous.resourceId) ? staying : inputs,
+              toDeclaredPrimitive(
+                cib.primitives.has(previous.resourceId)
+                  ? inputsInOldGroup
+                  : inputs,
               ),
             ),
-            last(inputs, previous),
+            baselineOf(inputs, previous),
           );
           return { commands };
         },
@@ -233,63 +272,72 @@ export function primitiveLife<Inputs extends PrimitiveInputs>({
     async awaitReady({ session, inputs }) {
       const { resourceId, group } = inputs;
       const { cib } = await observeRecent(session);
-      const cloneIn = (now: Cib) =>
-        ownClone(session.program, now.primitives.get(resourceId));
-      const clone = cloneIn(cib);
+      const ownCloneIn = (currentCib: Cib) =>
+        ownClone(session.program, currentCib.primitives.get(resourceId));
+      const clone = ownCloneIn(cib);
       if (clone !== undefined) {
         await cloneSettles(session, clone);
         return {};
       }
       const started =
         group === undefined
-          ? // In other languages, its clone may come meanwhile, and waits for the instances itself.
-            await startedOn(session, resourceId, (now) =>
-              cloneIn(now) === undefined ? [resourceId] : [],
+          ? // In a program in another language, a Clone may take the resource over during the wait. The Clone then waits for the instances itself.
+            await startedOn(session, resourceId, (currentCib) =>
+              ownCloneIn(currentCib) === undefined ? [resourceId] : [],
             )
           : await memberSettles(session, resourceId, group);
-      await prove?.(session, inputs, started);
+      await checkHealth?.(session, inputs, started);
       return group === undefined && started ? { activeNode: started.node } : {};
     },
 
-    // A member's node is told by its group alone: it changes with every failover.
+    // Only the group reports the node of its members. Otherwise every failover would change each member's state.
     placedResources: ({ resourceId, group }) =>
       group === undefined ? [resourceId] : [],
 
-    delete: ({ session, state, isRollback: undoes }) =>
+    delete: ({ session, state, isRollback }) =>
       removeDeclared(
         session,
-        declared(state),
-        isBackSoon(session, state, undoes),
+        toDeclaredPrimitive(state),
+        isBackSoon(session, state, isRollback),
       ),
   };
 }
 
-/** Whether what stands after a member that goes waits for it, or for something in its place. */
+/**
+ * Whether a group member that is being deleted will be created again or replaced, so that the members after it must
+ * wait for that.
+ */
 export function isBackSoon(
   session: ClusterSession,
   state: CommonInputs & { readonly group?: string },
-  undoes: boolean,
+  isRollback: boolean,
 ): boolean {
-  return comesAgain(session, state) || (undoes && hasPlace(session, state));
+  return comesAgain(session, state) || (isRollback && hasPlace(session, state));
 }
 
 /**
- * Takes a primitive out of the cluster, also one that runs on after somebody has taken it out of the configuration.
+ * Deletes a primitive from the cluster. It also stops an orphan: a primitive that still runs after it was removed from
+ * the CIB.
  *
- * @param comesAgain whether it, or something in its place, is made next
+ * @param isReplaced whether the primitive, or a replacement for it, is created next
  */
 export async function removeDeclared(
   session: ClusterSession,
-  was: DeclaredPrimitive,
-  comesAgain: boolean,
+  primitive: DeclaredPrimitive,
+  isReplaced: boolean,
 ): Promise<void> {
-  const { id, group, clone } = was;
-  await takeUpLeftOver(session, id, (cib) => planRecreateForDeletion(cib, was));
-  await removeMember(session, id, group, clone, comesAgain);
+  const { id, group, clone } = primitive;
+  await takeUpLeftOver(session, id, (cib) =>
+    planRecreateForDeletion(cib, primitive),
+  );
+  await removeMember(session, id, group, clone, isReplaced);
 }
 
-/** It goes before it comes again, and no clone is of nothing in between: nor does one go first that is replaced as well. */
-function refuseReplacedInClone(cib: Cib, id: string): void {
+/**
+ * Throws if the primitive is in a clone. A replacement deletes the primitive first, and a clone cannot be empty. Pulumi
+ * does not delete the clone first either, even if the clone is replaced too.
+ */
+function assertNotReplacedInClone(cib: Cib, id: string): void {
   const parent = cib.primitives.get(id)?.parent;
   if (parent?.kind === "clone")
     throw new PacemakerError(

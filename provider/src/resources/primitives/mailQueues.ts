@@ -1,4 +1,7 @@
-/** The mail queues of a resource whose unit is Postfix's. */
+/**
+ * Reads and checks the mail queues of resources that run Postfix. Mail is "stranded" if it is queued on a node on which
+ * Postfix does not run.
+ */
 import type { Member } from "../../cluster/nodes/nodeSet";
 import {
   readQueues,
@@ -20,7 +23,7 @@ import { countQueuedMessages, type Queue } from "../../postfix/queues";
 import type { ClusterSession } from "../../session/clusterSession";
 import type { CommonInputs } from "../../lifecycle/resourceType";
 
-/** What stands in the state of a resource with queues. */
+/** The inputs and outputs of a SystemdResource that concern mail queues. */
 export interface WithQueues extends CommonInputs {
   unit: string;
   registeredUnit?: string;
@@ -28,7 +31,7 @@ export interface WithQueues extends CommonInputs {
   queues?: Record<string, Queue>;
 }
 
-/** The instance of Postfix that it runs, if it does. */
+/** Returns the Postfix instance that the resource runs, or undefined if its unit is not a Postfix unit. */
 export function instanceIn({
   unit,
   registeredUnit,
@@ -36,7 +39,10 @@ export function instanceIn({
   return postfixInstanceOfUnit(registeredUnit ?? unit);
 }
 
-/** The mail queues on the nodes, where the unit is Postfix's; nodes that are offline are hardly waited for. */
+/**
+ * Reads the mail queue on each node, and waits only briefly for offline nodes. Returns undefined if the unit is not a
+ * Postfix unit.
+ */
 export async function queuesSeen(
   session: ClusterSession,
   state: Pick<WithQueues, "unit" | "registeredUnit">,
@@ -53,19 +59,22 @@ export async function queuesSeen(
       );
 }
 
-/** The mail queues as an output, where the unit is Postfix's. */
+/**
+ * Reads the mail queues on the given nodes, and returns the `queues` output. The result is empty if the unit is not a
+ * Postfix unit.
+ */
 export async function queuesOn(
   session: ClusterSession,
-  members: readonly Member[],
+  nodes: readonly Member[],
   unit: string,
 ): Promise<Pick<WithQueues, "queues">> {
   const instance = postfixInstanceOfUnit(unit);
   return instance === undefined
     ? {}
-    : outputOf(await readQueuesOf(session, members, instance));
+    : outputOf(await readQueuesOf(session, nodes, instance));
 }
 
-/** Where none could be read, nothing is known. */
+/** Converts queues to the `queues` output. The output is omitted if no queue could be read. */
 export function outputOf(
   queues: Queues | undefined,
 ): Pick<WithQueues, "queues"> {
@@ -74,59 +83,69 @@ export function outputOf(
     : {};
 }
 
-/** Another unit in its place leaves the queue of the one that goes, unless both are the same Postfix. */
+/**
+ * Throws if a change of `unit` would strand mail in the queue of the old unit. No mail is stranded if both units run
+ * the same Postfix instance.
+ */
 export async function refuseToStrandByUnit(
   session: ClusterSession,
   cib: Cib,
-  { resourceId, unit: next, strandedMail: manner }: WithQueues,
+  { resourceId, unit: newUnit, strandedMail }: WithQueues,
   previous: WithQueues | undefined,
 ): Promise<void> {
-  const last = unitIn(cib, resourceId);
-  if (!previous || previous.unit === next || last === undefined) return;
-  if (postfixInstanceOfUnit(last) === postfixInstanceOfUnit(next)) return;
-  await refuseToStrand(session, resourceId, last, manner);
+  const oldUnit = unitIn(cib, resourceId);
+  if (!previous || previous.unit === newUnit || oldUnit === undefined) return;
+  if (postfixInstanceOfUnit(oldUnit) === postfixInstanceOfUnit(newUnit)) return;
+  await refuseToStrand(session, resourceId, oldUnit, strandedMail);
 }
 
 /**
- * Warns in preview of mail on a node where Postfix does not run. Where the state knows of none, the nodes are asked only
- * where they may be.
+ * Warns in a preview about mail that is queued on a node on which Postfix does not run. It queries the nodes only if
+ * `mayQueryNodes` is set or the state records queued mail.
  */
 export async function remindOfMail(
   session: ClusterSession,
   state: WithQueues,
-  mayAsk: boolean,
+  mayQueryNodes: boolean,
 ): Promise<void> {
-  const isWaiting = Object.values(state.queues ?? {}).some(
+  const hasQueuedMail = Object.values(state.queues ?? {}).some(
     (queue) => countQueuedMessages(queue) > 0,
   );
-  if (!mayAsk && !isWaiting) return;
+  if (!mayQueryNodes && !hasQueuedMail) return;
   const instance = instanceIn(state);
   if (instance === undefined) return;
-  const found = await readQueues(session, instance);
-  warnOfStranded(session, state.resourceId, found);
+  const queues = await readQueues(session, instance);
+  warnOfStranded(session, state.resourceId, queues);
 }
 
-/** What a group says of itself that decides what becomes of mail. */
+/** The inputs of a ResourceGroup that the checks for stranded mail need. */
 interface GroupWithMail extends CommonInputs {
   members: string[];
   standby?: "hot";
   strandedMail?: StrandedMail;
 }
 
-/** Refuses to take a group away while mail lies in the queue of a member that is Postfix. */
+/**
+ * Throws if stopping the group would strand mail in the queue of a member that runs Postfix.
+ *
+ * @param isAffected selects the nodes on which Postfix will stop. The default is all nodes.
+ */
 export async function refuseToStrandAll(
   session: ClusterSession,
   cib: Cib,
-  { resourceId, members, strandedMail: manner }: GroupWithMail,
-  nodes?: (node: string) => boolean,
+  { resourceId, members: nodes, strandedMail }: GroupWithMail,
+  isAffected?: (node: string) => boolean,
 ): Promise<void> {
-  for (const member of members) {
+  for (const member of nodes) {
     const unit = unitIn(cib, member) ?? "";
-    await refuseToStrand(session, resourceId, unit, manner, nodes);
+    await refuseToStrand(session, resourceId, unit, strandedMail, isAffected);
   }
 }
 
-/** From hot to cold, Postfix stops on all nodes but the one that holds the address. */
+/**
+ * Throws if a change from hot to cold standby would strand mail. That change stops Postfix on every node except the
+ * node that has the group's addresses.
+ */
 export async function refuseToStrandByNarrowing(
   session: ClusterSession,
   { cib, status }: { cib: Cib; status: ClusterStatus },
@@ -134,6 +153,6 @@ export async function refuseToStrandByNarrowing(
   previous: GroupWithMail | undefined,
 ): Promise<void> {
   if (previous?.standby !== "hot" || inputs.standby === "hot") return;
-  const active = nodeOf(status, previous.members.slice(0, -1));
-  await refuseToStrandAll(session, cib, inputs, (node) => node !== active);
+  const activeNode = nodeOf(status, previous.members.slice(0, -1));
+  await refuseToStrandAll(session, cib, inputs, (node) => node !== activeNode);
 }

@@ -1,4 +1,4 @@
-/** The input `operations` of a Primitive and of a StonithDevice. */
+/** The schema of the `operations` input of a Primitive and of a StonithDevice. */
 import { z } from "zod";
 import { isPcsDuration, parseDuration } from "../../model/duration";
 import { canonicalMonitorRole } from "../../plan/monitors";
@@ -35,7 +35,7 @@ const monitorList = z
   })
   .superRefine(checkMonitorsDiffer);
 
-/** Checks that each monitor of a list is recurring, and has a role and an interval of its own. */
+/** Checks that every monitor in the list has a valid and unique role, and a unique interval above zero. */
 function checkMonitorsDiffer(
   monitors: readonly Attributes[],
   context: z.RefinementCtx,
@@ -44,33 +44,37 @@ function checkMonitorsDiffer(
   const intervals = new Set<number>();
   for (const [index, monitor] of monitors.entries()) {
     const { role, interval } = asStrings(monitor);
-    const known = canonicalMonitorRole(role);
-    if (known === undefined && role !== unknownValue)
+    const canonicalRole = canonicalMonitorRole(role);
+    if (canonicalRole === undefined && role !== unknownValue)
       context.addIssue({
         code: "custom",
         path: [index, "role"],
         message: `is ${JSON.stringify(role)}, but must be "Promoted", "Unpromoted", "Started" or "Stopped"`,
       });
-    if (known !== undefined && roles.has(known))
+    if (canonicalRole !== undefined && roles.has(canonicalRole))
       context.addIssue({
         code: "custom",
         path: [index, "role"],
         message: `is ${JSON.stringify(role) ?? "missing"}, but each monitor of the list must have a different role`,
       });
-    if (known !== undefined) roles.add(known);
-    const time = interval === undefined ? undefined : parseDuration(interval);
-    if (time === undefined) continue;
-    if (time === 0 || intervals.has(time))
+    if (canonicalRole !== undefined) roles.add(canonicalRole);
+    const duration =
+      interval === undefined ? undefined : parseDuration(interval);
+    if (duration === undefined) continue;
+    if (duration === 0 || intervals.has(duration))
       context.addIssue({
         code: "custom",
         path: [index, "interval"],
         message: `is ${JSON.stringify(interval)}, but each monitor of the list must have a different interval of more than zero`,
       });
-    intervals.add(time);
+    intervals.add(duration);
   }
 }
 
-/** A union of zod would report that neither form fits, and not which attribute is wrong. */
+/**
+ * One operation, or a list of monitors. `z.union` would only report that neither form matches, not which attribute is
+ * wrong.
+ */
 const operationOrList = z
   .custom<Attributes | Attributes[]>()
   .superRefine((value, context) => {
@@ -84,11 +88,11 @@ const operationName = text(
   (value) => /^[a-z][a-z_-]*$/.test(value),
 );
 
-/** The attributes of operations by name. `monitor` may be a list. */
+/** The attributes of each operation, by operation name. Only `monitor` may be a list. */
 export const operations = z
   .record(operationName, operationOrList)
-  .superRefine((all, context) => {
-    for (const [name, value] of Object.entries(all))
+  .superRefine((byName, context) => {
+    for (const [name, value] of Object.entries(byName))
       if (name !== "monitor" && Array.isArray(value))
         context.addIssue({
           code: "custom",
@@ -97,8 +101,8 @@ export const operations = z
         });
   });
 
-/** The plugin's form of the same inputs, which has the list in `monitors`. */
-const pluginForm = z.object({ monitors: monitorList.optional() });
+/** The schema of the plugin's `monitors` input, which other languages use instead of a list in `operations.monitor`. */
+const monitorsInputSchema = z.object({ monitors: monitorList.optional() });
 
 /** Checks the plugin's input `monitors`, and that the monitors are declared in only one place. */
 export function monitorsFailures(inputs: Properties): CheckFailure[] {
@@ -121,7 +125,7 @@ export function monitorsFailures(inputs: Properties): CheckFailure[] {
         reason: `operations.monitor takes a list only in TypeScript: give the list as the input monitors`,
       },
     ];
-  return failuresOf(pluginForm, { monitors });
+  return failuresOf(monitorsInputSchema, { monitors });
 }
 
 /** Returns the declared operations with every value as a string, as the CIB has them. */
@@ -131,9 +135,9 @@ export function operationsOf(inputs: {
   return (
     inputs.operations &&
     Object.fromEntries(
-      Object.entries(inputs.operations).map(([name, one]) => [
+      Object.entries(inputs.operations).map(([name, entry]) => [
         name,
-        Array.isArray(one) ? one.map(asStrings) : asStrings(one),
+        Array.isArray(entry) ? entry.map(asStrings) : asStrings(entry),
       ]),
     )
   );

@@ -1,7 +1,8 @@
 /**
- * Keeps an upgrade from restarting resources. In a state without `exactOptions`, an option can be spelled differently in the
- * CIB than in the program ("false" and "no"), because the provider that wrote the state took the two for equal. Writing the
- * declared spelling would restart the resource, so the CIB keeps its value until the program changes that option.
+ * Keeps an upgrade of this package from restarting resources. If a state has no `exactOptions`, the CIB may spell an
+ * option differently from the program ("false" and "no"), because the version that wrote the state treated the two as
+ * equal. Writing the declared spelling would restart the resource, so the CIB keeps its value until the program changes
+ * that option.
  */
 import type { Primitive } from "../../model/cib";
 import { respelledOptions, sameOption } from "../../model/options";
@@ -17,7 +18,10 @@ type Options = Record<string, string | number | boolean>;
 export interface OptionsState {
   readonly resourceId: string;
   readonly options?: Options | undefined;
-  /** In the state: every declared option has been in the CIB exactly as declared, so any later difference is drift. */
+  /**
+   * A state field. It is set once the CIB has had every declared option exactly as declared, so any later difference is
+   * drift.
+   */
   readonly exactOptions?: true;
 }
 
@@ -25,48 +29,57 @@ export interface OptionsState {
 export const keepsSpellings = (state: OptionsState): boolean =>
   state.exactOptions !== true;
 
-/** Returns the declared options as the CIB has them, for a refresh. */
+/**
+ * Returns the values that the declared options have in the CIB, for a refresh. A tolerated spelling is not reported as
+ * drift.
+ */
 export function readOptions(
   session: ClusterSession,
-  found: Primitive,
+  primitive: Primitive,
   state: OptionsState,
 ): Options | undefined {
-  const kept = keepsSpellings(state)
-    ? respelledOptions(found, asStrings(state.options))
+  const respelled = keepsSpellings(state)
+    ? respelledOptions(primitive, asStrings(state.options))
     : [];
-  warnOfKept(session, state.resourceId, kept);
+  warnAboutSpellings(session, state.resourceId, respelled);
   return readAttributes(
-    found.options,
+    primitive.options,
     state.options,
     (name, actual, value) =>
-      kept.includes(name) || sameOption(found.agent, name, actual, value),
+      respelled.includes(name) ||
+      sameOption(primitive.agent, name, actual, value),
   );
 }
 
 /**
- * Returns what the state records about the options after a create or an update, and warns of those that were not written.
+ * Returns the `exactOptions` output after a create or an update. If an option has kept the CIB's spelling, it warns and
+ * omits the output.
  *
- * @param found the primitive before the change
+ * @param primitive the primitive as the CIB had it before the change
  */
 export function recordOptions(
   session: ClusterSession,
-  found: Primitive | undefined,
+  primitive: Primitive | undefined,
   inputs: OptionsState,
   previous: OptionsState | undefined,
 ): { outputs?: { exactOptions: true } } {
   const declared = asStrings(inputs.options);
-  const kept =
-    found && previous && keepsSpellings(previous)
-      ? optionsKeepingCibSpelling(found, declared, asStrings(previous.options))
+  const respelled =
+    primitive && previous && keepsSpellings(previous)
+      ? optionsKeepingCibSpelling(
+          primitive,
+          declared,
+          asStrings(previous.options),
+        )
       : [];
-  warnOfKept(session, inputs.resourceId, kept);
-  return kept.length === 0 && Object.keys(declared).length > 0
+  warnAboutSpellings(session, inputs.resourceId, respelled);
+  return respelled.length === 0 && Object.keys(declared).length > 0
     ? { outputs: { exactOptions: true } }
     : {};
 }
 
 /** Warns of agent options that the CIB spells differently from the program. It omits their values, which may be secrets. */
-function warnOfKept(
+function warnAboutSpellings(
   session: ClusterSession,
   resourceId: string,
   names: readonly string[],

@@ -1,3 +1,4 @@
+/** The Primitive resource type: a cluster resource with any OCF, systemd, LSB or service agent. */
 import { z } from "zod";
 import { refuseSecondManager } from "../../cluster/systemd/managers";
 import { nodeOf } from "../../cluster/await/activeNode";
@@ -55,15 +56,15 @@ const schema = inputsOf<PrimitiveArgs>()({
 
 type Inputs = z.output<typeof schema>;
 
-const life = primitiveLife<Inputs>({
-  declared,
-  refuse: refuseSecond,
-  look: (session, seen, inputs) =>
-    refuseUnlessDescribed(session, seen, {
+const lifecycle = primitiveLife<Inputs>({
+  toDeclaredPrimitive,
+  assertNoConflict: assertNoDuplicate,
+  checkOnNodes: (session, observation, inputs) =>
+    refuseUnlessDescribed(session, observation, {
       resource: inputs.resourceId,
       group: inputs.group,
       agent: inputs.agent,
-      // What an operator has put beside ours counts too, for what is required.
+      // Options that an operator has added in the CIB also count when the check looks for required options.
       options: asStrings(inputs.options),
       isMadeAnew: isReplaced(session, inputs),
     }),
@@ -78,7 +79,7 @@ export const primitive = define<PrimitiveOutputs>()({
     agent: typeof agent === "string" ? shortAgentName(agent) : agent,
   }),
 
-  ...life,
+  ...lifecycle,
 
   requiredFiles: ({ agent }) => agentPaths(String(agent)),
   asPrimitive: ({ agent, options, meta }) => ({
@@ -86,40 +87,45 @@ export const primitive = define<PrimitiveOutputs>()({
     options: asStrings(options),
     meta: asStrings(meta),
   }),
-  // The first probe adopts a unit that already runs, or stops it if it runs on several nodes. SystemdResource checks this.
+  // Pacemaker's first probe adopts a unit that already runs, or stops it if it runs on several nodes. Unlike
+  // SystemdResource, this type does not check for that, so its preview states the assumption.
   previewProviso: ({ agent }) =>
     String(agent).startsWith("systemd:")
       ? "if systemd runs it on no node yet"
       : undefined,
 
   async previewChange({ session, inputs, previous, isReplacement }) {
-    await life.previewChange({
+    await lifecycle.previewChange({
       session,
       inputs,
       previous,
       isReplacement,
     });
-    if (!isReplacement) await tellReloadable(session, inputs, previous);
+    if (!isReplacement)
+      await previewReloadableOptions(session, inputs, previous);
   },
 
   async read({ session, state }) {
     const { cib, status } = await observeShared(session);
-    const found = cib.primitives.get(state.resourceId);
-    // Of another agent, it is somebody else's.
-    if (!found || !declared(state).agents.includes(found.agent))
+    const configured = cib.primitives.get(state.resourceId);
+    // A primitive with the same id but another agent is not this resource.
+    if (
+      !configured ||
+      !toDeclaredPrimitive(state).agents.includes(configured.agent)
+    )
       return undefined;
     return {
       ...state,
-      options: readOptions(session, found, state),
-      operations: readOperations(found, state.operations),
-      meta: readAttributes(found.meta, state.meta),
+      options: readOptions(session, configured, state),
+      operations: readOperations(configured, state.operations),
+      meta: readAttributes(configured.meta, state.meta),
       utilization: readAttributes(
-        primitiveUtilization(found),
+        primitiveUtilization(configured),
         state.utilization,
         sameText,
       ),
-      ...incompleteIfInterrupted(found),
-      ...incompleteIfHeldStopped(found, state.group),
+      ...incompleteIfInterrupted(configured),
+      ...incompleteIfHeldStopped(configured, state.group),
       activeNode:
         state.group === undefined
           ? nodeOf(status, [state.resourceId])
@@ -128,7 +134,7 @@ export const primitive = define<PrimitiveOutputs>()({
   },
 });
 
-function declared(inputs: Inputs): DeclaredPrimitive {
+function toDeclaredPrimitive(inputs: Inputs): DeclaredPrimitive {
   const { resourceId, group } = inputs;
   return {
     id: resourceId,
@@ -147,8 +153,14 @@ function declared(inputs: Inputs): DeclaredPrimitive {
   };
 }
 
-/** An address and a unit have one resource each: what stands there already is somebody's wish. */
-function refuseSecond(cib: Cib, { resourceId, agent, options }: Inputs): void {
+/**
+ * Throws if a new primitive would manage an IP address or a systemd unit that another resource already manages. An
+ * existing duplicate is assumed to be intentional.
+ */
+function assertNoDuplicate(
+  cib: Cib,
+  { resourceId, agent, options }: Inputs,
+): void {
   if (cib.primitives.has(resourceId)) return;
   if (agent === "ocf:heartbeat:IPaddr2" && options?.ip !== undefined)
     assertAddressNotInUse(
@@ -165,29 +177,34 @@ function refuseSecond(cib: Cib, { resourceId, agent, options }: Inputs): void {
   });
 }
 
-/** Tells which of the changed options the agent takes over while it runs. */
-async function tellReloadable(
+/** Reports in the preview which of the changed options the agent applies by a reload, without a restart. */
+async function previewReloadableOptions(
   session: ClusterSession,
   inputs: Inputs,
   previous: Inputs,
 ): Promise<void> {
-  const [now, before] = [
+  const [newOptions, oldOptions] = [
     asStrings(inputs.options),
     asStrings(previous.options),
   ];
-  const names = [...Object.keys(now), ...Object.keys(before)];
+  const names = [...Object.keys(newOptions), ...Object.keys(oldOptions)];
   const changed = [...new Set(names)].filter(
-    (name) => now[name] !== before[name],
+    (name) => newOptions[name] !== oldOptions[name],
   );
   try {
-    const seen = await observeShared(session);
-    const found = await reloadable(session, seen, inputs.agent, changed);
-    if (found.length > 0)
+    const observation = await observeShared(session);
+    const reloadableNames = await reloadable(
+      session,
+      observation,
+      inputs.agent,
+      changed,
+    );
+    if (reloadableNames.length > 0)
       session.reporter.preview(
         inputs.resourceId,
-        `${inputs.agent} takes a new ${found.join(", ")} over by a reload, without a restart.`,
+        `${inputs.agent} takes a new ${reloadableNames.join(", ")} over by a reload, without a restart.`,
       );
   } catch {
-    // The look at the change itself says why.
+    // The preview of the change itself reports why the cluster could not be queried.
   }
 }

@@ -1,3 +1,4 @@
+/** The StonithDevice resource type: a fencing device. */
 import { z } from "zod";
 import { refuseUnlessDescribed } from "../../cluster/preflight/metadata";
 import { observeShared } from "../../cluster/cibReader";
@@ -22,20 +23,20 @@ import { readOptions } from "./optionSpellings";
 import { primitiveLife } from "./lifecycle";
 import { fencingDeviceNodes } from "../nodeInputs";
 
-const hostsOfItsOwn = "it has an input of its own, hosts";
+const useHostsInput = "it has an input of its own, hosts";
 
 const nodeName = text("the name of a node", (value) =>
   /^[^\s,;:=]+$/.test(value),
 );
 const plug = z.union([
   z.number(),
-  // A node with two power supplies has a plug for each.
+  // A node with two power supplies has two plugs, separated by a comma.
   text(`the name of a plug, or those of several, such as "1,2"`, (value) =>
     /^[^\s,;:=]+(,[^\s,;:=]+)*$/.test(value),
   ),
 ]);
 
-const hostsWords =
+const hostsError =
   `must be a list of nodes, such as ["node-01", "node-02"], or an object of nodes and their plugs, such as ` +
   `{ "node-01": 1, "node-02": "2,3" }`;
 
@@ -44,19 +45,21 @@ const schema = inputsOf<StonithDeviceArgs>()({
     /^fence_[\w.-]+$/.test(value),
   ),
   options: attributes({
-    pcmk_host_list: hostsOfItsOwn,
-    pcmk_host_map: hostsOfItsOwn,
+    pcmk_host_list: useHostsInput,
+    pcmk_host_map: useHostsInput,
     action: "Pacemaker says it to the agent",
   }).optional(),
   hosts: z
     .union(
       [
-        z.array(nodeName).min(1, hostsWords),
+        z.array(nodeName).min(1, hostsError),
         z
           .record(nodeName, plug)
-          .refine((all) => Object.keys(all).length > 0, { error: hostsWords }),
+          .refine((plugs) => Object.keys(plugs).length > 0, {
+            error: hostsError,
+          }),
       ],
-      { error: hostsWords },
+      { error: hostsError },
     )
     .optional(),
   operations: operations.optional(),
@@ -65,18 +68,18 @@ const schema = inputsOf<StonithDeviceArgs>()({
 
 type Inputs = z.output<typeof schema>;
 
-const life = primitiveLife<Inputs>({
-  declared,
-  look: (session, seen, inputs) =>
-    refuseUnlessDescribed(session, seen, {
+const lifecycle = primitiveLife<Inputs>({
+  toDeclaredPrimitive,
+  checkOnNodes: (session, observation, inputs) =>
+    refuseUnlessDescribed(session, observation, {
       resource: inputs.resourceId,
       agent: `stonith:${inputs.agent}`,
-      options: optionsOf(inputs),
+      options: optionsWithHosts(inputs),
       isMadeAnew: isReplaced(session, inputs),
     }),
 });
 
-/** How another resource of the program says that it needs the device. */
+/** Returns the name by which other resources, such as a fencing level, refer to the device as a dependency. */
 export const deviceClaim = (id: string): string => `the fencing device ${id}`;
 
 export const stonithDevice = define<StonithDeviceOutputs>()({
@@ -89,67 +92,73 @@ export const stonithDevice = define<StonithDeviceOutputs>()({
     agent: typeof agent === "string" ? agent.replace(/^stonith:/, "") : agent,
   }),
 
-  ...life,
+  ...lifecycle,
 
   requiredFiles: ({ agent }) => [`/usr/sbin/${String(agent)}`],
   nodeInputs: fencingDeviceNodes,
 
   async read({ session, state }) {
     const { cib, status } = await observeShared(session);
-    const found = cib.primitives.get(state.resourceId);
-    if (found?.agent !== `stonith:${state.agent}`) return undefined;
+    const primitive = cib.primitives.get(state.resourceId);
+    if (primitive?.agent !== `stonith:${state.agent}`) return undefined;
     return {
       ...state,
-      options: readOptions(session, found, state),
-      hosts: readHosts(found.options, state.hosts),
-      operations: readOperations(found, state.operations),
-      meta: readAttributes(found.meta, state.meta),
-      ...incompleteIfInterrupted(found),
-      ...incompleteIfHeldStopped(found, undefined),
+      options: readOptions(session, primitive, state),
+      hosts: readHosts(primitive.options, state.hosts),
+      operations: readOperations(primitive, state.operations),
+      meta: readAttributes(primitive.meta, state.meta),
+      ...incompleteIfInterrupted(primitive),
+      ...incompleteIfHeldStopped(primitive, undefined),
       activeNode: status.resources.get(state.resourceId)?.nodes[0],
     };
   },
 });
 
-function declared(inputs: Inputs): DeclaredPrimitive {
+function toDeclaredPrimitive(inputs: Inputs): DeclaredPrimitive {
   return {
     id: inputs.resourceId,
     agents: [`stonith:${inputs.agent}`],
-    options: optionsOf(inputs),
+    options: optionsWithHosts(inputs),
     hidesOptions: true,
     operations: operationsOf(inputs) ?? {},
     meta: asStrings(inputs.meta),
   };
 }
 
-function optionsOf({ options, hosts }: Inputs): Record<string, string> {
+function optionsWithHosts({ options, hosts }: Inputs): Record<string, string> {
   return { ...asStrings(options), ...hostOptions(hosts) };
 }
 
+/** Converts the `hosts` input to `pcmk_host_list` if it is a list, or to `pcmk_host_map` if it maps nodes to plugs. */
 function hostOptions(hosts: Inputs["hosts"]): Record<string, string> {
   if (hosts === undefined) return {};
   if (Array.isArray(hosts)) return { pcmk_host_list: hosts.join(" ") };
-  const pairs = Object.entries(hosts).map(([node, one]) => `${node}:${one}`);
+  const pairs = Object.entries(hosts).map(
+    ([node, plugs]) => `${node}:${plugs}`,
+  );
   return { pcmk_host_map: pairs.join(";") };
 }
 
-/** As declared where it means the same. */
+/**
+ * Converts the device's options in the CIB to the `hosts` input. It returns the declared value if that is equivalent or
+ * undefined.
+ */
 function readHosts(
-  found: Readonly<Record<string, string>>,
+  options: Readonly<Record<string, string>>,
   declaredHosts: Inputs["hosts"],
 ): Inputs["hosts"] {
-  const { pcmk_host_list: list, pcmk_host_map: map } = found;
+  const { pcmk_host_list: list, pcmk_host_map: map } = options;
   const isSame = Object.entries(hostOptions(declaredHosts)).every(
-    ([name, value]) => sameValue(name, found[name], value),
+    ([name, value]) => sameValue(name, options[name], value),
   );
   if (declaredHosts === undefined || isSame) return declaredHosts;
   if (map !== undefined)
     return Object.fromEntries(
       map
         .split(/[\s;]+/)
-        .filter((one) => one !== "")
-        .map((one) => one.split(/[:=]/))
+        .filter((entry) => entry !== "")
+        .map((entry) => entry.split(/[:=]/))
         .map(([node = "", port = ""]) => [node, port]),
     );
-  return list?.split(/[\s,;]+/).filter((one) => one !== "");
+  return list?.split(/[\s,;]+/).filter((node) => node !== "");
 }

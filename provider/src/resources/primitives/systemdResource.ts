@@ -1,3 +1,7 @@
+/**
+ * The SystemdResource resource type: a systemd unit that Pacemaker starts, and that is disabled in systemd on every
+ * node.
+ */
 import { z } from "zod";
 import {
   type Observation,
@@ -135,9 +139,9 @@ export const systemdResource = define<
 
   normalize(inputs: Properties): Properties {
     const { unit: name } = inputs;
-    const { reportCrashes, ...others } = inputs;
+    const { reportCrashes, ...cibWithoutReplaced } = inputs;
     return {
-      ...withoutCold(reportCrashes === false ? others : inputs),
+      ...withoutCold(reportCrashes === false ? cibWithoutReplaced : inputs),
       ...(typeof name === "string"
         ? { unit: name.replace(/(?<=.)\.service$/, "") }
         : {}),
@@ -148,43 +152,47 @@ export const systemdResource = define<
     const observation = await observeShared(session);
     const { cib, status } = observation;
     const { resourceId, followWrapper } = inputs;
-    const known = sameObject(inputs, previous);
-    const others = withoutLeaving(
+    const previousOfSameObject = sameObject(inputs, previous);
+    const cibWithoutReplaced = withoutLeaving(
       session,
       withoutReplaced(cib, inputs, previous),
       inputs,
     );
-    await refuseToStrandByUnit(session, cib, inputs, known);
+    await refuseToStrandByUnit(session, cib, inputs, previousOfSameObject);
     const units = await findUnit(
       session,
-      { cib: others, status },
+      { cib: cibWithoutReplaced, status },
       resourceId,
       inputs.unit,
       followWrapper === true,
-      // Of a unit that stays, the change tells.
+      // If the unit is unchanged, the update reports these warnings instead.
       (previous && isSameUnit(inputs, previous)) ||
         session.pulumi.previewWasShown()
         ? ignoreWarning
         : session.reporter.warnOnce,
     );
     await checkPostfix(session, status, inputs, units.unit);
-    // Of what is in the state, preview reminds.
-    if (!previous) await compareNodes(session, inputs);
-    const wanted = declared(inputs, units.unit, units.declared);
-    const agent = others.primitives.get(resourceId)?.agent ?? "";
-    const last = known
-      ? lastDeclared(known, known.unit)
+    // For an existing resource, `previewWarnings` makes this comparison.
+    if (!previous) await warnIfNodesDiffer(session, inputs);
+    const wanted = toDeclaredPrimitive(inputs, units.unit, units.declared);
+    const agent = cibWithoutReplaced.primitives.get(resourceId)?.agent ?? "";
+    const baseline = previousOfSameObject
+      ? previousPrimitive(previousOfSameObject, previousOfSameObject.unit)
       : inputs.adopt === "update"
         ? adoptedPrimitiveBaseline
         : undefined;
-    if (!last || !runsOtherUnit(agent, wanted))
-      planPrimitive(others, wanted, last);
-    await whyDown({ ...observation, cib: others }, inputs, units);
+    if (!baseline || !runsOtherUnit(agent, wanted))
+      planPrimitive(cibWithoutReplaced, wanted, baseline);
+    await whyDown({ ...observation, cib: cibWithoutReplaced }, inputs, units);
     const crashReport = await checkCrashReport(
       session,
       inputs,
-      known,
-      registrationOf(agent, declaredAfter(inputs, known, units), units.unit),
+      previousOfSameObject,
+      registrationOf(
+        agent,
+        desiredPrimitive(inputs, previousOfSameObject, units),
+        units.unit,
+      ),
       session.pulumi.previewWasShown()
         ? ignoreWarning
         : session.reporter.warnOnce,
@@ -193,11 +201,11 @@ export const systemdResource = define<
   },
 
   async apply({ session, inputs, previous }) {
-    const announcement = announce(session);
+    const batchSlot = announce(session);
     try {
-      return await register(session, inputs, previous, announcement);
+      return await registerUnit(session, inputs, previous, batchSlot);
     } finally {
-      announcement.end();
+      batchSlot.end();
     }
   },
 
@@ -207,18 +215,19 @@ export const systemdResource = define<
         session,
         previous.resourceId,
         isReplacement,
-        (observation) => foresee(session, observation, inputs, previous),
+        (observation) =>
+          planPreviewStep(session, observation, inputs, previous),
       ),
-      // The check, or the change itself, reports an error.
+      // An error here is reported by the preflight check or by the update.
       previewCrashReport(session, inputs, previous, isReplacement).catch(
         () => undefined,
       ),
     ]);
   },
 
-  async previewWarnings({ session, state, mayQueryNodes: mayAsk }) {
-    await remindOfMail(session, state, mayAsk);
-    if (mayAsk) await compareNodes(session, state);
+  async previewWarnings({ session, state, mayQueryNodes }) {
+    await remindOfMail(session, state, mayQueryNodes);
+    if (mayQueryNodes) await warnIfNodesDiffer(session, state);
   },
 
   isUnfinished: (state) =>
@@ -227,9 +236,9 @@ export const systemdResource = define<
   async awaitReady({ session, inputs }) {
     const { cib } = await observeRecent(session);
     const agent = cib.primitives.get(inputs.resourceId)?.agent ?? "";
-    const registeredUnit = unitOf(agent);
+    const registeredUnit = unitOfAgent(agent);
     const { resourceId, group = resourceId } = inputs;
-    // Its group may still have it stand by hot, though it is declared to be in none any more.
+    // The resource may still be in its group's hot standby clone, although it no longer declares a group.
     const isHot =
       cib.primitives.get(resourceId)?.parent?.id ===
       hotStandbyCloneId(resourceId);
@@ -242,18 +251,18 @@ export const systemdResource = define<
     return { registeredUnit, activeNode: started?.node };
   },
 
-  // A member's node is told by its group alone: it changes with every failover.
+  // Only the group reports the node of its members. Otherwise every failover would change each member's state.
   placedResources: ({ resourceId, group }) =>
     group === undefined ? [resourceId] : [],
 
   async read({ session, state }) {
     const { cib, status } = await observeShared(session);
-    const found = cib.primitives.get(state.resourceId);
-    if (!found?.agent.startsWith("systemd:")) return undefined;
-    const registeredUnit = unitOf(found.agent);
+    const primitive = cib.primitives.get(state.resourceId);
+    if (!primitive?.agent.startsWith("systemd:")) return undefined;
+    const registeredUnit = unitOfAgent(primitive.agent);
     const queues = await queuesSeen(session, state, status);
     if (queues) warnOfStranded(session, state.resourceId, queues);
-    await compareNodes(session, state);
+    await warnIfNodesDiffer(session, state);
     return {
       ...state,
       ...outputOf(queues),
@@ -261,11 +270,11 @@ export const systemdResource = define<
       unit:
         registeredUnit === state.registeredUnit ? state.unit : registeredUnit,
       registeredUnit,
-      monitorInterval: readMonitorInterval(found, state.monitorInterval),
-      timeouts: readTimeouts(found, state.timeouts),
-      meta: readAttributes(found.meta, state.meta),
-      ...incompleteIfInterrupted(found),
-      ...incompleteIfHeldStopped(found, state.group),
+      monitorInterval: readMonitorInterval(primitive, state.monitorInterval),
+      timeouts: readTimeouts(primitive, state.timeouts),
+      meta: readAttributes(primitive.meta, state.meta),
+      ...incompleteIfInterrupted(primitive),
+      ...incompleteIfHeldStopped(primitive, state.group),
       activeNode:
         state.group === undefined
           ? status.resources.get(state.resourceId)?.nodes[0]
@@ -273,52 +282,60 @@ export const systemdResource = define<
     };
   },
 
-  async delete({ session, state, isRollback: undoes }) {
+  async delete({ session, state, isRollback }) {
     const { resourceId } = state;
     const { cib } = await observeRecent(session);
-    const found = cib.primitives.get(resourceId);
+    const primitive = cib.primitives.get(resourceId);
     const unit = unitIn(cib, resourceId) ?? "";
-    const isLooked =
-      undoes ||
+    const skipsMailCheck =
+      isRollback ||
       isMadeAnew(session, state) ||
-      !found ||
+      !primitive ||
       session.journal.checks.mailQueuesChecked.has(resourceId);
-    if (!isLooked)
+    if (!skipsMailCheck)
       await refuseToStrand(session, resourceId, unit, state.strandedMail);
     const crashReport = await planCrashReportRemoval(session, state, unit);
     await removeDeclared(
       session,
-      declared(state, state.registeredUnit ?? state.unit),
-      isBackSoon(session, state, undoes === true),
+      toDeclaredPrimitive(state, state.registeredUnit ?? state.unit),
+      isBackSoon(session, state, isRollback === true),
     );
     await deleteCrashReport(session, crashReport);
-    // What ran by itself before it was the cluster's does so again.
-    const said =
-      undoes && (await session.journal.disabledUnits.get(resourceId)?.undo());
-    if (said) session.reporter.warn(resourceId, said);
-    if (found && !undoes && !isMadeAnew(session, state))
+    // A rollback restores the unit as systemd ran it before the cluster took it over.
+    const undoWarning =
+      isRollback &&
+      (await session.journal.disabledUnits.get(resourceId)?.undo());
+    if (undoWarning) session.reporter.warn(resourceId, undoWarning);
+    if (primitive && !isRollback && !isMadeAnew(session, state))
       await warnOfLeft(session, resourceId, unit);
   },
 });
 
-/** Tells where the nodes' Postfix differ, where that is to be looked at. Who cannot be asked is told elsewhere. */
-async function compareNodes(
+/**
+ * If `verifySync` is set, warns about differences between the Postfix configurations of the nodes. An unreachable
+ * cluster is reported elsewhere.
+ */
+async function warnIfNodesDiffer(
   session: ClusterSession,
   inputs: Inputs & Outputs,
 ): Promise<void> {
-  const { connection, resourceId, verifySync } = inputs;
+  const { resourceId, verifySync } = inputs;
   if (verifySync !== true) return;
   const instance = instanceIn(inputs) ?? defaultPostfixInstance;
-  const seen = await observeShared(session).catch(() => undefined);
-  if (seen) await warnOfDifferences(session, seen.status, resourceId, instance);
+  const observation = await observeShared(session).catch(() => undefined);
+  if (observation)
+    await warnOfDifferences(session, observation.status, resourceId, instance);
 }
 
-/** The unit of an agent such as "systemd:postfix". */
-function unitOf(agent: string): string {
+/** Returns the unit of an agent such as "systemd:postfix". */
+function unitOfAgent(agent: string): string {
   return shortUnitName(agent.replace(/^systemd:/, ""));
 }
 
-/** Whether that Postfix is there; and where it stands by hot, whether it can run where the addresses are not. */
+/**
+ * Throws if the unit's Postfix instance is missing. For hot standby, it also throws if Postfix cannot run on a node
+ * that does not have the addresses.
+ */
 async function checkPostfix(
   session: ClusterSession,
   status: ClusterStatus,
@@ -330,13 +347,18 @@ async function checkPostfix(
     await checkStandsHot(session, status, resourceId, unit, addresses);
 }
 
-/** Whether the unit is to be changed where the resource stands. */
+/** Whether the resource is in the CIB with a different systemd unit, which then has to be changed in place. */
 function runsOtherUnit(agent: string, wanted: DeclaredPrimitive): boolean {
   return agent.startsWith("systemd:") && !wanted.agents.includes(agent);
 }
 
-/** @param wrapper serves as well as the unit to register, where it is given: what was taken over stays as it is */
-function declared(
+/**
+ * Converts the inputs to the primitive that they declare.
+ *
+ * @param registered the unit that Pacemaker should run
+ * @param wrapper a wrapper of that unit. It is accepted as the agent too, so that an adopted resource stays unchanged.
+ */
+function toDeclaredPrimitive(
   inputs: Inputs,
   registered: string,
   wrapper = registered,
@@ -357,32 +379,42 @@ function declared(
   };
 }
 
-/** What was taken over stays as it is, until the program says otherwise. */
-function declaredAfter(
+/**
+ * Returns the primitive to write. A resource that was adopted with a wrapper unit keeps it until `followWrapper`
+ * changes.
+ */
+function desiredPrimitive(
   inputs: Inputs,
   previous: Inputs | undefined,
   units: UnitOnNodes,
 ): DeclaredPrimitive {
   const keepsWrapper =
     !previous || previous.followWrapper === inputs.followWrapper;
-  return declared(
+  return toDeclaredPrimitive(
     inputs,
     units.unit,
     keepsWrapper ? units.declared : units.unit,
   );
 }
 
-/** @param agent the resource's agent in the CIB; empty if it is not there */
+/**
+ * Returns the unit that Pacemaker will run: the unit in the CIB if the declaration accepts it, and otherwise `unit`.
+ *
+ * @param agent the resource's agent in the CIB, or "" if the resource does not exist
+ */
 function registrationOf(
   agent: string,
   wanted: DeclaredPrimitive,
   unit: string,
 ): Registration {
   const isRegistered = wanted.agents.includes(agent);
-  return { unit: isRegistered ? unitOf(agent) : unit, isRegistered };
+  return { unit: isRegistered ? unitOfAgent(agent) : unit, isRegistered };
 }
 
-/** Describes what `examine` does not see: the files of a resource that is replaced, and what is left to do for the same inputs. */
+/**
+ * Previews the changes to the `reportCrashes` files that `preflight` does not cover: their removal for a replaced
+ * resource, and unfinished work for unchanged inputs.
+ */
 async function previewCrashReport(
   session: ClusterSession,
   inputs: Inputs,
@@ -405,23 +437,29 @@ async function previewCrashReport(
     );
 }
 
-/** What it was. A member may stand in our clone still: its group comes after it, and a run may have ended in between. */
-const lastDeclared = (was: Inputs, unit: string): DeclaredPrimitive => ({
-  ...declared(was, unit),
-  ...(was.group === undefined
+/**
+ * Returns the primitive that the previous inputs declared. Any member may still be in a hot standby clone, because its
+ * group is updated after it, and a run may have been interrupted in between.
+ */
+const previousPrimitive = (
+  previous: Inputs,
+  unit: string,
+): DeclaredPrimitive => ({
+  ...toDeclaredPrimitive(previous, unit),
+  ...(previous.group === undefined
     ? {}
-    : { clone: hotStandbyCloneId(was.resourceId) }),
+    : { clone: hotStandbyCloneId(previous.resourceId) }),
 });
 
-/** Registers the unit with the cluster, once it is stopped and disabled on every node. */
-async function register(
+/** Creates or updates the primitive in the CIB, after stopping and disabling the unit in systemd on every node. */
+async function registerUnit(
   session: ClusterSession,
   inputs: Inputs,
   previous: (Inputs & Outputs) | undefined,
-  announcement: Announcement,
+  batchSlot: Announcement,
 ): Promise<Applied<Outputs>> {
   const { resourceId } = inputs;
-  // Every node will be asked: the others are connected to while the first one says what the cluster is.
+  // Every node will be queried, so connect to all of them while the CIB is read from the first.
   void reachEach(session);
   const before = await awaitHandover(session, inputs);
   await refuseToStrandByUnit(session, before.cib, inputs, previous);
@@ -434,35 +472,35 @@ async function register(
     session.reporter.warnOnce,
   );
   await checkPostfix(session, before.status, inputs, units.unit);
-  const wanted = declaredAfter(inputs, previous, units);
-  const last = previous
-    ? lastDeclared(previous, previous.registeredUnit ?? previous.unit)
+  const wanted = desiredPrimitive(inputs, previous, units);
+  const baseline = previous
+    ? previousPrimitive(previous, previous.registeredUnit ?? previous.unit)
     : inputs.adopt === "update"
       ? adoptedPrimitiveBaseline
       : undefined;
   const agent = before.cib.primitives.get(resourceId)?.agent ?? "";
-  const isOtherUnit = last !== undefined && runsOtherUnit(agent, wanted);
-  const plan: Plan = ({ cib }, coming) => {
+  const isOtherUnit = baseline !== undefined && runsOtherUnit(agent, wanted);
+  const plan: Plan = ({ cib }, createdInBatch) => {
     refuseSecondManager(cib, resourceId, units);
     return [
       ...planPrimitive(
         cib,
-        withAwaited(session, cib, inputs, wanted, coming),
-        last,
+        withAwaited(session, cib, inputs, wanted, createdInBatch),
+        baseline,
       ),
       ...returnToPlace(
         session,
         cib,
         inputs,
-        coming,
+        createdInBatch,
         replacedId(session, inputs),
       ),
-      ...returnToStandby(session, cib, inputs, coming),
+      ...returnToStandby(session, cib, inputs, createdInBatch),
     ];
   };
-  // Whatever forbids the change must be known before anything is stopped.
+  // Plan once and discard the result, so that a conflict throws before the unit is stopped.
   if (!isOtherUnit) plan(before, new Set());
-  if (wanted.agents.includes(agent) && unitOf(agent) !== units.unit)
+  if (wanted.agents.includes(agent) && unitOfAgent(agent) !== units.unit)
     session.reporter.warn(
       resourceId,
       `runs ${agent}, which is an empty wrapper: it counts as running whatever becomes of ${units.unit}; left so. ` +
@@ -477,86 +515,91 @@ async function register(
     session.reporter.warnOnce,
   );
   const queues = queuesOn(session, [...units.starters.keys()], units.unit);
-  const preparation = unitOff(session, inputs, units);
-  session.journal.disabledUnits.set(resourceId, preparation);
+  const disableUnitHook = unitOff(session, inputs, units);
+  session.journal.disabledUnits.set(resourceId, disableUnitHook);
   const change = async () => {
     await prepareMember(session, inputs, previous);
     if (isOtherUnit) {
-      // It changes the cluster itself.
-      announcement.end();
-      // Each stops what comes after it in its group, and starts that again.
+      // `changeUnit` runs its own transactions, which must not wait for the reserved batch slot.
+      batchSlot.end();
+      // Change one unit per group at a time, because each change stops and restarts the later members.
       await session.queue.locks.run(
         `units of  ${inputs.group ?? resourceId}`,
-        () => changeUnit(session, resourceId, units.unit, plan, preparation),
+        () =>
+          changeUnit(session, resourceId, units.unit, plan, disableUnitHook),
       );
     }
     const { cib } = await transact(session, resourceId, plan, {
-      announcement,
-      preparation,
+      announcement: batchSlot,
+      preparation: disableUnitHook,
       group: inputs.group,
       makes: resourceId,
     });
-    // Where the configuration is as it should be, the nodes may not be.
-    await preparation.run();
+    // The transaction skips the hook if the CIB needs no change, but the unit may still be enabled on a node.
+    await disableUnitHook.run();
     await tryAgain(session, resourceId, before.status);
     await freeLeftAlone(session, before.status, [resourceId]);
     return madeMember(session, cib, inputs);
   };
-  const done = await withCrashReport(session, crashReport, change);
-  const { existed, isStaged } = done.result;
+  const outcome = await withCrashReport(session, crashReport, change);
+  const { existed, isStaged } = outcome.result;
   const pendingNodes = [
-    ...new Set([...units.pendingNodes, ...done.pendingNodes]),
+    ...new Set([...units.pendingNodes, ...outcome.pendingNodes]),
   ];
   return {
     existed,
     isStaged,
     outputs: {
       ...(await queues),
-      // Also where it does not start: what the next change stops depends on it.
+      // Recorded even if the unit fails to start, because the next change needs to know which unit to stop.
       registeredUnit: registration.unit,
       ...(pendingNodes.length > 0 ? { pendingNodes } : {}),
-      ...done.state,
+      ...outcome.state,
     },
   };
 }
 
-/** What `register` will amount to. */
-async function foresee(
+/** Returns the commands that `registerUnit` would run, for the preview. */
+async function planPreviewStep(
   session: ClusterSession,
-  seen: Observation,
+  observation: Observation,
   inputs: Inputs,
   previous: Inputs & Outputs,
 ): Promise<Step> {
-  const cib = withoutLeaving(session, seen.cib, inputs);
+  const cib = withoutLeaving(session, observation.cib, inputs);
   const { resourceId: id, unit: name, followWrapper } = inputs;
   const registered = previous.registeredUnit ?? previous.unit;
   const isSame = isSameUnit(inputs, previous);
-  const found = isSame
+  const resolvedUnit = isSame
     ? registered
     : (
         await findUnit(
           session,
-          { ...seen, cib },
+          { ...observation, cib },
           id,
           name,
           followWrapper === true,
           ignoreWarning,
         )
       ).unit;
-  const wanted = declared(inputs, found, isSame ? name : found);
+  const wanted = toDeclaredPrimitive(
+    inputs,
+    resolvedUnit,
+    isSame ? name : resolvedUnit,
+  );
   refuseSecondManager(cib, id, {
-    unit: found,
-    names: new Set([found, name].map(fullUnitName)),
+    unit: resolvedUnit,
+    names: new Set([resolvedUnit, name].map(fullUnitName)),
   });
   if (runsOtherUnit(cib.primitives.get(id)?.agent ?? "", wanted))
     return {
-      commands: withLaterGroupMembers(cib, id).flatMap((one) =>
-        holdStoppedCommands(cib, one),
+      commands: withLaterGroupMembers(cib, id).flatMap((member) =>
+        holdStoppedCommands(cib, member),
       ),
       afterStop: "restart",
     };
-  const last = lastDeclared(previous, registered);
-  return { commands: planPrimitive(cib, wanted, last) };
+  const baseline = previousPrimitive(previous, registered);
+  return { commands: planPrimitive(cib, wanted, baseline) };
 }
 
 function isSameUnit(inputs: Inputs, previous: Inputs): boolean {

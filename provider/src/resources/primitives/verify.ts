@@ -1,3 +1,4 @@
+/** The `verify` input, which checks a mail service over SMTP from another node or from the machine that runs Pulumi. */
 import { z } from "zod";
 import {
   checkFromOutside,
@@ -12,7 +13,7 @@ import { flag, port, text, wrong } from "../../lifecycle/schema";
 import type { Verify } from "../../sdk/args";
 import type { ClusterSession } from "../../session/clusterSession";
 
-const line = text(
+const singleLine = text(
   `a text of one line, such as "mail.example.org"`,
   (value) => value.trim() !== "" && !/\p{Cc}/u.test(value),
 );
@@ -21,23 +22,23 @@ const hostName = text(`a host name, such as "mail.example.org"`, (value) =>
   /^[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?$/.test(value),
 );
 
-const daysWords = `a number of days from 0 on, such as 14`;
+const expectedDays = `a number of days from 0 on, such as 14`;
 
 const days = z
-  .number({ error: (issue) => wrong(issue.input, daysWords) })
+  .number({ error: (issue) => wrong(issue.input, expectedDays) })
   .refine((value) => value >= 0, {
-    error: (issue) => wrong(issue.input, daysWords),
+    error: (issue) => wrong(issue.input, expectedDays),
   });
 
-const viewpointWords = `"passive" (another node) or "pulumi" (the machine that runs Pulumi)`;
+const expectedViewpoint = `"passive" (another node) or "pulumi" (the machine that runs Pulumi)`;
 
-/** How a program says what a mail service must show from outside. */
+/** The schema of the `verify` input: what a mail service must offer to a client on another machine. */
 export const verify = z.strictObject(
   {
     port: port.optional(),
-    banner: line.optional(),
+    banner: singleLine.optional(),
     ehlo: z
-      .array(line, {
+      .array(singleLine, {
         error: (issue) =>
           wrong(issue.input, `a list of extensions, such as ["SIZE"]`),
       })
@@ -49,11 +50,14 @@ export const verify = z.strictObject(
     from: z
       .array(
         z.enum(["passive", "pulumi"], {
-          error: (issue) => wrong(issue.input, viewpointWords),
+          error: (issue) => wrong(issue.input, expectedViewpoint),
         }),
-        { error: (issue) => wrong(issue.input, `a list of ${viewpointWords}`) },
+        {
+          error: (issue) =>
+            wrong(issue.input, `a list of ${expectedViewpoint}`),
+        },
       )
-      .min(1, `is empty: it must hold ${viewpointWords}, or be left out`)
+      .min(1, `is empty: it must hold ${expectedViewpoint}, or be left out`)
       .optional(),
   },
   {
@@ -67,67 +71,75 @@ export const verify = z.strictObject(
   },
 );
 
-/** How many days a certificate must still hold where the program does not say. */
-const fewestDays = 7;
+/** The number of days for which a certificate must remain valid, unless `certificate.days` is set. */
+const defaultCertificateDays = 7;
 
-function asVerification({ certificate, ...others }: Verify): Verification {
+function toVerification({ certificate, ...others }: Verify): Verification {
   return {
     port: 25,
     ...others,
-    ...(certificate && { certificate: { days: fewestDays, ...certificate } }),
+    ...(certificate && {
+      certificate: { days: defaultCertificateDays, ...certificate },
+    }),
   };
 }
 
 interface Inputs {
   readonly resourceId: string;
   readonly group?: string;
-  /** Of a group: they are none of the cluster's groups where their service stands by hot. */
+  /** Set for a group. A group in hot standby has no group element in the CIB from which to read its members. */
   readonly members?: readonly string[];
   readonly verify?: Verify;
 }
 
-/** Looks from outside whether the service answers as declared, once it has started. */
+/** Runs the `verify` checks after the resource has started, and throws if they fail. */
 export async function verifyStarted(
   session: ClusterSession,
   inputs: Inputs,
   started: Started | undefined,
 ): Promise<void> {
   if (!inputs.verify || !started) return;
-  const service = serviceOf(started.cib, inputs, started.node);
+  const service = serviceToVerify(started.cib, inputs, started.node);
   await checkFromOutside(
     session,
     started.status,
     service,
-    asVerification(inputs.verify),
+    toVerification(inputs.verify),
   );
 }
 
-/** Looks again, as a refresh does. */
+/**
+ * Runs the `verify` checks for a refresh, and returns whether they pass. A resource that is not running counts as
+ * passing.
+ */
 export async function isVerified(
   session: ClusterSession,
   inputs: Inputs,
   { node, cib, status }: Omit<Started, "node"> & { node?: string | undefined },
 ): Promise<boolean> {
   if (!inputs.verify || node === undefined) return true;
-  const service = serviceOf(cib, inputs, node);
-  return isStillSeen(session, status, service, asVerification(inputs.verify));
+  const service = serviceToVerify(cib, inputs, node);
+  return isStillSeen(session, status, service, toVerification(inputs.verify));
 }
 
-/** At the addresses of its group, hot or cold, or at its own. */
-function serviceOf(
+/**
+ * Returns the service to check. Its addresses are those of the resource's group, in hot or cold standby, or the
+ * resource's own address.
+ */
+function serviceToVerify(
   cib: Cib,
-  { resourceId, group, members: declared }: Inputs,
+  { resourceId, group, members: declaredMembers }: Inputs,
   node: string,
 ): Service {
   const members = cib.groups.get(group ?? resourceId)?.members ??
-    declared ?? [
+    declaredMembers ?? [
       resourceId,
       ...(findHotStandby(cib, resourceId)?.addresses ?? []),
     ];
   const addresses = [...new Set(members)].flatMap((id) => {
-    const found = cib.primitives.get(id);
-    return found?.agent === "ocf:heartbeat:IPaddr2"
-      ? (found.options.ip ?? [])
+    const primitive = cib.primitives.get(id);
+    return primitive?.agent === "ocf:heartbeat:IPaddr2"
+      ? (primitive.options.ip ?? [])
       : [];
   });
   return { resource: resourceId, node, addresses };
