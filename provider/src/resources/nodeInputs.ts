@@ -12,49 +12,49 @@ import type { DefaultsScope } from "../pcs/commands";
 import { findDefaultsSet } from "../plan/defaults";
 import { readFencingLevels } from "../plan/stonithLevel";
 
-/** Returns no text for a value that is left out or not known yet. */
-const textsOf = (value: unknown): string[] =>
+/** Returns the strings in a value or a list. Values that are absent or still unknown are omitted. */
+const knownStrings = (value: unknown): string[] =>
   [value]
     .flat()
     .filter(
-      (one): one is string => typeof one === "string" && !holdsUnknown(one),
+      (item): item is string => typeof item === "string" && !holdsUnknown(item),
     );
 
-const fieldsOf = (value: unknown): Properties =>
+const asObject = (value: unknown): Properties =>
   typeof value === "object" && value !== null ? (value as Properties) : {};
 
 const nodesInRulesOf = (element: XmlElement | undefined): string[] =>
   children(element, "rule").map(formatRule).flatMap(nodesInRule);
 
-export const defaultsNodes = (of: DefaultsScope): NodeInputs => ({
-  declared: ({ rule }) => ({ rule: textsOf(rule).flatMap(nodesInRule) }),
+export const defaultsNodes = (scope: DefaultsScope): NodeInputs => ({
+  declared: ({ rule }) => ({ rule: knownStrings(rule).flatMap(nodesInRule) }),
   configured: (cib, { resourceId }) =>
-    nodesInRulesOf(findDefaultsSet(cib, of, String(resourceId))?.element),
+    nodesInRulesOf(findDefaultsSet(cib, scope, String(resourceId))?.element),
 });
 
-/** `prefers` and `avoids` are here as the LocationConstraints that they make. */
+/** Also covers the `prefers` and `avoids` inputs, because they create LocationConstraints. */
 export const locationNodes: NodeInputs = {
   labels: { node: `the name in "node", "prefers" or "avoids"` },
   declared: ({ node, rule }) => ({
-    node: textsOf(node),
-    rule: textsOf(rule).flatMap(nodesInRule),
+    node: knownStrings(node),
+    rule: knownStrings(rule).flatMap(nodesInRule),
   }),
   configured(cib, { resourceId }) {
-    const found = cib.constraints.find(({ id }) => id === resourceId);
+    const constraint = cib.constraints.find(({ id }) => id === resourceId);
     return [
-      ...textsOf(found?.attributes.node),
-      ...nodesInRulesOf(found?.element),
+      ...knownStrings(constraint?.attributes.node),
+      ...nodesInRulesOf(constraint?.element),
     ];
   },
 };
 
 export const attributeNodes: NodeInputs = {
-  declared: ({ node }) => ({ node: textsOf(node) }),
+  declared: ({ node }) => ({ node: knownStrings(node) }),
   configured: () => [],
 };
 
 export const fencingLevelNodes: NodeInputs = {
-  declared: ({ node }) => ({ node: textsOf(node) }),
+  declared: ({ node }) => ({ node: knownStrings(node) }),
   configured: (cib, inputs) =>
     readFencingLevels(cib).flatMap(({ level, target }) =>
       level === inputs.level && "node" in target ? [target.node] : [],
@@ -63,9 +63,11 @@ export const fencingLevelNodes: NodeInputs = {
 
 export const fencingDeviceNodes: NodeInputs = {
   declared: ({ hosts, options }) => ({
-    hosts: Array.isArray(hosts) ? textsOf(hosts) : Object.keys(fieldsOf(hosts)),
-    "options.pcmk_delay_base": textsOf(
-      fieldsOf(options).pcmk_delay_base,
+    hosts: Array.isArray(hosts)
+      ? knownStrings(hosts)
+      : Object.keys(asObject(hosts)),
+    "options.pcmk_delay_base": knownStrings(
+      asObject(options).pcmk_delay_base,
     ).flatMap(nodesInDelays),
   }),
   configured: (cib, { resourceId }) =>

@@ -1,3 +1,4 @@
+/** The `connection` input that every resource class has. */
 import * as pulumi from "@pulumi/pulumi";
 import { maxJumpHosts, tooManyJumpHosts } from "../common/jumpHostLimit";
 import { markSecrets, type Secrets } from "./secrets";
@@ -51,12 +52,12 @@ export interface ConnectionArgs {
 
 const secretFields = ["privateKey", "privateKeyPassword", "password"];
 
-/** What is secret in a connection. */
+/** Selects the credentials of a connection and of its jump hosts. */
 export const connectionSecrets: Secrets = (name) =>
   secretFields.includes(name) ||
   (name === "proxy" ? connectionSecrets : undefined);
 
-/** Why a resource without a connection cannot be. */
+/** Returns the error for a resource that has no connection, neither as an input nor in the stack's configuration. */
 export function noConnection(resource: string): Error {
   return new pulumi.RunError(
     `${resource}: there is no connection. Give it as the input "connection", or for the whole stack: ` +
@@ -65,36 +66,45 @@ export function noConnection(resource: string): Error {
 }
 
 /**
- * The connection to give to a resource: the one that was given, else the stack's `pacemaker:connection`. What is secret
- * in it is marked, so that it stands encrypted in the state.
+ * Returns the connection for a resource: its input, or else the stack's `pacemaker:connection`. The credentials are
+ * marked as secrets, so that they are encrypted in the state.
  *
- * @throws Error when there is neither, or when it has too many jump hosts.
+ * @throws Error if neither is set, or if the connection has too many jump hosts.
  */
 export function connectionInput(
-  given: pulumi.Input<ConnectionArgs> | undefined,
+  input: pulumi.Input<ConnectionArgs> | undefined,
   resource: string,
 ): pulumi.Input<ConnectionArgs> {
   const connection =
-    given ??
+    input ??
     new pulumi.Config("pacemaker").getObject<ConnectionArgs>("connection");
   if (connection === undefined) throw noConnection(resource);
-  return markSecrets(withinLimit(connection, resource), connectionSecrets);
+  return markSecrets(
+    checkJumpHostLimit(connection, resource),
+    connectionSecrets,
+  );
 }
 
-/** Refuses a `proxy` chain that is too long, before Pulumi serializes it. */
-function withinLimit<Value>(hop: Value, resource: string, depth = 0): Value {
+/** Returns the connection, or throws if its `proxy` chain is too long. This must happen before Pulumi serializes it. */
+function checkJumpHostLimit<Value>(
+  hop: Value,
+  resource: string,
+  depth = 0,
+): Value {
   if (hop instanceof Promise)
     return hop.then((value: unknown) =>
-      withinLimit(value, resource, depth),
+      checkJumpHostLimit(value, resource, depth),
     ) as Value;
   if (pulumi.Output.isInstance(hop))
-    return hop.apply((value) => withinLimit(value, resource, depth)) as Value;
+    return hop.apply((value) =>
+      checkJumpHostLimit(value, resource, depth),
+    ) as Value;
   if (typeof hop !== "object" || hop === null) return hop;
   if (depth > maxJumpHosts)
     throw new pulumi.RunError(
       `${resource}: connection.proxy ${tooManyJumpHosts}.`,
     );
   return "proxy" in hop
-    ? { ...hop, proxy: withinLimit(hop.proxy, resource, depth + 1) }
+    ? { ...hop, proxy: checkJumpHostLimit(hop.proxy, resource, depth + 1) }
     : hop;
 }

@@ -1,3 +1,4 @@
+/** The inputs that the constraint classes share. */
 import * as pulumi from "@pulumi/pulumi";
 import type { ConnectionArgs } from "./connection";
 import { idOf, type ResourceReference } from "./reference";
@@ -30,11 +31,11 @@ export interface ResourceSetArgs<Reference = ResourceReference> {
   resources: pulumi.Input<Reference[]>;
 }
 
-/** The same with ids in the place of resources. */
+/** Returns the `sets` input with resource objects replaced by their ids. */
 export function setsInput<Set extends ResourceSetArgs>(
   sets: pulumi.Input<pulumi.Input<Set>[] | undefined>,
 ): pulumi.Input<pulumi.Input<Set>[] | undefined> {
-  const one = (set: pulumi.Input<Set>): pulumi.Input<Set> =>
+  const withIds = (set: pulumi.Input<Set>): pulumi.Input<Set> =>
     isPlain(set)
       ? {
           ...set,
@@ -43,10 +44,12 @@ export function setsInput<Set extends ResourceSetArgs>(
             : set.resources,
         }
       : set;
-  return isPlain(sets) ? sets?.map(one) : sets;
+  return isPlain(sets) ? sets?.map(withIds) : sets;
 }
 
-/** Whether it can be looked at now. Inside of what comes later, resources stand by their ids alone. */
+/**
+ * Whether the value is available now, and is not an Output or a Promise. Inside those, resources must be given as ids.
+ */
 function isPlain<Value>(
   value: pulumi.Input<Value>,
 ): value is Exclude<

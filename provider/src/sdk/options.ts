@@ -1,8 +1,10 @@
+/** The Pulumi resource options that every resource class sets. */
 import type * as pulumi from "@pulumi/pulumi";
 
 /**
- * The options of every resource. Ids are unique in a cluster: the old one must be gone before the new one can be made. What
- * `diff` says of it is not asked for where a person forces the replacement (`--replace`, `pulumi state taint`).
+ * Returns the user's options with `deleteBeforeReplace`, and with the given aliases and secret outputs added. Ids are
+ * unique in a CIB, so the old object must be deleted first. Setting the flag in `diff` is not enough, because Pulumi
+ * ignores that for a forced replacement (`--replace`, `pulumi state taint`).
  */
 export function replacedInOrder(
   options: pulumi.CustomResourceOptions | undefined,

@@ -1,4 +1,4 @@
-/** Where a resource runs, and after what, said with the resource itself. */
+/** The `prefers`, `avoids`, `with` and `after` inputs, which declare constraints on the resource itself. */
 import * as pulumi from "@pulumi/pulumi";
 import { ColocationConstraint } from "./colocationConstraint";
 import type { ResourceAction, ResourceRole } from "./constraint";
@@ -70,73 +70,82 @@ export interface PlacementArgs {
     | undefined;
 }
 
-/** The names of the inputs that the class itself makes something of. */
+/** The names of the inputs that create child constraints. They are not outputs of the resource. */
 export type PlacementName = keyof PlacementArgs;
 
 /**
- * What is left of the inputs for the resource itself. By one that it does not keep, Pulumi knows that it comes after what it is with
- * or after, and deletes it before that: the constraints are gone by then.
+ * Returns the arguments without the placement inputs. It adds the hidden input `__after` with the resources in `with`
+ * and `after`, so that Pulumi records a dependency on them and deletes this resource first. The constraints cannot
+ * enforce that order, because they are deleted earlier.
  */
 export function withoutPlacement<Args extends PlacementArgs>(args: Args): Args {
-  const { prefers, avoids, with: together, after, ...own } = args;
+  const { prefers, avoids, with: colocated, after, ...rest } = args;
   void [prefers, avoids];
   const others = [
-    ...listOf<ResourceReference | WithArgs>(together),
-    ...listOf<ResourceReference | AfterArgs>(after),
-  ].map((one) => idOf(isReference(one) ? one : one.resource));
-  return (others.length > 0 ? { ...own, __after: others } : own) as Args;
+    ...toArray<ResourceReference | WithArgs>(colocated),
+    ...toArray<ResourceReference | AfterArgs>(after),
+  ].map((entry) => idOf(isReference(entry) ? entry : entry.resource));
+  return (others.length > 0 ? { ...rest, __after: others } : rest) as Args;
 }
 
-type Placed = pulumi.Resource & { readonly resourceId: pulumi.Output<string> };
+type PlacedResource = pulumi.Resource & {
+  readonly resourceId: pulumi.Output<string>;
+};
 
-interface Constrained extends PlacementArgs {
+interface PlacedResourceArgs extends PlacementArgs {
   connection?: pulumi.Input<ConnectionArgs> | undefined;
   resourceId?: pulumi.Input<string> | undefined;
   group?: unknown;
   standby?: unknown;
 }
 
-/** Makes one of the constraints: what it is called below the resource, and its id in the cluster. */
-type Maker = (
-  words: string,
+/**
+ * Returns the Pulumi name, the common inputs and the options of a child constraint, given its name suffix and CIB id.
+ */
+type ChildArgsFactory = (
+  nameSuffix: string,
   id: string,
 ) => readonly [
   string,
-  { connection: Constrained["connection"]; resourceId: string },
+  { connection: PlacedResourceArgs["connection"]; resourceId: string },
   pulumi.CustomResourceOptions,
 ];
 
-/** @throws Error where an id is not known at once, or the resource is a group's member, or stands by hot. */
-export function refuseMisplaced(name: string, args: Constrained): void {
-  const [first] = (["prefers", "avoids", "with", "after"] as const).filter(
-    (one) => listOf<unknown>(args[one]).length > 0,
+/**
+ * Validates the placement inputs.
+ * @throws Error if the resource is a group member or in hot standby, an id is not known synchronously, or a node's
+ *   score has a sign.
+ */
+export function refuseMisplaced(name: string, args: PlacedResourceArgs): void {
+  const [firstInput] = (["prefers", "avoids", "with", "after"] as const).filter(
+    (input) => toArray<unknown>(args[input]).length > 0,
   );
-  if (first === undefined) return;
+  if (firstInput === undefined) return;
   if (args.group !== undefined)
     throw new Error(
-      `${name}: ${first} cannot be given to a member of a group, which runs where its group does. Give it to the ` +
+      `${name}: ${firstInput} cannot be given to a member of a group, which runs where its group does. Give it to the ` +
         `ResourceGroup.`,
     );
   if (args.standby !== undefined && args.standby !== "cold")
     throw new Error(
-      `${name}: ${first} cannot be given where members stand by hot. Make the constraint itself (new LocationConstraint, ` +
+      `${name}: ${firstInput} cannot be given where members stand by hot. Make the constraint itself (new LocationConstraint, ` +
         `ColocationConstraint, OrderConstraint) on the address.`,
     );
   if (typeof (args.resourceId ?? name) !== "string")
     throw new Error(
-      `${name}: ${first} needs a resourceId that is known at once: a text, and no Output. Make the constraint itself (new ` +
+      `${name}: ${firstInput} needs a resourceId that is known at once: a text, and no Output. Make the constraint itself (new ` +
         `LocationConstraint, ColocationConstraint, OrderConstraint) otherwise.`,
     );
   for (const input of ["prefers", "avoids"] as const)
-    for (const { node, score } of scoresIn(args[input]))
+    for (const { node, score } of nodeScores(args[input]))
       if (/^[-+]/.test(String(score)))
         throw new Error(
           `${name}: ${input} has the score ${score} for ${node}, but must have a whole number without a sign, or ` +
             `"INFINITY". "prefers" and "avoids" say which way it counts.`,
         );
   for (const [input, others] of [
-    ["with", togetherIn(args)],
-    ["after", afterIn(args)],
+    ["with", colocationEntries(args)],
+    ["after", orderEntries(args)],
   ] as const)
     if (others.some(({ resource }) => knownId(resource) === undefined))
       throw new Error(
@@ -145,72 +154,84 @@ export function refuseMisplaced(name: string, args: Constrained): void {
       );
 }
 
-/** Makes the constraints, which nothing forbids. */
+/** Creates a child constraint for each entry of the placement inputs, which `validatePlacementArgs` has accepted. */
 export function place(
-  resource: Placed,
+  resource: PlacedResource,
   name: string,
-  args: Constrained,
+  args: PlacedResourceArgs,
   retainOnDelete: boolean | undefined,
 ): void {
-  const own = knownId(resource) ?? name;
-  const made: Maker = (words, id) => [
-    `${name}-${words}`,
+  const resourceId = knownId(resource) ?? name;
+  const childArgs: ChildArgsFactory = (nameSuffix, id) => [
+    `${name}-${nameSuffix}`,
     { connection: args.connection, resourceId: id },
     { parent: resource, retainOnDelete },
   ];
   for (const input of ["prefers", "avoids"] as const)
-    for (const { node, score } of scoresIn(args[input]))
-      putOnNode(resource, own, made, {
+    for (const { node, score } of nodeScores(args[input]))
+      createLocationConstraint(resource, resourceId, childArgs, {
         input,
         node,
         score: input === "avoids" ? `-${score}` : String(score),
       });
-  for (const one of togetherIn(args))
-    putWith(resource, own, made, knownId(one.resource)!, one);
-  for (const one of afterIn(args))
-    putAfter(resource, own, made, knownId(one.resource)!, one);
+  for (const entry of colocationEntries(args))
+    createColocationConstraint(
+      resource,
+      resourceId,
+      childArgs,
+      knownId(entry.resource)!,
+      entry,
+    );
+  for (const entry of orderEntries(args))
+    createOrderConstraint(
+      resource,
+      resourceId,
+      childArgs,
+      knownId(entry.resource)!,
+      entry,
+    );
 }
 
-const scoresIn = (given: PlacementArgs["prefers"]) =>
-  listOf(given).map((one) => {
+const nodeScores = (value: PlacementArgs["prefers"]) =>
+  toArray(value).map((entry) => {
     const { node, score = "INFINITY" } =
-      typeof one === "string" ? { node: one } : one;
+      typeof entry === "string" ? { node: entry } : entry;
     return { node, score };
   });
 
-const togetherIn = ({ with: others }: PlacementArgs): WithArgs[] =>
-  listOf<ResourceReference | WithArgs>(others).map((one) =>
-    isReference(one) ? { resource: one } : one,
+const colocationEntries = ({ with: others }: PlacementArgs): WithArgs[] =>
+  toArray<ResourceReference | WithArgs>(others).map((entry) =>
+    isReference(entry) ? { resource: entry } : entry,
   );
 
-const afterIn = ({ after }: PlacementArgs): AfterArgs[] =>
-  listOf<ResourceReference | AfterArgs>(after).map((one) =>
-    isReference(one) ? { resource: one } : one,
+const orderEntries = ({ after }: PlacementArgs): AfterArgs[] =>
+  toArray<ResourceReference | AfterArgs>(after).map((entry) =>
+    isReference(entry) ? { resource: entry } : entry,
   );
 
-function putOnNode(
-  resource: Placed,
-  own: string,
-  made: Maker,
+function createLocationConstraint(
+  resource: PlacedResource,
+  resourceId: string,
+  childArgs: ChildArgsFactory,
   { input, node, score }: { input: string; node: string; score: string },
 ): void {
-  const [name, inputs, options] = made(
+  const [name, inputs, options] = childArgs(
     `${input}-${node}`,
-    `location-${own}-${node}-${score}`,
+    `location-${resourceId}-${node}-${score}`,
   );
   new LocationConstraint(name, { ...inputs, resource, node, score }, options);
 }
 
-function putWith(
-  resource: Placed,
-  own: string,
-  made: Maker,
-  id: string,
+function createColocationConstraint(
+  resource: PlacedResource,
+  resourceId: string,
+  childArgs: ChildArgsFactory,
+  otherId: string,
   { resource: withResource, score = "INFINITY", role }: WithArgs,
 ): void {
-  const [name, inputs, options] = made(
-    `with-${id}`,
-    `colocation-${own}-${id}-${score}`,
+  const [name, inputs, options] = childArgs(
+    `with-${otherId}`,
+    `colocation-${resourceId}-${otherId}-${score}`,
   );
   new ColocationConstraint(
     name,
@@ -219,16 +240,16 @@ function putWith(
   );
 }
 
-function putAfter(
-  then: Placed,
-  own: string,
-  made: Maker,
-  id: string,
+function createOrderConstraint(
+  then: PlacedResource,
+  resourceId: string,
+  childArgs: ChildArgsFactory,
+  otherId: string,
   { resource: first, action, kind }: AfterArgs,
 ): void {
-  const [name, inputs, options] = made(
-    `after-${id}`,
-    `order-${id}-${own}-${kind ?? "mandatory"}`,
+  const [name, inputs, options] = childArgs(
+    `after-${otherId}`,
+    `order-${otherId}-${resourceId}-${kind ?? "mandatory"}`,
   );
   new OrderConstraint(
     name,
@@ -238,25 +259,25 @@ function putAfter(
       then,
       kind,
       firstAction: action,
-      // Else the same would be done to it.
+      // Without this, `then-action` would default to the same action as `first-action`.
       thenAction: action === undefined ? undefined : "start",
     },
     options,
   );
 }
 
-function listOf<One>(given: One | One[] | undefined): One[] {
-  return given === undefined ? [] : Array.isArray(given) ? given : [given];
+function toArray<Item>(value: Item | Item[] | undefined): Item[] {
+  return value === undefined ? [] : Array.isArray(value) ? value : [value];
 }
 
-/** Whether it is the other resource itself, and not what is said about it. */
+/** Whether the entry is a plain resource reference rather than an object with options. */
 function isReference(
-  given: ResourceReference | WithArgs | AfterArgs,
-): given is ResourceReference {
+  value: ResourceReference | WithArgs | AfterArgs,
+): value is ResourceReference {
   return (
-    typeof given !== "object" ||
-    pulumi.Output.isInstance(given) ||
-    given instanceof Promise ||
-    "resourceId" in given
+    typeof value !== "object" ||
+    pulumi.Output.isInstance(value) ||
+    value instanceof Promise ||
+    "resourceId" in value
   );
 }

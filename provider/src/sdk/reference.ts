@@ -1,28 +1,30 @@
+/** Resolves references to cluster resources, which are resource objects or ids. */
 import * as pulumi from "@pulumi/pulumi";
 
 /** A resource of the cluster: the object of this package's, or its id. */
 export type ResourceReference =
   pulumi.Input<string> | { readonly resourceId: pulumi.Input<string> };
 
-/** The ids that are known without waiting for anything, by the object and by its output. */
-const known = new WeakMap<object, string>();
+/** The ids that are plain strings at construction time, keyed by the resource object and by its `resourceId` output. */
+const knownIds = new WeakMap<object, string>();
 
+/** Records the id of a resource for `knownId`, unless the id is an Output or a Promise. */
 export function noteId(resource: object, output: object, id: unknown): void {
   if (typeof id !== "string") return;
-  known.set(resource, id);
-  known.set(output, id);
+  knownIds.set(resource, id);
+  knownIds.set(output, id);
 }
 
-/** The id of what is referred to, where it is known at once. */
+/** Returns the id of the referenced resource if it is known synchronously, and undefined otherwise. */
 export function knownId(
   reference: ResourceReference | undefined,
 ): string | undefined {
-  return typeof reference === "object" ? known.get(reference) : reference;
+  return typeof reference === "object" ? knownIds.get(reference) : reference;
 }
 
-/** The id of what is referred to. */
+/** Returns the id of the referenced resource as a Pulumi input. */
 export function idOf(reference: ResourceReference): pulumi.Input<string> {
-  // Of an Output, every name can be asked for.
+  // An Output is a proxy that answers to every property name, so it must be ruled out first.
   return typeof reference === "object" &&
     !pulumi.Output.isInstance(reference) &&
     "resourceId" in reference

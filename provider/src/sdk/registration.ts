@@ -1,44 +1,51 @@
+/** Chooses whether a resource is registered with Pulumi's dynamic provider or with this package's plugin. */
 import type { Alias } from "@pulumi/pulumi";
 import { providerText } from "./providerText";
 
-let byPlugin = false;
+let usesPlugin = false;
 
-/** Has all resources of this process registered with this package's own plugin, in the place of Pulumi's dynamic provider. */
+/** Makes all resources of this process register with this package's plugin instead of Pulumi's dynamic provider. */
 export function registerWithPlugin(): void {
-  byPlugin = true;
+  usesPlugin = true;
 }
 
-/** What Pulumi is told of a resource beside its inputs. */
+/** What a resource is registered with, in addition to its declared inputs. */
 interface Registration {
   readonly token: string;
-  /** Inputs that tell the provider of the whole program. The plugin knows but what Pulumi asks it about. */
+  /**
+   * Inputs that carry the manifest to the dynamic provider. The plugin gets none, and knows only the resources that
+   * Pulumi sends to it.
+   */
   readonly told: object;
   readonly aliases: Alias[];
 }
 
 /**
- * How a resource is registered.
+ * Returns the type token, hidden inputs and aliases of a resource.
  *
- * @param type the end of its type token
- * @param told what the dynamic provider is told of the program
+ * @param type the last part of the type token
+ * @param manifestInputs returns the hidden inputs that describe the program to the dynamic provider
  */
 export function registrationOf(
   type: string,
-  told: (token: string) => object,
+  manifestInputs: (token: string) => object,
 ): Registration {
-  const dynamic = `pulumi-nodejs:dynamic/pacemaker:${type}`;
-  if (byPlugin)
+  const dynamicToken = `pulumi-nodejs:dynamic/pacemaker:${type}`;
+  if (usesPlugin)
     return {
       token: `pacemaker:index:${type}`,
       told: {},
-      // What a TypeScript program has made, a program in another language takes over.
-      aliases: [{ type: dynamic }],
+      // The alias lets a program in another language take over resources that a TypeScript program created.
+      aliases: [{ type: dynamicToken }],
     };
-  const provider = type.charAt(0).toLowerCase() + type.slice(1);
+  const handlersName = type.charAt(0).toLowerCase() + type.slice(1);
   return {
-    token: dynamic,
-    told: { ...told(dynamic), __provider: providerText(provider) },
-    // And the other way round: else the plugin would delete what this program has taken over.
+    token: dynamicToken,
+    told: {
+      ...manifestInputs(dynamicToken),
+      __provider: providerText(handlersName),
+    },
+    // The reverse alias. Without it, the plugin would delete the resources that this program has taken over.
     aliases: [{ type: `pacemaker:index:${type}` }],
   };
 }

@@ -1,3 +1,4 @@
+/** Builds the base class of every resource class in the SDK. */
 import * as pulumi from "@pulumi/pulumi";
 import type { Connection } from "../common/connection";
 import {
@@ -14,31 +15,31 @@ import { markSecrets, type Secrets } from "./secrets";
 import type { Traits } from "../manifest/traits";
 import { describeResource } from "../manifest/manifest";
 
-/** What every resource takes to be reached. */
+/** The inputs that every resource class accepts. */
 interface CommonArgs {
   connection?: pulumi.Input<ConnectionArgs> | undefined;
   resourceId?: pulumi.Input<string> | undefined;
 }
 
-/** What every resource has, whether it was given or not. */
+/** The outputs that every resource has, even if the corresponding input was omitted. */
 export interface CommonOutputs {
   connection: Connection;
   resourceId: string;
 }
 
-/** The same of what may be a group's member. */
+/** The outputs that every resource has that can be a member of a group. */
 export interface MemberOutputs extends CommonOutputs {
   monitorInterval: string;
 }
 
-/** What a resource shows: each of its inputs, and `Own`, which are no inputs, or are always there. */
+/** The outputs of a resource: one for each input, and those in `Own`, which are not inputs or always have a value. */
 export type ResourceOutputs<Args, Own> = {
   readonly [
     Name in keyof Args as Exclude<Name, keyof Own | PlacementName>
   ]-?: pulumi.Output<pulumi.Unwrap<Args[Name]>>;
 } & { readonly [Name in keyof Own]-?: pulumi.Output<Own[Name]> };
 
-/** The class of a resource, with its inputs as outputs. */
+/** The constructor of a resource whose inputs are also available as outputs. */
 export interface ResourceClass<Args, Own> extends Pick<
   typeof pulumi.CustomResource,
   "isInstance"
@@ -50,28 +51,29 @@ export interface ResourceClass<Args, Own> extends Pick<
   ): pulumi.CustomResource & ResourceOutputs<Args, Own>;
 }
 
-/** What a class says of itself. */
-interface ResourceKind<Args, Own> {
-  /** The end of its type token. Its handlers have the same name, with a small letter. */
+/** The description of a resource class that `resourceClass` takes. */
+interface ResourceClassDefinition<Args, Own> {
+  /** The last part of the type token. The provider's handlers have the same name with a lowercase first letter. */
   readonly type: string;
   /** How its resources relate to others. Its resource type in resources/ has the same traits. */
   readonly traits: Traits;
-  /** Its outputs that are no inputs: Pulumi fills those alone that are named. */
+  /** The outputs that are not inputs. Pulumi resolves only the outputs that are named at registration. */
   readonly outputs: { readonly [Name in Exclude<keyof Own, keyof Args>]: null };
 
-  /** What is secret in its inputs, beside what is in every connection. */
+  /** Which inputs are secret, in addition to the credentials in the connection. */
   readonly secrets?: Secrets;
-  /** The outputs that are secret as a whole. */
+  /** Returns the names of the outputs that are secret as a whole. */
   readonly secretOutputs?: (args: Args) => readonly string[];
-  /** Leaves out what the class itself makes something of. */
+  /** Converts the arguments to the provider's inputs, for example by replacing resource references with ids. */
   readonly prepare?: (args: Args) => Args;
   /**
-   * Looks at the inputs before anything is declared: what is declared once, Pulumi makes, though the program ends there.
+   * Validates the arguments before the resource is registered. Pulumi creates a registered resource even if the program
+   * throws right afterwards.
    *
-   * @throws Error where they cannot be.
+   * @throws Error if the arguments are invalid.
    */
   readonly refuse?: (name: string, args: Args) => void;
-  /** Makes what the inputs say of other objects, below it. */
+  /** Creates the child resources that the arguments imply, such as the constraints for `prefers`. */
   readonly beside?: (
     resource: pulumi.CustomResource & ResourceOutputs<object, CommonOutputs>,
     name: string,
@@ -93,7 +95,7 @@ export function classFacts(value: unknown): ClassFacts | undefined {
   return (value as { [factsKey]?: ClassFacts } | undefined)?.[factsKey];
 }
 
-/** What the class of a kind is derived from. */
+/** Returns the base class for a resource class. Its constructor adds the resource to the manifest and registers it. */
 export function resourceClass<Args extends CommonArgs, Own>({
   type,
   outputs,
@@ -101,15 +103,15 @@ export function resourceClass<Args extends CommonArgs, Own>({
   secrets = () => undefined,
   secretOutputs = () => [],
   prepare = (args) => args,
-  refuse,
-  beside,
-}: ResourceKind<Args, Own>): ResourceClass<Args, Own> {
+  refuse: validateArgs,
+  beside: createChildren,
+}: ResourceClassDefinition<Args, Own>): ResourceClass<Args, Own> {
   const facts: ClassFacts = {
     traits,
     secrets: (name) =>
       name === "connection" ? connectionSecrets : secrets(name),
   };
-  class Declared extends pulumi.CustomResource {
+  class BaseResource extends pulumi.CustomResource {
     static readonly [factsKey] = facts;
 
     constructor(
@@ -117,7 +119,7 @@ export function resourceClass<Args extends CommonArgs, Own>({
       args: Args,
       options?: pulumi.CustomResourceOptions,
     ) {
-      refuse?.(name, args);
+      validateArgs?.(name, args);
       const resourceId = args.resourceId ?? name;
       const connection = connectionInput(args.connection, name);
       const declaration = {
@@ -132,7 +134,11 @@ export function resourceClass<Args extends CommonArgs, Own>({
         ),
       };
       const isMember = "group" in args && args.group !== undefined;
-      const { token, told, aliases } = registrationOf(type, (token) =>
+      const {
+        token,
+        told: hiddenInputs,
+        aliases,
+      } = registrationOf(type, (token) =>
         declareResource(declaration, {
           name,
           token,
@@ -151,15 +157,15 @@ export function resourceClass<Args extends CommonArgs, Own>({
           ...Object.fromEntries(
             Object.keys(outputs).map((output) => [output, undefined]),
           ),
-          ...told,
+          ...hiddenInputs,
         },
         replacedInOrder(options, aliases, secretOutputs(args)),
       );
 
-      const made = this as unknown as { resourceId: object };
-      noteId(this, made.resourceId, resourceId);
-      beside?.(this as never, name, args, options?.retainOnDelete);
+      const outputsOfThis = this as unknown as { resourceId: object };
+      noteId(this, outputsOfThis.resourceId, resourceId);
+      createChildren?.(this as never, name, args, options?.retainOnDelete);
     }
   }
-  return Declared as unknown as ResourceClass<Args, Own>;
+  return BaseResource as unknown as ResourceClass<Args, Own>;
 }

@@ -1,13 +1,17 @@
+/** Marks the secret parts of inputs, so that Pulumi encrypts them. */
 import * as pulumi from "@pulumi/pulumi";
 
-/** What is secret in an object, by the names in it: all that stands there, or something within. */
+/**
+ * Describes the secrets of an object. For a property name, it returns true if the whole value is secret, another
+ * `Secrets` function if parts of it are, and undefined if nothing is.
+ */
 export type Secrets = (name: string) => true | Secrets | undefined;
 
 /**
- * The same value with all that is secret in it marked, so that it stands encrypted in the state. The rest may be read in a
- * difference.
+ * Returns a copy of the value with its secret parts marked, so that they are encrypted in the state. The other parts
+ * stay readable in a diff.
  *
- * @param mark how it is marked. In a program: as Pulumi's secret.
+ * @param mark marks one value as secret. The default is `pulumi.secret`.
  */
 export function markSecrets<Value>(
   value: Value,
@@ -15,17 +19,26 @@ export function markSecrets<Value>(
   mark: (secret: unknown) => unknown = pulumi.secret,
 ): Value {
   if (value === undefined || value === null) return value;
-  // Inside an Output they cannot be told apart: all of it is marked then.
-  if (typeof value !== "object" || Array.isArray(value) || isEventual(value))
+  // The fields of an Output or a Promise cannot be marked individually, so the whole value is marked.
+  if (
+    typeof value !== "object" ||
+    Array.isArray(value) ||
+    isOutputOrPromise(value)
+  )
     return mark(value) as Value;
-  const marked = Object.entries(value).map(([name, one]) => {
-    const within = secrets(name);
-    if (within === undefined || one === undefined) return [name, one];
-    return [name, within === true ? mark(one) : markSecrets(one, within, mark)];
+  const marked = Object.entries(value).map(([name, field]) => {
+    const fieldSecrets = secrets(name);
+    if (fieldSecrets === undefined || field === undefined) return [name, field];
+    return [
+      name,
+      fieldSecrets === true
+        ? mark(field)
+        : markSecrets(field, fieldSecrets, mark),
+    ];
   });
   return Object.fromEntries(marked) as Value;
 }
 
-function isEventual(value: unknown): boolean {
+function isOutputOrPromise(value: unknown): boolean {
   return pulumi.Output.isInstance(value) || value instanceof Promise;
 }

@@ -1,3 +1,4 @@
+/** The resource type behind `ColocationConstraint`. */
 import type { z } from "zod";
 import type * as pulumi from "@pulumi/pulumi";
 import type { ColocationConstraintArgs } from "../../sdk/colocationConstraint";

@@ -1,13 +1,13 @@
-/** How the inputs of constraints are called in the cluster's configuration. */
+/** Maps the inputs of constraints to their XML attributes in the CIB. */
 import type { Constraint } from "../../model/cib";
 import type { DeclaredConstraint } from "../../plan/constraint";
 
 type Inputs = Readonly<Record<string, unknown>>;
 
 interface ConstraintInputNames {
-  /** By input: the attribute of Pacemaker's that it stands for. */
+  /** By input name: the name of the XML attribute. */
   readonly attributes: Readonly<Record<string, string>>;
-  /** Of those, the ones that stand in the rule where there is one. */
+  /** The inputs whose attributes belong on the `rule` element, if the constraint has a rule. */
   readonly ofRule?: readonly string[];
 }
 
@@ -54,7 +54,7 @@ export const constraintInputs: Readonly<
   },
 };
 
-/** The same of the sets of any of them. */
+/** By input name of a resource set: the name of the XML attribute on `resource_set`. */
 export const setInputs: Readonly<Record<string, string>> = {
   sequential: "sequential",
   requireAll: "require-all",
@@ -62,17 +62,19 @@ export const setInputs: Readonly<Record<string, string>> = {
   role: "role",
 };
 
-/** The constraint that the inputs declare. */
+/** Converts the inputs of a constraint to the form that the planner takes, with Pacemaker's attribute names. */
 export function declaredConstraint(
   kind: Constraint["kind"],
   inputs: Inputs,
 ): DeclaredConstraint {
-  const { attributes, ofRule = [] } = constraintInputs[kind];
-  const all = valuesOf(inputs, attributes);
-  const names = ofRule.map((name) => attributes[name]!);
-  const inRule = (isIn: boolean) =>
+  const { attributes, ofRule: ruleInputs = [] } = constraintInputs[kind];
+  const allAttributes = toXmlAttributes(inputs, attributes);
+  const ruleAttributeNames = ruleInputs.map((name) => attributes[name]!);
+  const selectAttributes = (belongsToRule: boolean) =>
     Object.fromEntries(
-      Object.entries(all).filter(([name]) => names.includes(name) === isIn),
+      Object.entries(allAttributes).filter(
+        ([name]) => ruleAttributeNames.includes(name) === belongsToRule,
+      ),
     );
   const { resourceId, rule, sets } = inputs as {
     resourceId: string;
@@ -82,22 +84,23 @@ export function declaredConstraint(
   return {
     kind,
     id: resourceId,
-    attributes: rule === undefined ? all : inRule(false),
+    attributes: rule === undefined ? allAttributes : selectAttributes(false),
     ...(rule === undefined
       ? {}
-      : { rule: { text: rule, attributes: inRule(true) } }),
+      : { rule: { text: rule, attributes: selectAttributes(true) } }),
     ...(sets
       ? {
           sets: sets.map((set) => ({
             resources: set.resources,
-            attributes: valuesOf(set, setInputs),
+            attributes: toXmlAttributes(set, setInputs),
           })),
         }
       : {}),
   };
 }
 
-function valuesOf(
+/** Returns the inputs that are set, as strings keyed by their XML attribute names. */
+function toXmlAttributes(
   inputs: Inputs,
   attributes: Readonly<Record<string, string>>,
 ): Record<string, string> {

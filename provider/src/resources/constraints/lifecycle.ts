@@ -1,4 +1,4 @@
-/** The life of every kind that is one constraint of the cluster: the declared one against the one that is there. */
+/** The handlers and schema parts that the location, colocation, order and ticket constraint types share. */
 import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import { collectEvidence } from "../../diagnosis/collectEvidence";
@@ -63,7 +63,7 @@ import type {
 import { constraintTraits } from "../../manifest/traits";
 import { declaredAs } from "../../manifest/queries";
 
-/** The schema of what every constraint takes. */
+/** The schemas of the inputs that every constraint type has. */
 export const constraintSchema = {
   connection,
   resourceId: id,
@@ -71,50 +71,56 @@ export const constraintSchema = {
   rollback: flag.optional(),
 };
 
-const scoreWords = `a score: a whole number, "INFINITY" or "-INFINITY"`;
+const expectedScore = `a score: a whole number, "INFINITY" or "-INFINITY"`;
 
 export const score = z
   .union([z.string(), z.number()], {
-    error: (issue) => wrong(issue.input, scoreWords),
+    error: (issue) => wrong(issue.input, expectedScore),
   })
   .refine((value) => /^[+-]?(INFINITY|\d+)$/.test(String(value)), {
-    error: (issue) => wrong(issue.input, scoreWords),
+    error: (issue) => wrong(issue.input, expectedScore),
   });
 
-const roleWords = `"Started", "Stopped", "Promoted" or "Unpromoted"`;
+const expectedRole = `"Started", "Stopped", "Promoted" or "Unpromoted"`;
 
 export const role = z.enum(["Started", "Stopped", "Promoted", "Unpromoted"], {
-  error: (issue) => wrong(issue.input, roleWords),
+  error: (issue) => wrong(issue.input, expectedRole),
 });
 
-const actionWords = `"start", "stop", "promote" or "demote"`;
+const expectedAction = `"start", "stop", "promote" or "demote"`;
 
 export const action = z.enum(["start", "stop", "promote", "demote"], {
-  error: (issue) => wrong(issue.input, actionWords),
+  error: (issue) => wrong(issue.input, expectedAction),
 });
 
-const setWords = `a list of sets, such as [{ resources: ["one", "two"] }, { resources: ["three"] }]`;
+const expectedSets = `a list of sets, such as [{ resources: ["one", "two"] }, { resources: ["three"] }]`;
 
-/** @param more what else a set of this kind may say */
-const resourceSet = <More extends z.ZodRawShape>(more: More) =>
+/**
+ * Returns the schema of a resource set.
+ * @param extraFields the fields that a set of this constraint type has in addition to `resources`
+ */
+const resourceSet = <ExtraFields extends z.ZodRawShape>(
+  extraFields: ExtraFields,
+) =>
   z.strictObject({
     resources: z
       .array(id, { error: `must be a list of resources or their ids` })
       .min(1, `is empty, but a set must have at least one resource`),
-    ...more,
+    ...extraFields,
   });
 
-const many = <Set extends z.ZodType>(set: Set) =>
+/** Returns the schema of the optional `sets` input, a non-empty list of resource sets. */
+const setList = <Set extends z.ZodType>(set: Set) =>
   z
-    .array(set, { error: (issue) => wrong(issue.input, setWords) })
+    .array(set, { error: (issue) => wrong(issue.input, expectedSets) })
     .min(1, `is empty, but there must be at least one set`)
     .optional();
 
-export const colocationSets = many(
+export const colocationSets = setList(
   resourceSet({ sequential: flag.optional(), role: role.optional() }),
 );
 
-export const orderSets = many(
+export const orderSets = setList(
   resourceSet({
     sequential: flag.optional(),
     requireAll: flag.optional(),
@@ -122,34 +128,34 @@ export const orderSets = many(
   }),
 );
 
-export const ticketSets = many(resourceSet({ role: role.optional() }));
+export const ticketSets = setList(resourceSet({ role: role.optional() }));
 
-/** The two ways of saying what a constraint is about. */
-interface Ways {
-  /** By these inputs, all of them. */
+/** Two mutually exclusive ways to specify what a constraint applies to, such as `first` and `then`, or `sets`. */
+interface ExclusiveForms {
+  /** The inputs of the plain form. All of them are required in that form. */
   readonly one: readonly string[];
-  /** What can be said beside those alone. */
+  /** Optional inputs that are allowed only in the plain form. */
   readonly withOne?: readonly string[];
-  /** Or by this one. */
+  /** The input that replaces the plain form: `sets` or `rule`. */
   readonly other: string;
 }
 
-/** Refuses inputs that say in two ways, or in none, what a constraint is about. */
+/** Adds a validation issue unless the inputs use exactly one of the two forms, with all of its required inputs. */
 export function checkOneWay(
   inputs: Properties,
   context: z.RefinementCtx,
-  { one, withOne = [], other }: Ways,
+  { one: required, withOne: optional = [], other: alternative }: ExclusiveForms,
 ): void {
   const isGiven = (name: string) => inputs[name] !== undefined;
-  const either = `it is either ${one.join(" and ")}, or ${other}`;
+  const explanation = `it is either ${required.join(" and ")}, or ${alternative}`;
   const say = (name: string, message: string) =>
     context.addIssue({ code: "custom", path: [name], message });
-  if (isGiven(other))
-    for (const name of [...one, ...withOne].filter(isGiven))
-      say(name, `cannot be given beside ${other}: ${either}`);
+  if (isGiven(alternative))
+    for (const name of [...required, ...optional].filter(isGiven))
+      say(name, `cannot be given beside ${alternative}: ${explanation}`);
   else
-    for (const name of one.filter((input) => !isGiven(input)).slice(0, 1))
-      say(name, `is missing: ${either}`);
+    for (const name of required.filter((input) => !isGiven(input)).slice(0, 1))
+      say(name, `is missing: ${explanation}`);
 }
 
 interface ConstraintInputs extends CommonInputs {
@@ -158,7 +164,7 @@ interface ConstraintInputs extends CommonInputs {
   sets?: readonly object[] | undefined;
 }
 
-type Life =
+type SharedMembers =
   | "preflight"
   | "apply"
   | "previewChange"
@@ -172,41 +178,51 @@ type Life =
   | "normalize"
   | "traits";
 
+/** Returns the handlers for a constraint type. */
 export function constraintLife<Inputs extends ConstraintInputs>(
   kind: Constraint["kind"],
-): Pick<ResourceType<Inputs, Ownership>, Life> {
+): Pick<ResourceType<Inputs, Ownership>, SharedMembers> {
   const { attributes } = constraintInputs[kind];
-  const declared = (inputs: Inputs): DeclaredConstraint =>
+  const toDeclared = (inputs: Inputs): DeclaredConstraint =>
     declaredConstraint(kind, inputs as unknown as Properties);
 
-  const last = (
+  // Returns the declaration that the planner compares against: the previous inputs, the baseline for adopting an
+  // existing constraint, or undefined for a new constraint.
+  const baselineFor = (
     inputs: Inputs,
     previous: Inputs | undefined,
     cib?: Cib,
   ): PreviousConstraint | undefined =>
     previous
-      ? declared(previous)
-      : // A constraint whose removal an earlier run deferred is still the program's own.
+      ? toDeclared(previous)
+      : // A constraint whose removal an earlier run deferred still belongs to the program.
         inputs.adopt === "update" ||
           (cib && deferredConstraints(cib).has(inputs.resourceId))
         ? adoptedConstraintBaseline
         : undefined;
 
-  /** Whether a constraint in the cluster is the program's own, and is to say something else: Pulumi changes it at any time. */
-  const movesOn = (
+  /**
+   * Returns a predicate that tells whether the program will change or delete the constraint with a given id. Such a
+   * constraint is not a duplicate of `desired`, and Pulumi may process the two in any order.
+   */
+  const willChangePredicate = (
     session: ClusterSession,
-    wanted: DeclaredConstraint,
+    desired: DeclaredConstraint,
     cib: Cib,
   ) => {
     const deferred = deferredConstraints(cib);
     return (id: string): boolean => {
-      const next = declaredAs(session.program, `${kind}Constraint`, id);
-      // One that Pulumi has not asked about yet may say the same twice.
-      return next === undefined
+      const declaredInputs = declaredAs(
+        session.program,
+        `${kind}Constraint`,
+        id,
+      );
+      // A constraint without known inputs may be a real duplicate that Pulumi has not checked yet.
+      return declaredInputs === undefined
         ? deferred.has(id)
         : !isDeepStrictEqual(
-            { ...declared(next as Inputs), id: "" },
-            { ...wanted, id: "" },
+            { ...toDeclared(declaredInputs as Inputs), id: "" },
+            { ...desired, id: "" },
           );
     };
   };
@@ -214,112 +230,118 @@ export function constraintLife<Inputs extends ConstraintInputs>(
   return {
     traits: constraintTraits,
 
-    // Pacemaker keeps texts: a score that is given as a number is the same as its text.
+    // Pacemaker stores scores as strings, so a numeric score must not differ from its string form.
     normalize: (inputs) =>
       typeof inputs.score === "number"
         ? { ...inputs, score: String(inputs.score) }
         : inputs,
 
     async preflight({ session, inputs, previous }) {
-      const { cib: seen } = await observeShared(session);
-      const known = sameObject(inputs, previous);
-      const wanted = declared(inputs);
-      const cib = withMissing(
-        withoutReplaced(seen, inputs, previous),
-        missingConstraintResources(seen, wanted),
+      const { cib: currentCib } = await observeShared(session);
+      const previousInputs = sameObject(inputs, previous);
+      const desired = toDeclared(inputs);
+      const cib = withPendingResources(
+        withoutReplaced(currentCib, inputs, previous),
+        missingConstraintResources(currentCib, desired),
       );
       planConstraint(
         cib,
-        wanted,
-        last(inputs, known, seen),
-        movesOn(session, wanted, seen),
+        desired,
+        baselineFor(inputs, previousInputs, currentCib),
+        willChangePredicate(session, desired, currentCib),
       );
-      // Of a new one, Pulumi asks nothing else in preview.
+      // Pulumi calls no diff for a new resource, so its effects are previewed here.
       if (
-        !known &&
-        missingConstraintResources(seen, wanted).length === 0 &&
+        !previousInputs &&
+        missingConstraintResources(currentCib, desired).length === 0 &&
         !session.pulumi.previewWasShown()
       )
-        await foretellChange(session, inputs, last(inputs, undefined, seen));
+        await previewConstraintChange(
+          session,
+          inputs,
+          baselineFor(inputs, undefined, currentCib),
+        );
     },
 
     async apply({ session, inputs, previous }) {
-      const wanted = declared(inputs);
-      // What has stayed for it, or was made ahead, is its own.
-      const known =
+      const desired = toDeclared(inputs);
+      // If the delete of the predecessor has already written this constraint, treat it as ours, not as a conflict.
+      const previousInputs =
         previous ??
-        (session.journal.replacements.createdDuringDelete.has(wanted.id)
+        (session.journal.replacements.createdDuringDelete.has(desired.id)
           ? inputs
           : undefined);
-      const { cib: before, status } = await transactWhenThere(
+      const { cib: cibBefore, status } = await transactWhenThere(
         session,
-        wanted.id,
-        (observation, coming) => {
+        desired.id,
+        (observation, createdInBatch) => {
           const { cib } = observation;
           return [
             ...planConstraint(
-              withMissing(
+              withPendingResources(
                 cib,
-                missingConstraintResources(cib, wanted).filter((one) =>
-                  coming.has(one),
+                missingConstraintResources(cib, desired).filter((resource) =>
+                  createdInBatch.has(resource),
                 ),
               ),
-              wanted,
-              last(inputs, known, cib),
-              movesOn(session, wanted, cib),
+              desired,
+              baselineFor(inputs, previousInputs, cib),
+              willChangePredicate(session, desired, cib),
             ),
-            ...planHoldsOnWrite(session, observation, wanted, previous),
+            ...planHoldsOnWrite(session, observation, desired, previous),
           ];
         },
         {
-          makes: wanted.id,
-          needs: (cib) => missingConstraintResources(cib, wanted),
-          tooLate: (missing) => neverThere(wanted.id, missing),
+          makes: desired.id,
+          needs: (cib) => missingConstraintResources(cib, desired),
+          tooLate: (missing) => missingResourceError(desired.id, missing),
         },
       );
       const { statusBeforeDelete } = session.journal.replacements;
-      const statusBefore = statusBeforeDelete.get(wanted.id) ?? status;
-      statusBeforeDelete.delete(wanted.id);
-      const waiting = idsWaitingFor(before, wanted.id);
-      // Of constraints that are made at the same moment, none has seen the others.
+      const statusBefore = statusBeforeDelete.get(desired.id) ?? status;
+      statusBeforeDelete.delete(desired.id);
+      const waiting = idsWaitingFor(cibBefore, desired.id);
+      // Constraints in one batch are planned without seeing each other, so none of them starts a resource that waits
+      // for several. Release such resources in a second transaction.
       if (waiting.length > 0)
         await transact(
           session,
-          `start what waits for ${wanted.id}`,
-          ({ cib }) => releaseWaitersCommands(cib, wanted.id),
+          `start what waits for ${desired.id}`,
+          ({ cib }) => releaseWaitersCommands(cib, desired.id),
         );
-      session.journal.reconcile.startBlockers.delete(wanted.id);
-      // What a constraint released that was made ahead has been noted then.
+      session.journal.reconcile.startBlockers.delete(desired.id);
+      // Keep the entry that the delete handler recorded if it wrote this constraint and released the resources.
       if (waiting.length > 0)
-        session.journal.reconcile.released.set(wanted.id, waiting);
+        session.journal.reconcile.released.set(desired.id, waiting);
       return {
         existed:
-          !session.journal.replacements.createdDuringDelete.has(wanted.id) &&
-          before.constraints.some(({ id }) => id === wanted.id),
+          !session.journal.replacements.createdDuringDelete.has(desired.id) &&
+          cibBefore.constraints.some(({ id }) => id === desired.id),
         statusBefore,
-        outputs: ownershipOf(session, constraintResourceIds(wanted), previous),
+        outputs: ownershipOf(session, constraintResourceIds(desired), previous),
       };
     },
 
     record: ({ session, inputs, previous }) =>
-      ownershipOf(session, constraintResourceIds(declared(inputs)), previous),
+      ownershipOf(session, constraintResourceIds(toDeclared(inputs)), previous),
 
     isRecordOutdated: ({ session, inputs, previous }) =>
       isOwnershipOutdated(
         session,
         inputs.resourceId,
-        constraintResourceIds(declared(inputs)),
+        constraintResourceIds(toDeclared(inputs)),
         previous,
       ),
 
     previewChange({ session, inputs, previous, isReplacement }) {
-      // Under the same id, it is changed where it stands.
-      const goes = isReplacement && previous.resourceId !== inputs.resourceId;
-      return foretellChange(
+      // A replacement with the same id updates the constraint in place.
+      const changesId =
+        isReplacement && previous.resourceId !== inputs.resourceId;
+      return previewConstraintChange(
         session,
         inputs,
-        goes ? undefined : declared(previous),
-        goes ? previous : undefined,
+        changesId ? undefined : toDeclared(previous),
+        changesId ? previous : undefined,
       );
     },
 
@@ -327,17 +349,23 @@ export function constraintLife<Inputs extends ConstraintInputs>(
       const { cib } = await observeRecent(session);
       const starting = (
         session.journal.reconcile.released.get(inputs.resourceId) ?? []
-      ).filter((one) => isToStart(cib, one));
+      ).filter((id) => isExpectedToStart(cib, id));
       const clones = new Set(
-        starting.flatMap((one) => cib.primitives.get(one)?.parent?.id ?? []),
+        starting.flatMap((id) => cib.primitives.get(id)?.parent?.id ?? []),
       );
-      for (const one of clones) await cloneSettles(session, one);
-      const alone = starting.filter((one) => !cib.primitives.get(one)?.parent);
-      for (const together of byGroup(cib, alone))
-        await startedOn(session, inputs.resourceId, together);
+      for (const cloneId of clones) await cloneSettles(session, cloneId);
+      const uncloned = starting.filter((id) => !cib.primitives.get(id)?.parent);
+      for (const members of partitionByGroup(cib, uncloned))
+        await startedOn(session, inputs.resourceId, members);
       const { resourceId } = inputs;
-      const named = constraintResourceIds(declared(inputs));
-      await settled(session, cib, resourceId, named, applied.statusBefore);
+      const referencedIds = constraintResourceIds(toDeclared(inputs));
+      await waitUntilSettled(
+        session,
+        cib,
+        resourceId,
+        referencedIds,
+        applied.statusBefore,
+      );
       return {};
     },
 
@@ -348,23 +376,24 @@ export function constraintLife<Inputs extends ConstraintInputs>(
 
     async read({ session, state }) {
       const { cib } = await observeShared(session);
-      const found = cib.constraints.find(
-        (one) => one.id === state.resourceId && one.kind === kind,
+      const existing = cib.constraints.find(
+        (constraint) =>
+          constraint.id === state.resourceId && constraint.kind === kind,
       );
-      if (!found) return undefined;
-      const there = readConstraint(
-        constraintForRefresh(cib, found, declared(state)),
-        declared(state),
+      if (!existing) return undefined;
+      const actual = readConstraint(
+        constraintForRefresh(cib, existing, toDeclared(state)),
+        toDeclared(state),
       );
-      const values = { ...there.attributes, ...there.rule?.attributes };
-      const read = Object.fromEntries(
+      const values = { ...actual.attributes, ...actual.rule?.attributes };
+      const refreshedInputs = Object.fromEntries(
         Object.keys(attributes)
           .filter(
             (name) => (state as unknown as Properties)[name] !== undefined,
           )
           .map((name) => [
             name,
-            asGiven(
+            toInputType(
               (state as unknown as Properties)[name],
               values[attributes[name]!],
             ),
@@ -372,18 +401,18 @@ export function constraintLife<Inputs extends ConstraintInputs>(
       );
       return {
         ...state,
-        ...read,
-        ...(state.rule === undefined ? {} : { rule: there.rule?.text }),
+        ...refreshedInputs,
+        ...(state.rule === undefined ? {} : { rule: actual.rule?.text }),
         ...(state.sets
           ? {
-              sets: there.sets?.map((set, index) => ({
+              sets: actual.sets?.map((set, index) => ({
                 resources: set.resources,
                 ...Object.fromEntries(
                   Object.entries(setInputs)
                     .filter(([, name]) => set.attributes[name] !== undefined)
                     .map(([input, name]) => [
                       input,
-                      asGiven(
+                      toInputType(
                         (state.sets?.[index] as Properties | undefined)?.[
                           input
                         ],
@@ -397,91 +426,98 @@ export function constraintLife<Inputs extends ConstraintInputs>(
       } as Inputs;
     },
 
-    async delete({ session, state, isRollback: undoes, urn }) {
+    async delete({ session, state, isRollback, urn }) {
       const { resourceId } = state;
-      const next = (undoes ? undefined : successorOf(session, state)) as
-        Inputs | undefined;
-      // Under the same id, it is changed where it stands.
-      const stays = next?.resourceId === resourceId;
-      let isReplaced = false;
+      const successor = (
+        isRollback ? undefined : successorOf(session, state)
+      ) as Inputs | undefined;
+      // A replacement with the same id updates the constraint in place.
+      const keepsId = successor?.resourceId === resourceId;
+      let writesSuccessor = false;
       let removal: Removal | undefined;
       const { cib, status } = await transact(
         session,
         `delete ${resourceId}`,
         (observation) => {
           const { cib: current } = observation;
-          const gone = planConstraintDeletion(current, kind, resourceId);
-          const wanted = next && declared(next);
-          isReplaced =
-            gone.length > 0 &&
-            wanted !== undefined &&
-            (stays || !current.ids.has(wanted.id)) &&
-            missingConstraintResources(current, wanted).length === 0;
+          const deleteCommands = planConstraintDeletion(
+            current,
+            kind,
+            resourceId,
+          );
+          const desired = successor && toDeclared(successor);
+          writesSuccessor =
+            deleteCommands.length > 0 &&
+            desired !== undefined &&
+            (keepsId || !current.ids.has(desired.id)) &&
+            missingConstraintResources(current, desired).length === 0;
           removal =
-            next || undoes
+            successor || isRollback
               ? undefined
-              : planRemoval(observation, declared(state), (id) =>
+              : planRemoval(observation, toDeclared(state), (id) =>
                   fateOf(session, { ...state, urn }, id),
                 );
           if (removal) return removal.commands;
-          // Between the two, what the constraint is about would go where neither of them has it.
-          return isReplaced
+          // Write the replacement in the same transaction. Without either constraint, the resources could move to a
+          // node that both forbid.
+          return writesSuccessor
             ? [
-                ...(stays ? [] : gone),
+                ...(keepsId ? [] : deleteCommands),
                 ...planConstraint(
-                  withoutReplaced(current, next!, state),
-                  wanted!,
-                  last(next!, stays ? state : undefined),
-                  movesOn(session, wanted!, current),
+                  withoutReplaced(current, successor!, state),
+                  desired!,
+                  baselineFor(successor!, keepsId ? state : undefined),
+                  willChangePredicate(session, desired!, current),
                 ),
-                ...planHoldsOnWrite(session, observation, wanted!, state),
-                ...(stays
+                ...planHoldsOnWrite(session, observation, desired!, state),
+                ...(keepsId
                   ? []
                   : removeHolds(holdsWaitingFor(current, resourceId))),
               ]
             : [
-                ...gone,
-                ...(stays
+                ...deleteCommands,
+                ...(keepsId
                   ? []
                   : removeHolds(holdsWaitingFor(current, resourceId))),
               ];
         },
       );
-      // Its own creation comes next, and waits for what comes of it.
-      if (isReplaced) {
-        const { resourceId: id } = next!;
+      // Pulumi calls create for the replacement next, and that handler waits for the resulting transition.
+      if (writesSuccessor) {
+        const { resourceId: id } = successor!;
         session.journal.replacements.statusBeforeDelete.set(id, status);
         session.journal.reconcile.released.set(id, idsWaitingFor(cib, id));
         session.journal.replacements.createdDuringDelete.add(id);
         return;
       }
       session.journal.removed.startOrders.push(
-        ...stopOrderPairs(declared(state)),
+        ...stopOrderPairs(toDeclared(state)),
       );
       if (removal?.isDeferred) {
         session.journal.removed.deferredConstraints.add(resourceId);
-        return warnOfUncertain(session, resourceId, removal.uncertain);
+        return warnOfDeferredRemoval(session, resourceId, removal.uncertain);
       }
-      const named = cib.references.find(
+      const reference = cib.references.find(
         ({ id, kind }) => id === resourceId && kind === "constraint",
       );
-      await settled(session, cib, resourceId, [
-        ...(named?.resources ?? []),
+      await waitUntilSettled(session, cib, resourceId, [
+        ...(reference?.resources ?? []),
         ...holdsWaitingFor(cib, resourceId).map(({ resource }) => resource),
       ]);
     },
   };
 
-  function foretellChange(
+  // Reports what the cluster will do once the constraint is written, and `replaced` is deleted if it is given.
+  function previewConstraintChange(
     session: ClusterSession,
     inputs: Inputs,
-    before: PreviousConstraint | undefined,
+    baseline: PreviousConstraint | undefined,
     replaced?: Inputs,
   ): Promise<void> {
-    const wanted = declared(inputs);
+    const desired = toDeclared(inputs);
     return foretell(session, {
-      what: wanted.id,
-      resources: constraintResourceIds(wanted),
+      what: desired.id,
+      resources: constraintResourceIds(desired),
       step: ({ cib }) => ({
         commands: [
           ...(replaced
@@ -489,9 +525,9 @@ export function constraintLife<Inputs extends ConstraintInputs>(
             : []),
           ...planConstraint(
             replaced ? withoutReplaced(cib, inputs, replaced) : cib,
-            wanted,
-            before,
-            movesOn(session, wanted, cib),
+            desired,
+            baseline,
+            willChangePredicate(session, desired, cib),
           ),
         ],
       }),
@@ -499,7 +535,8 @@ export function constraintLife<Inputs extends ConstraintInputs>(
   }
 }
 
-function warnOfUncertain(
+/** Warns that a deleted constraint stays in the CIB for resources that this run may not delete. */
+function warnOfDeferredRemoval(
   session: ClusterSession,
   constraint: string,
   resources: readonly string[],
@@ -513,26 +550,26 @@ function warnOfUncertain(
   );
 }
 
-/** What was given as a boolean stays one. */
-function asGiven(given: unknown, found: string | undefined): unknown {
-  return typeof given === "boolean" && found !== undefined
-    ? parseBoolean(found)
-    : found;
+/** Returns the CIB value as a boolean if the input was a boolean, and as a string otherwise. */
+function toInputType(input: unknown, cibValue: string | undefined): unknown {
+  return typeof input === "boolean" && cibValue !== undefined
+    ? parseBoolean(cibValue)
+    : cibValue;
 }
 
-/** The configuration with what is still about to be made. */
-function withMissing(cib: Cib, missing: readonly string[]): Cib {
+/** Returns a copy of the CIB in which the ids of resources that are yet to be created count as existing primitives. */
+function withPendingResources(cib: Cib, missing: readonly string[]): Cib {
   if (missing.length === 0) return cib;
   return {
     ...cib,
     ids: new Map([
       ...cib.ids,
-      ...missing.map((one) => [one, "primitive"] as const),
+      ...missing.map((id) => [id, "primitive"] as const),
     ]),
   };
 }
 
-function neverThere(id: string, missing: string): PacemakerError {
+function missingResourceError(id: string, missing: string): PacemakerError {
   return new PacemakerError(
     "conflict",
     `${id}: ${missing} is not in the cluster's configuration, ${thereSeconds} s after the ` +
@@ -541,67 +578,73 @@ function neverThere(id: string, missing: string): PacemakerError {
   );
 }
 
-/** Where a ticket is in another cluster's hands, what needs it does not start here, and that is as it shall be. */
-function isToStart(cib: Cib, id: string): boolean {
-  const found = cib.primitives.get(id);
+/**
+ * Whether a released primitive is expected to start. It is not if it is still staged or disabled, or if it depends on a
+ * ticket, which another cluster may hold.
+ */
+function isExpectedToStart(cib: Cib, id: string): boolean {
+  const primitive = cib.primitives.get(id);
   const placement = parsePlacement(cib.text);
   const needsTicket = cib.constraints.some(
-    (one) =>
-      one.kind === "ticket" &&
+    (constraint) =>
+      constraint.kind === "ticket" &&
       cib.references
-        .find((reference) => reference.id === one.id)
-        ?.resources.some((named) =>
-          primitivesNamed(placement, named).includes(id),
+        .find((reference) => reference.id === constraint.id)
+        ?.resources.some((referencedId) =>
+          resolvePrimitives(placement, referencedId).includes(id),
         ),
   );
   return (
-    found !== undefined &&
-    !hasStagedMark(found) &&
-    !isDisabled(found) &&
+    primitive !== undefined &&
+    !hasStagedMark(primitive) &&
+    !isDisabled(primitive) &&
     !needsTicket
   );
 }
 
-/** Members of a group start on one node, what stands alone on any. */
-function byGroup(cib: Cib, ids: readonly string[]): string[][] {
+/**
+ * Splits the ids into lists that must each start on one node: the members of a group, in group order, or a single
+ * ungrouped resource.
+ */
+function partitionByGroup(cib: Cib, ids: readonly string[]): string[][] {
   const groups = new Map<string, string[]>();
   for (const id of ids) {
     const key = cib.primitives.get(id)?.group ?? id;
     groups.set(key, [...(groups.get(key) ?? []), id]);
   }
   return [...groups].map(([group, members]) =>
-    (cib.groups.get(group)?.members ?? members).filter((one) =>
-      members.includes(one),
+    (cib.groups.get(group)?.members ?? members).filter((member) =>
+      members.includes(member),
     ),
   );
 }
 
 /**
- * Waits until the cluster has done what the change makes it do.
+ * Waits until the cluster has finished the transitions that a change of the constraint causes for its resources.
  *
- * @param before as things stood right before it: what ran then is to run
+ * @param statusBefore the status just before the change. If it is given, resources that ran then must still run.
  */
-async function settled(
+async function waitUntilSettled(
   session: ClusterSession,
   cib: Cib,
-  what: string,
-  named: readonly string[],
-  before?: ClusterStatus,
+  constraintId: string,
+  referencedIds: readonly string[],
+  statusBefore?: ClusterStatus,
 ): Promise<void> {
   const placement = parsePlacement(cib.text);
-  // What waits for its group, stopped, moves nowhere.
-  const resources = named
-    .flatMap((id) => primitivesNamed(placement, id))
+  // A staged member stays stopped until its group starts it, so there is nothing to wait for.
+  const resources = referencedIds
+    .flatMap((id) => resolvePrimitives(placement, id))
     .filter((id) => {
-      const found = cib.primitives.get(id);
-      return found === undefined || !hasStagedMark(found);
+      const primitive = cib.primitives.get(id);
+      return primitive === undefined || !hasStagedMark(primitive);
     });
   if (resources.length === 0) return;
-  const after = await waitFor(session, {
-    what: `what ${what} moves to settle`,
+  const statusAfter = await waitFor(session, {
+    what: `what ${constraintId} moves to settle`,
     resources,
     timeoutSeconds: startBound(cib, resources),
-    reached: (now) => now,
+    reached: (status) => status,
     untilSettled: true,
     explain: async (status) =>
       diagnoseNotStarted(
@@ -611,12 +654,13 @@ async function settled(
         await collectEvidence(session),
       ),
   });
-  if (before) await refuseLost(session, what, cib, before, after);
+  if (statusBefore)
+    await refuseLost(session, constraintId, cib, statusBefore, statusAfter);
 }
 
-/** The primitives that an id stands for: itself, those of the group, the clone, the template or the tag. */
-function primitivesNamed(placement: Placement, id: string): string[] {
-  return resolveResourceIds(placement, id).flatMap((one) =>
-    primitivesIn(placement, one),
+/** Returns the primitives that an id refers to: the primitive itself, or those of a group, clone, template or tag. */
+function resolvePrimitives(placement: Placement, id: string): string[] {
+  return resolveResourceIds(placement, id).flatMap((resource) =>
+    primitivesIn(placement, resource),
   );
 }

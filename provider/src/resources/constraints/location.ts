@@ -1,3 +1,4 @@
+/** The resource type behind `LocationConstraint`. */
 import { z } from "zod";
 import type * as pulumi from "@pulumi/pulumi";
 import { parseRule } from "../../model/ruleLanguage";
@@ -26,15 +27,15 @@ const rule = z
     try {
       parseRule(value);
     } catch (error) {
-      const shown = value.length > 200 ? `${value.slice(0, 200)}…` : value;
+      const excerpt = value.length > 200 ? `${value.slice(0, 200)}…` : value;
       context.addIssue({
         code: "custom",
-        message: `${JSON.stringify(shown)} ${(error as Error).message}`,
+        message: `${JSON.stringify(excerpt)} ${(error as Error).message}`,
       });
     }
   });
 
-const discoveryWords = `"always", "never" or "exclusive"`;
+const expectedDiscovery = `"always", "never" or "exclusive"`;
 
 const schema = inputsOf<LocationConstraintArgs<pulumi.Input<string>>>()({
   resource: id,
@@ -50,7 +51,7 @@ const schema = inputsOf<LocationConstraintArgs<pulumi.Input<string>>>()({
   role: role.optional(),
   resourceDiscovery: z
     .enum(["always", "never", "exclusive"], {
-      error: (issue) => wrong(issue.input, discoveryWords),
+      error: (issue) => wrong(issue.input, expectedDiscovery),
     })
     .optional(),
   ...constraintSchema,
@@ -72,17 +73,17 @@ const schema = inputsOf<LocationConstraintArgs<pulumi.Input<string>>>()({
 
 type Inputs = z.output<typeof schema>;
 
-const life = constraintLife<Inputs>("location");
+const lifecycle = constraintLife<Inputs>("location");
 
 export const locationConstraint = define()({
   name: "locationConstraint",
   schema,
   nodeInputs: locationNodes,
   validate: wrongRule,
-  ...life,
+  ...lifecycle,
   // The schema cannot have this default, because it applies only without a score attribute.
   normalize: (inputs) =>
-    life.normalize(
+    lifecycle.normalize(
       inputs.score === undefined && inputs.scoreAttribute === undefined
         ? { ...inputs, score: "INFINITY" }
         : inputs,

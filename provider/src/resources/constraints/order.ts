@@ -1,3 +1,4 @@
+/** The resource type behind `OrderConstraint`. */
 import { z } from "zod";
 import type * as pulumi from "@pulumi/pulumi";
 import type { OrderConstraintArgs } from "../../sdk/orderConstraint";
@@ -11,7 +12,7 @@ import {
 import { define, inputsOf } from "../../lifecycle/define";
 import { flag, id, wrong } from "../../lifecycle/schema";
 
-const kindWords = `"Mandatory", "Optional" or "Serialize"`;
+const expectedKind = `"Mandatory", "Optional" or "Serialize"`;
 
 const schema = inputsOf<OrderConstraintArgs<pulumi.Input<string>>>()({
   first: id.optional(),
@@ -20,7 +21,7 @@ const schema = inputsOf<OrderConstraintArgs<pulumi.Input<string>>>()({
   thenAction: action.optional(),
   kind: z
     .enum(["Mandatory", "Optional", "Serialize"], {
-      error: (issue) => wrong(issue.input, kindWords),
+      error: (issue) => wrong(issue.input, expectedKind),
     })
     .optional(),
   symmetrical: flag.optional(),

@@ -14,9 +14,9 @@ import {
 
 /** Outputs of a constraint that only the provider reads. */
 export interface Ownership {
-  /** The named resources that Pulumi deletes with the stack. States of release 0.1 lack this list. */
+  /** The constraint's resources that Pulumi deletes with the stack. States of release 0.1 lack this list. */
   readonly ownResources?: readonly string[];
-  /** Those of them that have the `protect` option. */
+  /** The entries of `ownResources` that have the `protect` option. */
   readonly protectedResources?: readonly string[] | undefined;
   /** Set by `pulumi import`. The first `up` after an import must show no change, so `ownResources` is recorded only by a later update. */
   readonly isImported?: true;
@@ -25,20 +25,25 @@ export interface Ownership {
 /** What the current run does with a resource. */
 export type Fate = "deleted" | "kept" | "unknown";
 
-/** @param named the ids that the constraint names, tags included */
+/**
+ * Returns the ownership outputs of a constraint: which of its resources the program owns, and which are protected.
+ * @param referencedIds the ids that the constraint refers to, including tags
+ */
 export function ownershipOf(
   session: ClusterSession,
-  named: readonly string[],
+  referencedIds: readonly string[],
   previous: Ownership = {},
 ): Required<Pick<Ownership, "ownResources">> & Ownership {
-  const before = previous.ownResources ?? [];
-  const ownResources = withTaggedResources(session, named).filter((id) => {
-    const lifetime = lifetimeOf(session.program, id);
-    // A run with targets may not tell the provider about a resource that the program still declares.
-    return lifetime === undefined
-      ? before.includes(id)
-      : lifetime !== "retained";
-  });
+  const previouslyOwned = previous.ownResources ?? [];
+  const ownResources = expandDeclaredTags(session, referencedIds).filter(
+    (id) => {
+      const lifetime = lifetimeOf(session.program, id);
+      // A run with targets may not tell the provider about a resource that the program still declares.
+      return lifetime === undefined
+        ? previouslyOwned.includes(id)
+        : lifetime !== "retained";
+    },
+  );
   const protectedResources = ownResources.filter(
     (id) => lifetimeOf(session.program, id) === "protected",
   );
@@ -52,19 +57,20 @@ export function ownershipOf(
 /** Whether the state has to be updated to record the ownership. Such an update does not touch the cluster. */
 export function isOwnershipOutdated(
   session: ClusterSession,
-  constraint: string,
-  named: readonly string[],
+  constraintId: string,
+  referencedIds: readonly string[],
   stored: Ownership,
 ): boolean {
   // A refresh also calls diff, but does not run the program.
-  if (!isDeclared(session.program, constraint)) return false;
+  if (!isDeclared(session.program, constraintId)) return false;
   if (stored.isImported && stored.ownResources === undefined) return false;
-  const current = ownershipOf(session, named, stored);
+  const current = ownershipOf(session, referencedIds, stored);
   // Without a record, the constraint waits for its resources to be deleted, which is right if the program owns them all.
-  const recorded = stored.ownResources ?? withTaggedResources(session, named);
+  const recorded =
+    stored.ownResources ?? expandDeclaredTags(session, referencedIds);
   return (
     !current.ownResources.every((id) => recorded.includes(id)) ||
-    withTaggedResources(session, named).some(
+    expandDeclaredTags(session, referencedIds).some(
       (id) => recorded.includes(id) && !current.ownResources.includes(id),
     ) ||
     (stored.ownResources !== undefined &&
@@ -73,7 +79,7 @@ export function isOwnershipOutdated(
 }
 
 /**
- * What the run that deletes a constraint does with one of the constraint's resources.
+ * Returns whether the run that deletes a constraint also deletes the constraint's resource `id`.
  *
  * @param state the constraint's state, with its URN if that is known
  */
@@ -86,19 +92,23 @@ export function fateOf(
   id: string,
 ): Fate {
   if (staysInProgram(session.program, id)) return "kept";
-  const isOwn =
-    state.ownResources?.includes(id) ?? isParentOf(state, state.urn, id);
-  if (isOwn === false) return "kept";
+  const isOwned =
+    state.ownResources?.includes(id) ??
+    isPlacementConstraintOf(state, state.urn, id);
+  if (isOwned === false) return "kept";
   if (session.pulumi.isTargeted())
     return session.pulumi.excludesConstrainedResources(state.resourceId) ||
       state.protectedResources?.includes(id)
       ? "kept"
       : "unknown";
-  return isOwn ? "deleted" : "unknown";
+  return isOwned ? "deleted" : "unknown";
 }
 
-/** True if the resource's `prefers`, `avoids`, `with` or `after` input made the constraint. Otherwise it is not known. */
-function isParentOf(
+/**
+ * Returns true if the URN shows that the constraint was created by the `prefers`, `avoids`, `with` or `after` input of
+ * the resource `id`. Otherwise it returns undefined, because the ownership is unknown.
+ */
+function isPlacementConstraintOf(
   state: object,
   urn: string | undefined,
   id: string,
@@ -115,11 +125,11 @@ function isParentOf(
 }
 
 /** Replaces each tag of the program by the resources that it names. */
-function withTaggedResources(
+function expandDeclaredTags(
   session: ClusterSession,
-  named: readonly string[],
+  referencedIds: readonly string[],
 ): string[] {
-  const ids = named.flatMap((id) => {
+  const ids = referencedIds.flatMap((id) => {
     const tag = declaredAs(session.program, "tag", id) as
       { readonly resources: readonly string[] } | undefined;
     return tag?.resources ?? [id];

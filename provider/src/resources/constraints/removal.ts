@@ -17,7 +17,9 @@ export interface Removal {
   readonly commands: readonly PcsCommand[];
   /** Whether the constraint stays in the CIB, to be removed together with its resources. */
   readonly isDeferred: boolean;
-  /** The resources for which it stays, although it is not known whether the run deletes them. */
+  /**
+   * The resources for which the constraint stays in the CIB, although it is not known whether this run deletes them.
+   */
   readonly uncertain: readonly string[];
 }
 
@@ -35,19 +37,28 @@ export function planRemoval(
   const deleted = expandTags(cib, constraintResourceIds(constraint)).filter(
     (resource) => fateOf(resource) === "deleted",
   );
-  const restricted = restrictedBy(constraint).filter((one) => cib.ids.has(one));
-  const removal = planConstraintDeletion(cib, kind, id);
+  const restricted = restrictedResources(constraint).filter((resource) =>
+    cib.ids.has(resource),
+  );
+  const deleteCommands = planConstraintDeletion(cib, kind, id);
   const isDeferred =
-    removal.length > 0 &&
+    deleteCommands.length > 0 &&
     // Pulumi deletes a tag before its resources, and a tag cannot be deleted while a constraint names it.
-    !constraintResourceIds(constraint).some((one) => isTag(cib, one)) &&
+    !constraintResourceIds(constraint).some((resource) =>
+      isTag(cib, resource),
+    ) &&
     restricted.every((resource) => fateOf(resource) !== "kept") &&
     !hasAddedMembers(cib, constraint);
   return {
     commands: [
-      ...(isDeferred ? [] : removal),
+      ...(isDeferred ? [] : deleteCommands),
       ...removeHolds(holdsWaitingFor(cib, id)),
-      ...holdInPlace(observation, id, objectsOf(cib, deleted), isDeferred),
+      ...holdInPlace(
+        observation,
+        id,
+        allConstrainedObjects(cib, deleted),
+        isDeferred,
+      ),
     ],
     isDeferred,
     uncertain: isDeferred
@@ -57,9 +68,9 @@ export function planRemoval(
 }
 
 /**
- * The changes to holds that go with writing a constraint. Resources that it no longer names, and that the program no
- * longer declares, are held until Pulumi deletes them at the end of the run. Resources that it names are released from
- * the holds of an earlier run that did not get to delete them.
+ * Returns the changes to holds that accompany creating or updating a constraint. Resources that it no longer names, and
+ * that the program no longer declares, are held in place until Pulumi deletes them at the end of the run. Resources
+ * that it names are released from the holds of an earlier run that ended before it deleted them.
  */
 export function planHoldsOnWrite(
   session: ClusterSession,
@@ -72,25 +83,34 @@ export function planHoldsOnWrite(
     (hold) => hold.purpose === "deleting" && hold.constraint === constraint.id,
   );
   if (holds.length === 0 && ownResources.length === 0) return [];
-  const named = objectsOf(cib, constraintResourceIds(constraint));
-  const leaving = session.pulumi.isTargeted()
+  const referenced = allConstrainedObjects(
+    cib,
+    constraintResourceIds(constraint),
+  );
+  const removedFromProgram = session.pulumi.isTargeted()
     ? []
     : ownResources.filter((resource) =>
         hasLeftProgram(session.program, resource),
       );
   return [
-    ...removeHolds(holds.filter(({ resource }) => named.includes(resource))),
+    ...removeHolds(
+      holds.filter(({ resource }) => referenced.includes(resource)),
+    ),
     ...holdInPlace(
       observation,
       constraint.id,
-      objectsOf(cib, leaving).filter((one) => !named.includes(one)),
+      allConstrainedObjects(cib, removedFromProgram).filter(
+        (resource) => !referenced.includes(resource),
+      ),
       false,
     ),
   ];
 }
 
-/** The named resources whose start or placement the constraint restricts. In a set, that can be any member. */
-function restrictedBy(constraint: DeclaredConstraint): string[] {
+/**
+ * Returns the resources whose start or placement the constraint restricts. In a resource set, that can be any member.
+ */
+function restrictedResources(constraint: DeclaredConstraint): string[] {
   const { rsc, then } = constraint.attributes;
   const dependent = rsc ?? then;
   return dependent === undefined
@@ -98,12 +118,18 @@ function restrictedBy(constraint: DeclaredConstraint): string[] {
     : [dependent];
 }
 
-/** Whether somebody has added resources to its sets. Pacemaker's tools would leave the constraint behind for those. */
+/**
+ * Whether the constraint has resources in the CIB that the program did not declare. Pacemaker's tools would keep the
+ * constraint for those resources when the declared resources are deleted.
+ */
 function hasAddedMembers(cib: Cib, constraint: DeclaredConstraint): boolean {
-  const declared = objectsOf(cib, constraintResourceIds(constraint));
-  const found = cib.references.find(({ id }) => id === constraint.id);
-  return objectsOf(cib, found?.resources ?? []).some(
-    (one) => !declared.includes(one),
+  const declared = allConstrainedObjects(
+    cib,
+    constraintResourceIds(constraint),
+  );
+  const existing = cib.references.find(({ id }) => id === constraint.id);
+  return allConstrainedObjects(cib, existing?.resources ?? []).some(
+    (resource) => !declared.includes(resource),
   );
 }
 
@@ -112,11 +138,13 @@ const isTag = (cib: Cib, id: string): boolean => cib.ids.get(id) === "tag";
 function expandTags(cib: Cib, ids: readonly string[]): string[] {
   return ids.flatMap((id) =>
     isTag(cib, id)
-      ? (cib.references.find((one) => one.id === id)?.resources ?? [])
+      ? (cib.references.find((reference) => reference.id === id)?.resources ??
+        [])
       : [id],
   );
 }
 
-function objectsOf(cib: Cib, ids: readonly string[]): string[] {
+/** Returns the CIB objects that a constraint on these ids applies to, without duplicates. */
+function allConstrainedObjects(cib: Cib, ids: readonly string[]): string[] {
   return [...new Set(ids.flatMap((id) => constrainedObjects(cib, id)))];
 }

@@ -1,4 +1,4 @@
-/** Refuses a location rule with wrong values, unless the constraint has that rule already. */
+/** Rejects a location rule with invalid values, unless the constraint already has that rule. */
 import { whyForbidden } from "../../cluster/preflight/preflight";
 import { Reporter } from "../../common/reporter";
 import { observeShared } from "../../cluster/cibReader";
@@ -11,10 +11,9 @@ import type { Properties, ValidateRequest } from "../../lifecycle/resourceType";
 import type { ClusterSession } from "../../session/clusterSession";
 
 /**
- * Returns the refusal of the rule, or warns of a wrong rule that the state or the CIB has. The schema checks only the syntax,
- * because it cannot tell the two cases apart, and a stack with such a rule must still take other changes.
- *
- * @param previous the inputs in the state, empty for a new resource
+ * Returns an error if the rule has invalid values. If the state or the CIB already has that rule, it only logs a
+ * warning, because such a stack must still accept other changes. The schema cannot distinguish the two cases, so it
+ * checks only the syntax.
  */
 export async function wrongRule({
   session,
@@ -25,13 +24,13 @@ export async function wrongRule({
   const { rule, resourceId } = inputs;
   if (typeof rule !== "string") return undefined;
   if (holdsUnknown([rule, resourceId])) return undefined;
-  const mistakes = mistakesOf(rule)
+  const mistakes = findRuleMistakes(rule)
     .map((line) => `\n- ${line}`)
     .join("");
   if (mistakes === "") return undefined;
   const id = String(resourceId);
   const isInState = previous.resourceId === id && previous.rule === rule;
-  if (!isInState && !(session && (await isInCluster(session, inputs, rule))))
+  if (!isInState && !(session && (await isRuleInCib(session, inputs, rule))))
     return new PacemakerError(
       "validation",
       `${id}: the rule "${rule}" is not valid:${mistakes}\nCorrect "rule". Nothing was changed.`,
@@ -44,7 +43,7 @@ export async function wrongRule({
   return undefined;
 }
 
-function mistakesOf(rule: string): string[] {
+function findRuleMistakes(rule: string): string[] {
   try {
     return validateRuleValues(rule);
   } catch {
@@ -53,20 +52,20 @@ function mistakesOf(rule: string): string[] {
   }
 }
 
-/** Returns false also where the cluster cannot be asked. */
-async function isInCluster(
+/** Whether the constraint in the CIB already has this rule. Returns false if the cluster cannot be queried. */
+async function isRuleInCib(
   session: ClusterSession,
   { resourceId }: Properties,
   text: string,
 ): Promise<boolean> {
   const declared = parseRule(text);
-  let isThere = false;
+  let hasRule = false;
   await whyForbidden(session, async () => {
     const { cib } = await observeShared(session);
-    const found = cib.constraints.find(({ id }) => id === resourceId);
-    isThere = children(found?.element, "rule").some((rule) =>
+    const constraint = cib.constraints.find(({ id }) => id === resourceId);
+    hasRule = children(constraint?.element, "rule").some((rule) =>
       sameRule(rule, declared),
     );
   });
-  return isThere;
+  return hasRule;
 }

@@ -1,3 +1,4 @@
+/** The resource type behind `TicketConstraint`. */
 import { z } from "zod";
 import type * as pulumi from "@pulumi/pulumi";
 import type { TicketConstraintArgs } from "../../sdk/ticketConstraint";
@@ -11,7 +12,7 @@ import {
 import { define, inputsOf } from "../../lifecycle/define";
 import { id, text, wrong } from "../../lifecycle/schema";
 
-const policyWords = `"stop", "demote", "fence" or "freeze"`;
+const expectedLossPolicy = `"stop", "demote", "fence" or "freeze"`;
 
 const schema = inputsOf<TicketConstraintArgs<pulumi.Input<string>>>()({
   ticket: text(`a ticket's name, such as "berlin"`, (value) =>
@@ -21,7 +22,7 @@ const schema = inputsOf<TicketConstraintArgs<pulumi.Input<string>>>()({
   role: role.optional(),
   lossPolicy: z
     .enum(["stop", "demote", "fence", "freeze"], {
-      error: (issue) => wrong(issue.input, policyWords),
+      error: (issue) => wrong(issue.input, expectedLossPolicy),
     })
     .optional(),
   sets: ticketSets,

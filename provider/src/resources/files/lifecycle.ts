@@ -1,3 +1,4 @@
+/** The handlers that the resource types share which copy files to every node. */
 import { deleteEverywhere, type Deletion } from "../../cluster/files/delete";
 import {
   lookEverywhere,
@@ -25,30 +26,32 @@ import type { CommonInputs, ResourceType } from "../../lifecycle/resourceType";
 import { filesTraits } from "../../manifest/traits";
 import type { ClusterStatus } from "../../model/status";
 
-/** What a kind of resource says of its files. */
+/** The files that a resource declares, and how to check and activate them. */
 export interface DeclaredFiles extends Rollout {
   readonly session: ClusterSession;
-  /** The cluster's resource whose node comes last. */
+  /** The cluster resource whose node is updated last. */
   readonly active: string | undefined;
+  /** What to read from each node before planning. */
   readonly look: LookRequest;
   /**
-   * What the nodes must have before there is a word about single files.
+   * Checks prerequisites on the nodes, before problems with individual files are reported.
    *
-   * @throws PacemakerError where they do not.
+   * @throws PacemakerError if a node does not meet them.
    */
   readonly requires?: (nodes: readonly FilesNode[]) => void;
   /**
-   * What shall be on a node, as it was found.
+   * Returns the files that a node should have, given what was read from it.
    *
-   * @throws PacemakerError where it cannot be.
+   * @throws PacemakerError if the declaration cannot be applied to that node.
    */
   readonly wanted: (node: FilesNode) => DesiredFiles;
 }
 
 /**
- * Lets a rollout disturb what reads the files as much as is declared, and no more.
+ * Returns the `permit` callback of a rollout. It throws if activating the files would reload or restart the service,
+ * and `maxDisruption` does not allow that.
  *
- * @param service what reads them; undefined: something that runs on every node
+ * @param service the cluster resource that reads the files, or undefined if their reader runs on every node
  */
 export function permitUpTo(
   resource: string,
@@ -56,80 +59,89 @@ export function permitUpTo(
   service: string | undefined,
 ): NonNullable<Rollout["permit"]> {
   return ({ node, runs }, { argv, byCluster, isRestart }) => {
-    const most = mostFor(maxDisruption);
-    const isUsed = service === undefined || runs(service).includes(node);
-    const what =
+    const limit = mostFor(maxDisruption);
+    const runsOnNode = service === undefined || runs(service).includes(node);
+    const effect =
       byCluster || isRestart ? "restarts" : argv.length > 0 && "reloads";
-    if (most === undefined || !isUsed || !what || !isBeyond({ what }, most))
+    if (
+      limit === undefined ||
+      !runsOnNode ||
+      !effect ||
+      !isBeyond({ what: effect }, limit)
+    )
       return;
-    const on = { from: [node], to: [node] };
-    const effects = [{ resource: service ?? resource, what, ...on }] as const;
-    throw beyondGate([{ ids: [resource], most, effects }]);
+    const placement = { from: [node], to: [node] };
+    const effects = [
+      { resource: service ?? resource, what: effect, ...placement },
+    ] as const;
+    throw beyondGate([{ ids: [resource], most: limit, effects }]);
   };
 }
 
-/** What the state says of the nodes. */
+/** The outputs that record which nodes are out of date. */
 export interface FilesOutputs {
-  /** The nodes that were down, where the files are still to be brought, or were lost before all was done there. */
+  /** The nodes that were down and still need the files, or that became unreachable before the rollout finished. */
   pendingNodes?: string[];
-  /** By node and path: what is not as declared, in words without any content. */
+  /** By node and path: a description of how the file differs from the declaration. It never includes file content. */
   drift?: Record<string, Record<string, string>>;
 }
 
-interface Planned {
+interface NodePlan {
   readonly at: FilesNode;
   readonly wanted: DesiredFiles;
   readonly plan: FilesPlan;
 }
 
-interface Seen extends Everywhere {
-  readonly planned: readonly Planned[];
+interface RolloutPlan extends Everywhere {
+  readonly planned: readonly NodePlan[];
 }
 
-/** Whether the state says that something is left to do. */
-function filesAreUnfinished({ pendingNodes, drift }: FilesOutputs) {
+/** Whether the state records pending nodes or drift. */
+function hasUnfinishedWork({ pendingNodes, drift }: FilesOutputs) {
   return (pendingNodes ?? []).length > 0 || Object.keys(drift ?? {}).length > 0;
 }
 
 /**
- * Has every node that can be reached check what it is to get, and tells what will be replaced; nothing is touched.
+ * Runs the checks on the new files on every reachable node, without replacing anything. For a new resource, it also
+ * reports which files will be replaced.
  *
- * @throws PacemakerError when a node refuses it.
+ * @throws PacemakerError if a check fails on a node.
  */
-async function examineFiles(
+async function preflightFiles(
   session: ClusterSession,
   declared: DeclaredFiles,
   isNew: boolean,
 ): Promise<void> {
-  const seen = await plan(declared);
-  const { open } = rolloutsOf(declared, seen);
-  await tryEverywhere(declared, open);
-  if (isNew && !session.pulumi.previewWasShown()) tell(declared, seen);
+  const rolloutPlan = await planRollout(declared);
+  const { open: outdated } = buildNodeRollouts(declared, rolloutPlan);
+  await tryEverywhere(declared, outdated);
+  if (isNew && !session.pulumi.previewWasShown())
+    reportPlannedChanges(declared, rolloutPlan);
 }
 
-/** Tells what a change will replace. */
-async function foretellFiles(declared: DeclaredFiles): Promise<void> {
+/** Reports which files a change will replace. It never throws. */
+async function previewFiles(declared: DeclaredFiles): Promise<void> {
   try {
-    tell(declared, await plan(declared));
+    reportPlannedChanges(declared, await planRollout(declared));
   } catch {
-    // The check, or the change itself, says why.
+    // The preflight check or the update itself reports the error.
   }
 }
 
 /** Rollouts run one at a time: two resources may edit the same file, and each must see what the other has written. */
 const filesLock = "files";
 
-/** Brings the files to the nodes, and what reads them to use them. */
+/** Copies the files to the nodes and activates them, while holding the rollout lock. */
 function applyFiles(
   declared: DeclaredFiles,
-  last: Last | undefined,
+  previous: PreviousRollout | undefined,
 ): Promise<FilesOutputs> {
   return declared.session.queue.locks.run(filesLock, () =>
-    bringFiles(declared, last),
+    rollOutFiles(declared, previous),
   );
 }
 
-/** Deletes files from the nodes, when no rollout is under way: another resource may be writing into one of the folders. */
+/** Deletes files from the nodes. It waits for running rollouts, because they may write into one of the folders. */
 export function removeFiles(
   session: ClusterSession,
   resource: string,
@@ -140,67 +152,80 @@ export function removeFiles(
   );
 }
 
-/** What the state holds of the last rollout. */
-interface Last {
+/** The previous rollout, according to the state. */
+interface PreviousRollout {
   readonly declared: DeclaredFiles;
   readonly pendingNodes: readonly string[];
 }
 
-/** Those that have all of the last rollout, and were lost before they were told that it is over. */
-function lostAtEnd(
+/**
+ * Returns the pending nodes that already have all files of the previous rollout. They became unreachable just before
+ * its final clean-up.
+ */
+function findNodesLostBeforeCleanup(
   nodes: readonly FilesNode[],
-  { declared, pendingNodes }: Last,
+  { declared, pendingNodes }: PreviousRollout,
 ): string[] {
-  const hasAll = (at: FilesNode): boolean => {
+  const hasAllFiles = (target: FilesNode): boolean => {
     try {
-      const { paths } = planFiles(declared.wanted(at), at.looked.files);
+      const { paths } = planFiles(declared.wanted(target), target.looked.files);
       return paths.length === 0;
     } catch {
       return false;
     }
   };
   return nodes
-    .filter((at) => pendingNodes.includes(at.node) && hasAll(at))
+    .filter(
+      (target) => pendingNodes.includes(target.node) && hasAllFiles(target),
+    )
     .map(({ node }) => node);
 }
 
-async function bringFiles(
+async function rollOutFiles(
   declared: DeclaredFiles,
-  last: Last | undefined,
+  previous: PreviousRollout | undefined,
 ): Promise<FilesOutputs> {
-  const seen = await plan(declared);
-  const { open, done } = rolloutsOf(declared, seen);
-  const before = last ? lostAtEnd(seen.nodes, last) : [];
-  const lost = await rollOut(declared, open, done, before);
-  warnOfPending(declared.session, declared.resource, seen.down);
-  const pendingNodes = [...seen.down, ...lost];
+  const rolloutPlan = await planRollout(declared);
+  const { open: outdated, done: upToDate } = buildNodeRollouts(
+    declared,
+    rolloutPlan,
+  );
+  const previouslyLost = previous
+    ? findNodesLostBeforeCleanup(rolloutPlan.nodes, previous)
+    : [];
+  const lost = await rollOut(declared, outdated, upToDate, previouslyLost);
+  warnOfPendingNodes(declared.session, declared.resource, rolloutPlan.down);
+  const pendingNodes = [...rolloutPlan.down, ...lost];
   return pendingNodes.length > 0 ? { pendingNodes } : {};
 }
 
-/** What the nodes have, against what is declared. */
+/** Compares the files on the nodes with the declaration. Returns the pending nodes and the drift, and warns of both. */
 async function readFiles(
   declared: DeclaredFiles,
   state: FilesOutputs,
 ): Promise<FilesOutputs> {
-  const { planned, down } = await plan(declared, false);
+  const { planned: nodePlans, down } = await planRollout(declared, false);
   const wasPending = state.pendingNodes ?? [];
-  const late = planned.filter(({ plan }) => !isFilesPlanEmpty(plan));
+  const outdatedPlans = nodePlans.filter(({ plan }) => !isFilesPlanEmpty(plan));
   const pendingNodes = [
     ...down.filter((node) => wasPending.includes(node)),
-    ...late
-      .map(({ at }) => at.node)
+    ...outdatedPlans
+      .map(({ at: target }) => target.node)
       .filter((node) => wasPending.includes(node)),
   ];
   const drift = Object.fromEntries(
-    late
-      .filter(({ at }) => !pendingNodes.includes(at.node))
-      .map(({ at, plan }) => [at.node, driftOf(at, plan)]),
+    outdatedPlans
+      .filter(({ at: target }) => !pendingNodes.includes(target.node))
+      .map(({ at: target, plan }) => [
+        target.node,
+        describeDrift(target, plan),
+      ]),
   );
-  warnOfPending(declared.session, declared.resource, pendingNodes);
+  warnOfPendingNodes(declared.session, declared.resource, pendingNodes);
   for (const [node, files] of Object.entries(drift))
     declared.session.reporter.warn(
       declared.resource,
-      `is not as declared on ${node}: ${inWords(files)}. "pulumi up" brings it back.`,
+      `is not as declared on ${node}: ${formatDrift(files)}. "pulumi up" brings it back.`,
     );
   return {
     ...(pendingNodes.length > 0 ? { pendingNodes } : {}),
@@ -208,56 +233,79 @@ async function readFiles(
   };
 }
 
-/** @param refuses whether what cannot be replaced is an error; where it is only looked at, it is a difference */
-async function plan(declared: DeclaredFiles, refuses = true): Promise<Seen> {
+/**
+ * Inspects every reachable node, and plans the file changes for each.
+ * @param failOnProblems whether a file that cannot be replaced is an error. A refresh reports it as drift instead.
+ */
+async function planRollout(
+  declared: DeclaredFiles,
+  failOnProblems = true,
+): Promise<RolloutPlan> {
   const { session, resource, active, look } = declared;
-  const seen = await lookEverywhere(session, resource, active, look);
-  declared.requires?.(seen.nodes);
-  if (refuses)
+  const inspection = await lookEverywhere(session, resource, active, look);
+  declared.requires?.(inspection.nodes);
+  if (failOnProblems)
     refuseProblems(
       resource,
-      seen.nodes.map(({ node, looked }) => ({
+      inspection.nodes.map(({ node, looked }) => ({
         node,
         problems: looked.problems,
       })),
     );
   return {
-    ...seen,
-    planned: seen.nodes.map((at) => {
-      const wanted = declared.wanted(at);
-      return { at, wanted, plan: planFiles(wanted, at.looked.files) };
+    ...inspection,
+    planned: inspection.nodes.map((target) => {
+      const desired = declared.wanted(target);
+      return {
+        at: target,
+        wanted: desired,
+        plan: planFiles(desired, target.looked.files),
+      };
     }),
   };
 }
 
-/** By node: where there is something to do, and where all is done. */
-function rolloutsOf({ look }: DeclaredFiles, { planned }: Seen) {
-  const rolloutOf = ({ at, wanted, plan }: Planned): NodeRollout => ({
-    at,
-    files: wanted.files,
+/** Returns the rollout of each node, split into nodes that need changes and nodes that are up to date. */
+function buildNodeRollouts(
+  { look }: DeclaredFiles,
+  { planned: nodePlans }: RolloutPlan,
+) {
+  const rolloutOf = ({
+    at: target,
+    wanted: desired,
+    plan,
+  }: NodePlan): NodeRollout => ({
+    at: target,
+    files: desired.files,
     paths: plan.paths,
     builds: plan.builds,
-    fileChecks: checkCommandsForPlan(wanted, plan),
+    fileChecks: checkCommandsForPlan(desired, plan),
     all: [
       ...new Set([
-        // Also of a table that had another type.
+        // These paths include the files of a lookup table that had another type before.
         ...look.paths,
-        ...wanted.files.map(({ path }) => path),
-        ...wanted.builds.map(({ makes }) => makes),
+        ...desired.files.map(({ path }) => path),
+        ...desired.builds.map(({ makes }) => makes),
       ]),
     ],
   });
   return {
-    open: planned.filter(({ plan }) => !isFilesPlanEmpty(plan)).map(rolloutOf),
-    done: planned.filter(({ plan }) => isFilesPlanEmpty(plan)).map(rolloutOf),
+    open: nodePlans
+      .filter(({ plan }) => !isFilesPlanEmpty(plan))
+      .map(rolloutOf),
+    done: nodePlans.filter(({ plan }) => isFilesPlanEmpty(plan)).map(rolloutOf),
   };
 }
 
-function driftOf(at: FilesNode, plan: FilesPlan): Record<string, string> {
+/** Returns a node's differences by path. The empty path stands for an interrupted rollout. */
+function describeDrift(
+  target: FilesNode,
+  plan: FilesPlan,
+): Record<string, string> {
   return {
     ...plan.differences,
     ...Object.fromEntries(
-      at.looked.problems.map(({ path, kind }) => [
+      target.looked.problems.map(({ path, kind }) => [
         path,
         `cannot be read (${kind})`,
       ]),
@@ -268,21 +316,21 @@ function driftOf(at: FilesNode, plan: FilesPlan): Record<string, string> {
   };
 }
 
-function inWords(files: Record<string, string>): string {
+function formatDrift(files: Record<string, string>): string {
   return Object.entries(files)
-    .map(([path, words]) => [path, words].filter(Boolean).join(" "))
+    .map(([path, description]) => [path, description].filter(Boolean).join(" "))
     .join("; ");
 }
 
-function tell(
+function reportPlannedChanges(
   { session, resource }: DeclaredFiles,
-  { planned, down }: Seen,
+  { planned: nodePlans, down }: RolloutPlan,
 ): void {
-  const parts = planned
+  const parts = nodePlans
     .filter(({ plan }) => !isFilesPlanEmpty(plan))
-    .map(({ at, plan }) => {
-      const active = at.isActive ? ", the active node" : "";
-      return `${plan.paths.join(", ") || "no file, but what reads them is told"} on ${at.node}${active}`;
+    .map(({ at: target, plan }) => {
+      const active = target.isActive ? ", the active node" : "";
+      return `${plan.paths.join(", ") || "no file, but what reads them is told"} on ${target.node}${active}`;
     });
   session.reporter.preview(
     resource,
@@ -290,10 +338,10 @@ function tell(
       ? "this change will not replace any file."
       : `this change will replace ${parts.join("; then ")}.`,
   );
-  warnOfPending(session, resource, down);
+  warnOfPendingNodes(session, resource, down);
 }
 
-function warnOfPending(
+function warnOfPendingNodes(
   session: ClusterSession,
   resource: string,
   nodes: readonly string[],
@@ -306,9 +354,9 @@ function warnOfPending(
   );
 }
 
-/** The life of a kind of files, given what its inputs declare. */
+/** Returns the handlers for a resource type that manages files. `declareFiles` converts its inputs. */
 export function filesLife<Inputs extends CommonInputs>(
-  declared: (session: ClusterSession, inputs: Inputs) => DeclaredFiles,
+  declareFiles: (session: ClusterSession, inputs: Inputs) => DeclaredFiles,
 ): Omit<
   ResourceType<Inputs, FilesOutputs>,
   "name" | "schema" | "inputNames" | "normalize"
@@ -316,16 +364,16 @@ export function filesLife<Inputs extends CommonInputs>(
   return {
     traits: filesTraits,
     preflight: ({ session, inputs, previous }) =>
-      examineFiles(session, declared(session, inputs), !previous),
+      preflightFiles(session, declareFiles(session, inputs), !previous),
     previewChange: ({ session, inputs }) =>
-      foretellFiles(declared(session, inputs)),
-    isUnfinished: filesAreUnfinished,
+      previewFiles(declareFiles(session, inputs)),
+    isUnfinished: hasUnfinishedWork,
     apply: async ({ session, inputs, previous }) => ({
       existed: true,
       outputs: await applyFiles(
-        declared(session, inputs),
+        declareFiles(session, inputs),
         previous && {
-          declared: declared(session, previous),
+          declared: declareFiles(session, previous),
           pendingNodes: previous.pendingNodes ?? [],
         },
       ),
@@ -333,10 +381,15 @@ export function filesLife<Inputs extends CommonInputs>(
     awaitReady: () => Promise.resolve({}),
     placedResources: () => [],
     async read({ session, state }) {
-      const found = await readFiles(declared(session, state), state);
-      return { ...state, pendingNodes: undefined, drift: undefined, ...found };
+      const outputs = await readFiles(declareFiles(session, state), state);
+      return {
+        ...state,
+        pendingNodes: undefined,
+        drift: undefined,
+        ...outputs,
+      };
     },
-    // What reads them may go on and needs them; and what was there before is not known any more.
+    // The files stay: a running service may still need them, and their original content is no longer known.
     delete: () => Promise.resolve(),
   };
 }

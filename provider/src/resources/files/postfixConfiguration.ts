@@ -1,3 +1,4 @@
+/** The resource type behind `PostfixConfiguration`. */
 import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import type { FilesNode } from "../../cluster/files/inspect";
@@ -83,19 +84,26 @@ const schema = inputsOf<PostfixConfigurationArgs>()({
   ...postfixSchema,
   trial: flag.optional(),
 }).superRefine((inputs, context) =>
-  refuseSameFile(postfixConfigFolder(instanceIn(inputs.unit)), inputs, context),
+  refuseSameFile(
+    postfixConfigFolder(instanceOfUnit(inputs.unit)),
+    inputs,
+    context,
+  ),
 );
 
 type Inputs = z.output<typeof schema>;
 
-/** The instance of a unit; one that is not named like Postfix's works with the usual one. */
-const instanceIn = (unit: string | undefined): string =>
+/**
+ * Returns the Postfix instance of a systemd unit. A unit that is not named like a Postfix unit uses the default
+ * instance.
+ */
+const instanceOfUnit = (unit: string | undefined): string =>
   postfixInstanceOfUnit(unit ?? "postfix") ?? defaultPostfixInstance;
 
-/** What is not known yet passes. */
-const isFurther = (unit: unknown): boolean =>
+/** Whether the unit belongs to an instance other than the default one. A unit that is still unknown counts as such. */
+const isSecondaryInstance = (unit: unknown): boolean =>
   typeof unit === "string"
-    ? instanceIn(unit) !== defaultPostfixInstance
+    ? instanceOfUnit(unit) !== defaultPostfixInstance
     : unit !== undefined;
 
 export const postfixConfiguration = define<PostfixConfigurationOutputs>()({
@@ -103,24 +111,26 @@ export const postfixConfiguration = define<PostfixConfigurationOutputs>()({
   schema,
   hasCibId: false,
   estimateDisruption,
-  normalize: ({ maps, files, unit: given, ...inputs }) => ({
+  normalize: ({ maps, files, unit: unitName, ...inputs }) => ({
     ...inputs,
-    // The usual instance goes by several units, or by none.
-    ...(isFurther(given) ? { unit: given } : {}),
+    // Several unit names, or none, mean the default instance. Drop them, so that they cause no diff.
+    ...(isSecondaryInstance(unitName) ? { unit: unitName } : {}),
     ...(maps === undefined ? {} : { maps: withFullModes(maps) }),
     ...(files === undefined ? {} : { files: withFullModes(files) }),
   }),
-  ...filesLife(declared),
-  // The trial waits 20 s for a greeting, and ends after 50 s.
+  ...filesLife(declareFiles),
+  // The trial run of Postfix waits up to 20 s for the SMTP greeting, and ends after at most 50 s.
   preflightSeconds: 120,
 });
 
 const postconf = "/usr/sbin/postconf";
 
-const types = `folder=$(mktemp -d) && echo inet_interfaces=loopback-only >"$folder/main.cf" || exit
+/** Lists the lookup table types that Postfix supports, using a temporary main.cf. */
+const listTableTypesScript = `folder=$(mktemp -d) && echo inet_interfaces=loopback-only >"$folder/main.cf" || exit
 ${postconf} -c "$folder" -m; code=$?; rm -r "$folder"; exit "$code"`;
 
-const bindingsIn = (folder: string): string[] => [
+/** Returns the command that prints the parameters which Postfix reads only when it starts. */
+const startupParametersCommand = (folder: string): string[] => [
   ...[
     postconf,
     "-c",
@@ -131,24 +141,25 @@ const bindingsIn = (folder: string): string[] => [
   ],
 ];
 
-const looksAt = (instance: string, folder: string): string[][] => [
+/** Returns the commands to run on each node before planning. Their reports are read by position. */
+const inspectionCommands = (instance: string, folder: string): string[][] => [
   findConfigFolderCommand(instance),
-  // What main.cf says of it counts for as long as it does.
+  // Query the built-in default. A value in main.cf applies only as long as it stays in that file.
   [postconf, "-d", "-h", "default_database_type"],
-  // Where inet_interfaces names an address that is elsewhere now, it would not answer.
-  ["/bin/sh", "-c", types],
-  bindingsIn(folder),
-  // Without a folder, it would speak for all instances.
+  // With the real main.cf, postconf fails if inet_interfaces names an address that is on another node now.
+  ["/bin/sh", "-c", listTableTypesScript],
+  startupParametersCommand(folder),
+  // Without -c, the command would report on all instances.
   ["/usr/sbin/postfix", "-c", folder, "status"],
   findPostfixServiceCommand(instance),
   effectiveSettingsCommand(folder),
 ];
 
-function declared(session: ClusterSession, inputs: Inputs): DeclaredFiles {
+function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
   const { resourceId, service, address } = inputs;
-  const instance = instanceIn(inputs.unit);
+  const instance = instanceOfUnit(inputs.unit);
   const folder = postfixConfigFolder(instance);
-  const looks = looksAt(instance, folder);
+  const commands = inspectionCommands(instance, folder);
   const { main, master } = postfixFilePaths(folder);
   const postfix: DeclaredPostfix = {
     folder,
@@ -158,8 +169,8 @@ function declared(session: ClusterSession, inputs: Inputs): DeclaredFiles {
     files: inputs.files ?? {},
     ...(inputs.tls ? { tls: inputs.tls } : {}),
   };
-  const names = Object.entries(postfix.main).flatMap(([name, value]) =>
-    value === null ? [] : [name],
+  const parameterNames = Object.entries(postfix.main).flatMap(
+    ([name, value]) => (value === null ? [] : [name]),
   );
   return {
     session,
@@ -170,21 +181,25 @@ function declared(session: ClusterSession, inputs: Inputs): DeclaredFiles {
       texts: [main, master],
       owners: declaredPostfixFiles(postfix),
       reports: [
-        ...looks,
+        ...commands,
         compareTablesCommand(folder, mapSourcePaths(postfix)),
       ],
     },
     requires(nodes) {
-      refuseOtherInstance(resourceId, instance, nodes);
-      // Where it is not installed, its folder and its group are missing as well: nobody is to make these by hand.
-      for (const at of nodes) postfixOn(resourceId, at);
+      assertInstanceExists(resourceId, instance, nodes);
+      // Report a missing Postfix first. Otherwise the user would be told to create its folder and group by hand.
+      for (const target of nodes) parseNodePostfix(resourceId, target);
     },
-    wanted: (at) =>
-      planPostfixFiles(resourceId, postfix, postfixOn(resourceId, at)),
+    wanted: (target) =>
+      planPostfixFiles(
+        resourceId,
+        postfix,
+        parseNodePostfix(resourceId, target),
+      ),
     checks: [
       [
         ...["/bin/sh", "-c", postfixCheckScript(), "the check of Postfix"],
-        ...[`{${folder}}`, ...names],
+        ...[`{${folder}}`, ...parameterNames],
       ],
     ],
     trial:
@@ -199,7 +214,7 @@ function declared(session: ClusterSession, inputs: Inputs): DeclaredFiles {
             warn: session.reporter.warnOnce,
           }),
     reports: [
-      bindingsIn(`{${folder}}`),
+      startupParametersCommand(`{${folder}}`),
       showAddressesCommand,
       effectiveSettingsCommand(`{${folder}}`),
     ],
@@ -214,77 +229,86 @@ function declared(session: ClusterSession, inputs: Inputs): DeclaredFiles {
         parseEffectiveSettings(reports),
       ),
     activation: (node, reports) => ({
-      ...activation(session, inputs, node, reports),
+      ...planActivation(session, inputs, node, reports),
       isServing: isServing(service, node.at),
     }),
     permit: permitUpTo(resourceId, inputs.maxDisruption, service),
   };
 }
 
-/** There must be such an instance on each node, with the folder that its files go to. */
-function refuseOtherInstance(
+/** Throws unless every node has the Postfix instance, with the configuration folder that the files are written to. */
+function assertInstanceExists(
   resource: string,
   instance: string,
   nodes: readonly FilesNode[],
 ): void {
   const folder = postfixConfigFolder(instance);
-  const found = nodes.map(({ node, looked }) => {
+  const folders = nodes.map(({ node, looked }) => {
     const [report] = looked.reports;
-    const has = report?.code === 0 ? lastLine(report.words) : undefined;
-    return { node, has };
+    const actualFolder =
+      report?.code === 0 ? lastValueLine(report.words) : undefined;
+    return { node, has: actualFolder };
   });
-  const missing = found.filter(({ has }) => has === undefined);
-  // Where Postfix is not installed, there is none of any name: that is said as it is.
+  const missing = folders.filter(
+    ({ has: actualFolder }) => actualFolder === undefined,
+  );
+  // A missing default instance means that Postfix is not installed, which `parseNodePostfix` reports.
   if (missing.length > 0 && instance !== defaultPostfixInstance)
     throw noInstance(
       resource,
       instance,
       missing.map(({ node }) => node).sort(),
     );
-  const other = found.find(({ has }) => has !== undefined && has !== folder);
-  if (other)
+  const mismatch = folders.find(
+    ({ has: actualFolder }) =>
+      actualFolder !== undefined && actualFolder !== folder,
+  );
+  if (mismatch)
     throw new PacemakerError(
       "conflict",
-      `${resource}: the Postfix of ${other.node} that is meant works with ${other.has}, and not with ${folder}, where ` +
+      `${resource}: the Postfix of ${mismatch.node} that is meant works with ${mismatch.has}, and not with ${folder}, where ` +
         `its configuration would be written. Give it that folder there ("postmulti -l" lists the instances), or correct "unit". ` +
         `Nothing was changed.`,
     );
 }
 
-function postfixOn(resource: string, { node, who, looked }: FilesNode) {
-  const [, defaultType, types] = looked.reports;
+/** Returns the facts about a node's Postfix from the inspection reports. Throws if postconf failed there. */
+function parseNodePostfix(resource: string, { node, who, looked }: FilesNode) {
+  const [, defaultType, tableTypes] = looked.reports;
   const altered = looked.reports.at(-1);
-  if (defaultType?.code !== 0 || types?.code !== 0)
+  if (defaultType?.code !== 0 || tableTypes?.code !== 0)
     throw new PacemakerError(
       "configuration",
-      `${resource}: Postfix on ${node} does not answer: ${[defaultType, types].map((one) => one?.words.trim().split("\n").at(-1)).join("; ")}. Install Postfix there, or fix its ` +
+      `${resource}: Postfix on ${node} does not answer: ${[defaultType, tableTypes].map((report) => report?.words.trim().split("\n").at(-1)).join("; ")}. Install Postfix there, or fix its ` +
         `main.cf. Nothing was changed.`,
       who.host.address,
     );
   return {
     name: node,
-    defaultType: lastLine(defaultType.words),
-    types: types.words.split(/\s+/).filter(Boolean),
+    defaultType: lastValueLine(defaultType.words),
+    types: tableTypes.words.split(/\s+/).filter(Boolean),
     altered: altered?.words.split("\n").filter(Boolean) ?? [],
     seen: looked.files,
     effective: parseEffectiveSettings(looked.reports),
   };
 }
 
-/** postconf warns before its answer, and of an unused parameter after it. */
-function lastLine(words: string): string {
-  const lines = words.trim().split("\n");
+/** Returns the last line of output that is not a postconf warning. Warnings can precede or follow the value. */
+function lastValueLine(output: string): string {
+  const lines = output.trim().split("\n");
   return lines.filter((line) => !/^\S*postconf: /.test(line)).at(-1) ?? "";
 }
 
-const stillRuns = `sleep 1
+/** A script fragment that fails if Postfix is no longer running one second later. */
+const assertRunningScript = `sleep 1
 /usr/sbin/postfix -c "$1" status >/dev/null 2>&1 && exit
 echo '${ownWords}Postfix has ended since: "journalctl -t postfix/master" there says why, such as a service in master.cf that is unknown.'
 exit 1`;
 
 /**
- * Where Postfix does not run, its next start reads everything. Debian's copies below the queue's folder are made anew before it
- * reads its configuration again: their script takes the instance as its argument, from 3.9.1-4 on "postfix check" alone runs it.
+ * Reloads Postfix if it is running; a stopped Postfix reads everything at its next start. The script first refreshes
+ * Debian's chroot copies below the queue directory. Debian's script for that takes the instance as its argument, and
+ * from 3.9.1-4 on, only "postfix check" may run it.
  */
 const reloadScript = `/usr/sbin/postfix -c "$1" status >/dev/null 2>&1 || exit 0
 fresh=/usr/lib/postfix/configure-instance.sh
@@ -293,105 +317,149 @@ if [ -x "$fresh" ]; then
 fi
 /usr/sbin/postfix -c "$1" reload || exit
 [ "$3" = serves ] || exit 0
-${stillRuns}`;
+${assertRunningScript}`;
 
-/** What it binds at its start is read only then. */
+/** Restarts the unit, because Postfix binds its addresses only when it starts. */
 const restartScript = `systemctl reset-failed "$2" 2>/dev/null
 systemctl restart "$2" || exit
-${stillRuns}`;
+${assertRunningScript}`;
 
-const restart = (instance: string, unit: string): string[] => [
+const restartCommand = (instance: string, unit: string): string[] => [
   ...["/bin/sh", "-c", restartScript, "the restart of Postfix"],
   ...[postfixConfigFolder(instance), unit],
 ];
 
-/** @param serves whether it has to run on afterwards: it ends where it cannot bind what master.cf names, and says so in its log alone */
-const reload = (instance: string, serves: boolean): string[] => [
+/**
+ * Returns the command that reloads an instance.
+ * @param mustKeepRunning whether to verify that Postfix still runs afterwards. It exits if it cannot bind a service in
+ *   master.cf, and reports that only in its log.
+ */
+const reloadCommand = (
+  instance: string,
+  mustKeepRunning: boolean,
+): string[] => [
   ...["/bin/sh", "-c", reloadScript, "postfix reload"],
-  ...[postfixConfigFolder(instance), instance, ...(serves ? ["serves"] : [])],
+  ...[
+    postfixConfigFolder(instance),
+    instance,
+    ...(mustKeepRunning ? ["serves"] : []),
+  ],
 ];
 
-/** Whether Pacemaker runs that instance, by whatever resource: then nobody else is to start it. */
-const isPacemakers = (instance: string, { agents }: FilesNode): boolean =>
+/** Whether any Pacemaker resource runs this instance. If so, only Pacemaker may start it. */
+const isManagedByPacemaker = (
+  instance: string,
+  { agents }: FilesNode,
+): boolean =>
   agents.some((agent) => {
-    const found = postfixInstanceOfUnit(agent.replace(/^.*:/, ""));
+    const agentInstance = postfixInstanceOfUnit(agent.replace(/^.*:/, ""));
     return (
-      found !== undefined &&
-      postfixConfigFolder(found) === postfixConfigFolder(instance)
+      agentInstance !== undefined &&
+      postfixConfigFolder(agentInstance) === postfixConfigFolder(instance)
     );
   });
 
-/** A Postfix that runs beside the cluster's service does not count: it is stopped before that service starts. */
-function isServing(service: string | undefined, at: FilesNode): boolean {
-  const [, , , , status] = at.looked.reports;
+/**
+ * Whether Postfix serves clients on the node. A Postfix that runs outside of the cluster's service does not count,
+ * because it is stopped before that service starts.
+ */
+function isServing(service: string | undefined, target: FilesNode): boolean {
+  const [, , , , status] = target.looked.reports;
   return (
     status?.code === 0 &&
-    (service === undefined || at.runs(service).includes(at.node))
+    (service === undefined || target.runs(service).includes(target.node))
   );
 }
 
-function activation(
+/**
+ * Decides how a node activates the new files. A reload is enough unless a parameter changed that Postfix reads only at
+ * its start. Then the cluster restarts its service, or systemd restarts a Postfix that the cluster does not manage.
+ * @throws PacemakerError if a restart is needed but is not possible, or Postfix would not start again.
+ */
+function planActivation(
   session: ClusterSession,
   { connection, resourceId, address, service, unit }: Inputs,
-  { at }: NodeRollout,
-  [after, addresses]: readonly Report[],
+  { at: target }: NodeRollout,
+  [newParameters, addresses]: readonly Report[],
 ) {
-  const [, , , before, status, ranBy] = at.looked.reports;
-  const instance = instanceIn(unit);
+  const [, , , oldParameters, status, unitReport] = target.looked.reports;
+  const instance = instanceOfUnit(unit);
   const { main } = postfixFilePaths(postfixConfigFolder(instance));
-  const runsOn = service === undefined ? [] : at.runs(service);
-  const isUnfinished = at.looked.files[main]?.isUnfinished === true;
-  const isLast = at.isActive || address === undefined;
-  if (service !== undefined && runsOn.length === 0 && isUnfinished && isLast)
+  const serviceNodes = service === undefined ? [] : target.runs(service);
+  const isUnfinished = target.looked.files[main]?.isUnfinished === true;
+  const isLastNode = target.isActive || address === undefined;
+  if (
+    service !== undefined &&
+    serviceNodes.length === 0 &&
+    isUnfinished &&
+    isLastNode
+  )
     return {
-      // Elsewhere it may have started since.
-      argv: [reload(instance, false)],
+      // Postfix may have started in the meantime. The reload does nothing if it is not running.
+      argv: [reloadCommand(instance, false)],
       byCluster: () => startWaiting(session, service),
     };
-  // Of a rollout that was broken off, the file may be new already, and Postfix not have started with it.
-  const wasBrokenOff = runsOn.length === 1 && isUnfinished;
-  const isBound =
-    after !== undefined && (wasBrokenOff || words(before) !== words(after));
-  const isOurs = runsOn.includes(at.node);
-  const unitBefore = ranBy?.words.trim() ?? "";
-  const isAlone = service === undefined && !isPacemakers(instance, at);
-  const isBoundAnew =
-    after !== undefined && (isUnfinished || words(before) !== words(after));
-  if (isAlone && isBoundAnew && unitBefore !== "" && status?.code === 0)
+  // After an interrupted rollout, main.cf may already be new while Postfix still runs with the old values.
+  const wasInterrupted = serviceNodes.length === 1 && isUnfinished;
+  const needsClusterRestart =
+    newParameters !== undefined &&
+    (wasInterrupted ||
+      outputWithoutWarnings(oldParameters) !==
+        outputWithoutWarnings(newParameters));
+  const serviceRunsHere = serviceNodes.includes(target.node);
+  const runningUnit = unitReport?.words.trim() ?? "";
+  const isOutsideCluster =
+    service === undefined && !isManagedByPacemaker(instance, target);
+  const needsUnitRestart =
+    newParameters !== undefined &&
+    (isUnfinished ||
+      outputWithoutWarnings(oldParameters) !==
+        outputWithoutWarnings(newParameters));
+  if (
+    isOutsideCluster &&
+    needsUnitRestart &&
+    runningUnit !== "" &&
+    status?.code === 0
+  )
     return {
-      argv: [restart(instance, unitBefore)],
+      argv: [restartCommand(instance, runningUnit)],
       isRestart: true,
-      onReturn: [ensurePostfixRunningCommand(instance, unitBefore)],
+      onReturn: [ensurePostfixRunningCommand(instance, runningUnit)],
     };
-  if (service === undefined || !isBound || !isOurs || status?.code !== 0)
+  if (
+    service === undefined ||
+    !needsClusterRestart ||
+    !serviceRunsHere ||
+    status?.code !== 0
+  )
     return {
-      argv: [reload(instance, service === undefined || isOurs)],
-      ...(isAlone && unitBefore !== ""
-        ? { onReturn: [ensurePostfixRunningCommand(instance, unitBefore)] }
+      argv: [reloadCommand(instance, service === undefined || serviceRunsHere)],
+      ...(isOutsideCluster && runningUnit !== ""
+        ? { onReturn: [ensurePostfixRunningCommand(instance, runningUnit)] }
         : {}),
     };
-  if (runsOn.length > 1)
+  if (serviceNodes.length > 1)
     throw new PacemakerError(
       "conflict",
       `${resourceId}: a change of ${restartRequiredParameters.join(" or ")} needs a stop and a start of Postfix, which runs on ` +
-        `${[...runsOn].sort().join(", ")} at once. Set standby to "cold" for this change, or make it on each node by hand while that node is ` +
+        `${[...serviceNodes].sort().join(", ")} at once. Set standby to "cold" for this change, or make it on each node by hand while that node is ` +
         `in standby.`,
     );
-  const held = at.held(service);
-  if (held) throw cannotStop(resourceId, [service], held);
-  // A new one may be there by then, where the program says that it comes first: that shows in the change itself.
-  const isComing = (ip: string): boolean =>
+  const unmanagedReason = target.held(service);
+  if (unmanagedReason) throw cannotStop(resourceId, [service], unmanagedReason);
+  // In a preview, accept an address that a resource of the program may still bring up. The update checks it again.
+  const isPendingAddress = (ip: string): boolean =>
     !session.pulumi.previewWasShown() &&
-    declaredFor(session.program, ip).some((id) => at.runs(id).length === 0);
-  const absent = missingIn(
+    declaredFor(session.program, ip).some((id) => target.runs(id).length === 0);
+  const absent = findMissingAddresses(
     addresses,
-    parseInterfaceAddresses(words(after)),
-  ).filter((ip) => !isComing(ip));
-  // Postfix does not start where an address is not that inet_interfaces names.
+    parseInterfaceAddresses(outputWithoutWarnings(newParameters)),
+  ).filter((ip) => !isPendingAddress(ip));
+  // Postfix does not start if inet_interfaces names an address that the node does not have.
   if (absent.length > 0)
     throw new PacemakerError(
       "conflict",
-      `${resourceId}: Postfix would not start again on ${at.node}, where it runs: inet_interfaces names ${absent.join(", ")}, which is not ` +
+      `${resourceId}: Postfix would not start again on ${target.node}, where it runs: inet_interfaces names ${absent.join(", ")}, which is not ` +
         `there. Correct it; or, where the program changes the address too: ${addressChangeAdvice}`,
     );
   return {
@@ -400,22 +468,22 @@ function activation(
   };
 }
 
-/** Those of the addresses that a node does not have; none where that is not known. */
-function missingIn(
+/** Returns the addresses that the node does not have, according to `ip`. The list is empty if `ip` failed. */
+function findMissingAddresses(
   report: Report | undefined,
   addresses: readonly string[],
 ): string[] {
-  // What `ip` warns of stands beside it.
+  // The output may also contain warnings of `ip`.
   const json = report?.words.split("\n").find((line) => line.startsWith("["));
   if (report?.code !== 0 || json === undefined) return [];
-  const there = parseAddresses(json);
+  const nodeAddresses = parseAddresses(json);
   return addresses.filter(
-    (one) => !there.some(({ ip }) => sameAddress(ip, one)),
+    (report) => !nodeAddresses.some(({ ip }) => sameAddress(ip, report)),
   );
 }
 
-/** Without warnings: they begin with the program as it was called. */
-function words(report: Report | undefined): string {
+/** Returns a report's output without postconf's warnings, which start with the path of the program. */
+function outputWithoutWarnings(report: Report | undefined): string {
   return (report?.words ?? "")
     .split("\n")
     .filter((line) => !line.startsWith(`${postconf}: `))
@@ -430,9 +498,9 @@ function estimateDisruption(
 ): Disruption {
   if (isServiceStopped(status, service)) return "none";
   if (main === unknownValue) return "restart";
-  const startupValues = (given: unknown): unknown[] =>
+  const startupValues = (parameters: unknown): unknown[] =>
     restartRequiredParameters.map(
-      (name) => (given as Properties | undefined)?.[name],
+      (name) => (parameters as Properties | undefined)?.[name],
     );
   // A node that has drifted, or has missed an update, may differ in one of those parameters.
   const hasOutdatedNode = [previous?.drift, previous?.pendingNodes].some(

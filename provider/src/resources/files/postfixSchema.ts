@@ -1,3 +1,6 @@
+/**
+ * The schemas of the inputs that describe a Postfix configuration: main.cf, master.cf, lookup tables, TLS and files.
+ */
 import { X509Certificate, createPrivateKey } from "node:crypto";
 import { z } from "zod";
 import {
@@ -7,22 +10,29 @@ import {
 import { account, content, file, mode, namedFiles } from "./schema";
 import { text } from "../../lifecycle/schema";
 
-const control = /[\p{Cc}]/u;
+const controlCharacter = /[\p{Cc}]/u;
 
-const mainWords = `a text, a number, true or false, a list of texts, null, or { perNode: { NODE: value } }`;
+const expectedMainValue = `a text, a number, true or false, a list of texts, null, or { perNode: { NODE: value } }`;
 
-const mainError = { error: `must be ${mainWords}, without line breaks` };
+const mainError = {
+  error: `must be ${expectedMainValue}, without line breaks`,
+};
 
-// Of a union, zod passes on what the part says that has the right type.
-const oneLine = z.string().refine((value) => !control.test(value), mainError);
+// For a union, zod reports the error of the member whose type matches, so this member needs the message too.
+const oneLine = z
+  .string()
+  .refine((value) => !controlCharacter.test(value), mainError);
 
-const single = z.union(
+const plainMainValue = z.union(
   [oneLine, z.number(), z.boolean(), z.array(oneLine), z.null()],
   mainError,
 );
 
 const mainValue = z.union(
-  [single, z.strictObject({ perNode: z.record(z.string(), single) })],
+  [
+    plainMainValue,
+    z.strictObject({ perNode: z.record(z.string(), plainMainValue) }),
+  ],
   mainError,
 );
 
@@ -36,10 +46,13 @@ const masterKey = text(
   (value) => /^[^\s/#]+\/(inet|unix|unix-dgram|fifo|pass)$/.test(value),
 );
 
-const masterWords = `must be the fields after the type, such as "n - y - - smtpd", or null`;
+const invalidMasterMessage = `must be the fields after the type, such as "n - y - - smtpd", or null`;
 
-/** The fields may have continuation lines, comment lines and blank lines, as in master(5). */
-function masterProblem(value: string): string | undefined {
+/**
+ * Returns why the fields of a master.cf service are invalid, or undefined if they are valid. They may have continuation
+ * lines, comment lines and blank lines, as in master(5).
+ */
+function findMasterProblem(value: string): string | undefined {
   const lines = value
     .split(/\r?\n/)
     .map((line, index) => ({ line, number: index + 1 }))
@@ -48,15 +61,16 @@ function masterProblem(value: string): string | undefined {
   if (unindented)
     return `would begin another service in line ${unindented.number}: indent that line, or declare that service under its own key`;
   const fields = lines.map(({ line }) => line.replaceAll("\t", " ")).join("");
-  return !control.test(fields) && /^\s*([yn-]\s+){3}\S+\s+\S+\s+\S/.test(fields)
+  return !controlCharacter.test(fields) &&
+    /^\s*([yn-]\s+){3}\S+\s+\S+\s+\S/.test(fields)
     ? undefined
-    : masterWords;
+    : invalidMasterMessage;
 }
 
 const masterFields = z
-  .string({ error: masterWords })
+  .string({ error: invalidMasterMessage })
   .superRefine((value, context) => {
-    const message = masterProblem(value);
+    const message = findMasterProblem(value);
     if (message) context.addIssue({ code: "custom", message });
   })
   .nullable();
@@ -76,7 +90,7 @@ const map = z.strictObject({
 const tls = z
   .strictObject({ key: content, cert: content })
   .superRefine(({ key, cert }, context) => {
-    const problem = tlsProblem(key, cert);
+    const problem = findTlsProblem(key, cert);
     if (problem)
       context.addIssue({
         code: "custom",
@@ -85,11 +99,15 @@ const tls = z
       });
   });
 
-function tlsProblem(
+/**
+ * Returns what is wrong with a key and its certificate, and in which of the two inputs. Returns undefined if they are
+ * valid.
+ */
+function findTlsProblem(
   key: string,
   cert: string,
 ): { path: string; message: string } | undefined {
-  // Everybody on a node may read the certificate, and the state has it as a plain text.
+  // The certificate file is world-readable on the nodes, and the state stores it unencrypted.
   if (/BEGIN [A-Z ]*PRIVATE KEY/.test(cert))
     return {
       path: "cert",
@@ -129,49 +147,52 @@ export const postfixSchema = {
 
 type PostfixInputs = z.output<z.ZodObject<typeof postfixSchema>>;
 
-/** Each place of the inputs that declares a file, with the path of that. */
+/** Returns the path of each declared file, together with the input that declares it. */
 function declaredFiles(
   folder: string,
   { main, master, maps = {}, tls, files = {} }: PostfixInputs,
 ): { path: string; place: string[] }[] {
-  const own = postfixFilePaths(folder);
-  const named = (input: string, names: readonly string[]) =>
+  const standardPaths = postfixFilePaths(folder);
+  const filesOfInput = (input: string, names: readonly string[]) =>
     names.map((name) => ({
       path: resolvePostfixPath(folder, name),
       place: [input, name],
     }));
   return [
-    // The certificate's parameters are set in main.cf.
+    // `tls` also changes main.cf, to set the certificate's parameters.
     ...(main || tls
-      ? [{ path: own.main, place: [main ? "main" : "tls"] }]
+      ? [{ path: standardPaths.main, place: [main ? "main" : "tls"] }]
       : []),
-    ...(master ? [{ path: own.master, place: ["master"] }] : []),
+    ...(master ? [{ path: standardPaths.master, place: ["master"] }] : []),
     ...(tls
       ? [
-          { path: own.key, place: ["tls", "key"] },
-          { path: own.cert, place: ["tls", "cert"] },
+          { path: standardPaths.key, place: ["tls", "key"] },
+          { path: standardPaths.cert, place: ["tls", "cert"] },
         ]
       : []),
-    ...named("maps", Object.keys(maps)),
-    ...named("files", Object.keys(files)),
+    ...filesOfInput("maps", Object.keys(maps)),
+    ...filesOfInput("files", Object.keys(files)),
   ];
 }
 
-/** Of two texts for one file, one would be lost, and found to be missing by every refresh. */
+/**
+ * Adds a validation issue if two inputs declare the same file. One content would overwrite the other, and every refresh
+ * would report drift.
+ */
 export function refuseSameFile(
   folder: string,
   inputs: PostfixInputs,
   context: z.RefinementCtx,
 ): void {
-  const places = new Map<string, string>();
+  const inputsByPath = new Map<string, string>();
   for (const { path, place } of declaredFiles(folder, inputs)) {
-    const other = places.get(path);
-    if (other === undefined) places.set(path, place.join("."));
+    const firstInput = inputsByPath.get(path);
+    if (firstInput === undefined) inputsByPath.set(path, place.join("."));
     else
       context.addIssue({
         code: "custom",
         path: place,
-        message: `is the same file as ${other}: declare it in one place`,
+        message: `is the same file as ${firstInput}: declare it in one place`,
       });
   }
 }

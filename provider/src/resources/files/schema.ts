@@ -1,7 +1,9 @@
+/** The input schemas that SynchronizedFiles and PostfixConfiguration share. */
 import { z } from "zod";
 import { padFileMode } from "../../model/files";
 import { text, wrong } from "../../lifecycle/schema";
 
+/** Whether the value is a normalized absolute path without control characters or braces, which mark placeholders. */
 function isPath(value: string): boolean {
   return (
     /^(\/[^/\p{Cc}{}]+)+$/u.test(value) &&
@@ -20,7 +22,7 @@ export const mode = text(
   (value) => /^0?[0-7]{3}$/.test(value),
 );
 
-/** Never shown: it may be a secret. */
+/** The content of a file. The error message omits the value, because it may be a secret. */
 export const content = z.string({
   error: (issue) =>
     issue.input === undefined
@@ -35,14 +37,14 @@ export const file = z.strictObject({
   mode: mode.default("0644"),
 });
 
-const filesWords = `an object such as { "/etc/haproxy/haproxy.cfg": { content } }`;
+const expectedFiles = `an object such as { "/etc/haproxy/haproxy.cfg": { content } }`;
 
-/** Files by their paths. */
+/** The schema of a non-empty map from absolute paths to files. */
 export const fileMap = z
   .record(z.string(), file, {
     error: (issue) =>
       issue.code === "invalid_type"
-        ? wrong(undefined, filesWords).replace("is missing: it ", "")
+        ? wrong(undefined, expectedFiles).replace("is missing: it ", "")
         : undefined,
   })
   .superRefine((files, context) => {
@@ -54,10 +56,14 @@ export const fileMap = z
     checkPaths(Object.keys(files), (name) => name, context);
   });
 
-/** Files by their paths, or by their names in Postfix's folder. */
-export function namedFiles<One extends z.ZodType>(one: One) {
+/**
+ * Returns the schema of a map of files. Each key is an absolute path, or relative to Postfix's configuration folder.
+ */
+export function namedFiles<FileSchema extends z.ZodType>(
+  fileSchema: FileSchema,
+) {
   return z
-    .record(z.string(), one)
+    .record(z.string(), fileSchema)
     .superRefine((files, context) =>
       checkPaths(
         Object.keys(files),
@@ -67,7 +73,7 @@ export function namedFiles<One extends z.ZodType>(one: One) {
     );
 }
 
-/** Folders by their absolute paths. */
+/** The schema of a list of absolute folder paths. */
 export const folderList = z.array(
   text(
     `the absolute path of a folder without "//", "." or "..", such as "/etc/haproxy/certs"`,
@@ -89,19 +95,21 @@ function checkPaths(
       });
 }
 
-/** A command with its arguments. */
+/** The schema of a command as an argument list, which starts with the absolute path of the program. */
 export const command = z
   .array(z.string({ error: "must be a text" }), {
     error: `must be a list of words, such as ["/usr/sbin/nginx", "-t"]`,
   })
-  .refine((words) => /^\/./.test(words[0] ?? ""), {
+  .refine((argv) => /^\/./.test(argv[0] ?? ""), {
     error: `must begin with the absolute path of a program, such as "/usr/sbin/nginx"`,
   })
-  .refine((words) => words.every((word) => !/\p{Cc}/u.test(word)), {
+  .refine((argv) => argv.every((argument) => !/\p{Cc}/u.test(argument)), {
     error: "holds a line break or another control character",
   });
 
-/** Each `{PATH}` in a check has to be one of the files, or a folder that holds one. */
+/**
+ * Adds a validation issue for each `{PATH}` in `check` that is neither a declared file nor a folder that contains one.
+ */
 export function checkPlaceholders(
   inputs: { files?: unknown; check?: unknown },
   context: z.RefinementCtx,
@@ -110,9 +118,9 @@ export function checkPlaceholders(
   if (typeof files !== "object" || files === null || !Array.isArray(check))
     return;
   const paths = Object.keys(files);
-  for (const word of check.filter((one) => typeof one === "string"))
-    for (const [, name] of word.matchAll(/\{(\/[^{}]*)\}/g))
-      if (!paths.some((one) => one === name || one.startsWith(`${name}/`)))
+  for (const argument of check.filter((item) => typeof item === "string"))
+    for (const [, name] of argument.matchAll(/\{(\/[^{}]*)\}/g))
+      if (!paths.some((path) => path === name || path.startsWith(`${name}/`)))
         context.addIssue({
           code: "custom",
           path: ["check"],
@@ -120,19 +128,19 @@ export function checkPlaceholders(
         });
 }
 
-/** Files by their names, with their modes in four digits, so that each is spelled in one way. */
+/** Returns the map of files with each mode padded to four digits, so that "644" and "0644" cause no diff. */
 export function withFullModes(files: unknown): unknown {
   if (typeof files !== "object" || files === null) return files;
   return Object.fromEntries(
-    Object.entries(files).map(([name, one]: [string, unknown]) => {
-      const isText =
-        typeof one === "object" &&
-        one !== null &&
-        "mode" in one &&
-        typeof one.mode === "string";
+    Object.entries(files).map(([name, entry]: [string, unknown]) => {
+      const hasMode =
+        typeof entry === "object" &&
+        entry !== null &&
+        "mode" in entry &&
+        typeof entry.mode === "string";
       return [
         name,
-        isText ? { ...one, mode: padFileMode(String(one.mode)) } : one,
+        hasMode ? { ...entry, mode: padFileMode(String(entry.mode)) } : entry,
       ];
     }),
   );

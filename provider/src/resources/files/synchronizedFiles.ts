@@ -1,3 +1,4 @@
+/** The resource type behind `SynchronizedFiles`. */
 import type { z } from "zod";
 import type {
   SynchronizedFilesArgs,
@@ -36,7 +37,7 @@ const schema = inputsOf<SynchronizedFilesArgs>()({
 
 type Inputs = z.output<typeof schema>;
 
-const life = filesLife(declared);
+const lifecycle = filesLife(declareFiles);
 
 export const synchronizedFiles = define<SynchronizedFilesOutputs>()({
   name: "synchronizedFiles",
@@ -48,21 +49,21 @@ export const synchronizedFiles = define<SynchronizedFilesOutputs>()({
       ? "none"
       : "reload",
   normalize: (inputs) => ({ ...inputs, files: withFullModes(inputs.files) }),
-  ...life,
+  ...lifecycle,
   async apply({ session, inputs, previous }) {
-    const applied = await life.apply({ session, inputs, previous });
+    const applied = await lifecycle.apply({ session, inputs, previous });
     if (previous && inputs.removeOnDelete)
-      await removeDropped(session, inputs, previous, inputs);
+      await removeUndeclaredFiles(session, inputs, previous, inputs);
     return applied;
   },
   async delete({ session, state }) {
     if (state.removeOnDelete)
-      await removeDropped(session, state, state, { files: {} });
+      await removeUndeclaredFiles(session, state, state, { files: {} });
   },
 });
 
 /** Deletes the files and folders that `before` declares and `after` does not. */
-async function removeDropped(
+async function removeUndeclaredFiles(
   session: ClusterSession,
   { connection, resourceId, activate }: Inputs,
   before: Pick<Inputs, "files" | "folders">,
@@ -82,10 +83,10 @@ async function removeDropped(
   });
 }
 
-function declared(session: ClusterSession, inputs: Inputs): DeclaredFiles {
+function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
   const { check, activate, service, resourceId, folders } = inputs;
   const files = Object.entries(inputs.files)
-    .sort(([one], [other]) => (one < other ? -1 : 1))
+    .sort(([left], [right]) => (left < right ? -1 : 1))
     .map(([path, file]) => ({ path, ...file }));
   return {
     session,

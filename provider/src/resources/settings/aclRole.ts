@@ -1,3 +1,4 @@
+/** The resource type behind `AclRole`. */
 import { z } from "zod";
 import { observeShared } from "../../cluster/cibReader";
 import { PacemakerError } from "../../common/errors";
@@ -20,14 +21,16 @@ import { sameObject } from "../../lifecycle/replacements";
 import { settingsLife, withKept } from "./lifecycle";
 import { thereSeconds, untilThere } from "../../operations/dependencies";
 
-const accessWords = `"read", "write" or "deny"`;
-const isName = (value: string): boolean => /^[^\s\p{Cc}"'<>&]+$/u.test(value);
+const expectedAccess = `"read", "write" or "deny"`;
+const isUserName = (value: string): boolean =>
+  /^[^\s\p{Cc}"'<>&]+$/u.test(value);
+/** A rough syntax check: the path is absolute, and its quotes, brackets and parentheses are balanced. */
 const isXPath = (value: string): boolean => {
-  const bare = value.replace(/"[^"]*"|'[^']*'/g, "");
-  const count = (letter: string) => bare.split(letter).length;
+  const unquoted = value.replace(/"[^"]*"|'[^']*'/g, "");
+  const count = (character: string) => unquoted.split(character).length;
   return (
     /^\(*\//.test(value) &&
-    !/["']/.test(bare) &&
+    !/["']/.test(unquoted) &&
     count("[") === count("]") &&
     count("(") === count(")")
   );
@@ -37,7 +40,7 @@ const permission = z
   .strictObject(
     {
       access: z.enum(["read", "write", "deny"], {
-        error: (issue) => wrong(issue.input, accessWords),
+        error: (issue) => wrong(issue.input, expectedAccess),
       }),
       xpath: text(
         `an XPath of the configuration, such as "/cib" or "//constraints"`,
@@ -55,19 +58,22 @@ const permission = z
       });
   });
 
-/** As XML has an id, which the name of a group is in the configuration. */
+/** Whether the value is a valid XML id. The CIB uses the name of a group as the id of its `acl_group` element. */
 const isXmlId = (value: string): boolean => /^[A-Za-z_][\w.-]*$/.test(value);
 
-const names = (whom: string, holds: (value: string) => boolean) =>
+const nameList = (accountType: string, isValid: (value: string) => boolean) =>
   z
-    .array(text(`the name of a ${whom} of the nodes`, holds))
-    .refine((all) => new Set(all).size === all.length, {
+    .array(text(`the name of a ${accountType} of the nodes`, isValid))
+    .refine((items) => new Set(items).size === items.length, {
       error: "has a name twice",
     })
     .optional();
 
-const textOf = ({ access, xpath, reference }: z.output<typeof permission>) =>
-  JSON.stringify([access, xpath, reference]);
+const permissionKey = ({
+  access,
+  xpath,
+  reference,
+}: z.output<typeof permission>) => JSON.stringify([access, xpath, reference]);
 
 const schema = inputsOf<AclRoleArgs>()({
   connection,
@@ -80,16 +86,19 @@ const schema = inputsOf<AclRoleArgs>()({
   permissions: z
     .array(permission)
     .min(1, "is empty, but a role must have at least one permission")
-    .refine((all) => new Set(all.map(textOf)).size === all.length, {
-      error: "has a permission twice",
-    }),
-  users: names("user", isName),
-  groups: names("group", isXmlId),
+    .refine(
+      (items) => new Set(items.map(permissionKey)).size === items.length,
+      {
+        error: "has a permission twice",
+      },
+    ),
+  users: nameList("user", isUserName),
+  groups: nameList("group", isXmlId),
 });
 
 type Inputs = z.output<typeof schema>;
 
-const declared = (inputs: Inputs): DeclaredAclRole => ({
+const toDeclared = (inputs: Inputs): DeclaredAclRole => ({
   id: inputs.resourceId,
   description: inputs.description,
   permissions: inputs.permissions as AclPermission[],
@@ -97,71 +106,75 @@ const declared = (inputs: Inputs): DeclaredAclRole => ({
   groups: inputs.groups ?? [],
 });
 
-const isEnabled = (cib: Cib): boolean =>
+const areAclsEnabled = (cib: Cib): boolean =>
   parseBoolean(
     unconditionalValues(propertySets(cib))["enable-acl"] ?? "false",
   ) === true;
 
-/** What a person should know of who is bound by it, and who is not. */
-function remarks(cib: Cib, inputs: Inputs): string[] {
-  const { users = [], groups = [], permissions, connection: how } = inputs;
-  const unbound = users.filter((name) => ["root", "hacluster"].includes(name));
-  const login = how.user ?? "root";
-  const isBound = !["root", "hacluster"].includes(login);
-  const mayAll =
+/** Returns warnings if the role has no effect, or if it may lock out the user that the provider logs in as. */
+function findRoleWarnings(cib: Cib, inputs: Inputs): string[] {
+  const { users = [], groups = [], permissions, connection } = inputs;
+  const exemptUsers = users.filter((name) =>
+    ["root", "hacluster"].includes(name),
+  );
+  const login = connection.user ?? "root";
+  const isLoginSubjectToAcls = !["root", "hacluster"].includes(login);
+  const grantsFullAccess =
     permissions.every(({ access }) => access !== "deny") &&
     permissions.some(
       ({ access, xpath }) => access === "write" && xpath === "/cib",
     );
-  const fails = `where it may not write to /cib, the next run fails.`;
+  const consequence = `where it may not write to /cib, the next run fails.`;
   return [
-    ...(isEnabled(cib)
+    ...(areAclsEnabled(cib)
       ? []
       : [
           `holds for nobody as long as the cluster's property enable-acl is not true.`,
         ]),
-    ...(unbound.length > 0
-      ? [`does not bind ${unbound.join(" and ")}: Pacemaker lets them do all.`]
-      : []),
-    ...(isBound && !mayAll && users.includes(login)
+    ...(exemptUsers.length > 0
       ? [
-          `binds ${login}, as whom this program itself works on the cluster: ${fails}`,
+          `does not bind ${exemptUsers.join(" and ")}: Pacemaker lets them do all.`,
         ]
       : []),
-    ...(isBound && !mayAll && groups.length > 0
+    ...(isLoginSubjectToAcls && !grantsFullAccess && users.includes(login)
       ? [
-          `binds ${login} too if it is a member of ${groups.join(" or ")}, as whom this program itself works on the cluster: ${fails}`,
+          `binds ${login}, as whom this program itself works on the cluster: ${consequence}`,
+        ]
+      : []),
+    ...(isLoginSubjectToAcls && !grantsFullAccess && groups.length > 0
+      ? [
+          `binds ${login} too if it is a member of ${groups.join(" or ")}, as whom this program itself works on the cluster: ${consequence}`,
         ]
       : []),
   ];
 }
 
-const life = settingsLife<Inputs, object>({
-  plan(session, cib, inputs, previous, isAhead) {
-    const wanted = declared(inputs);
-    const known = sameObject(inputs, previous);
-    const missing = isAhead ? missingAclReferences(cib, wanted) : [];
-    // What the program may still be about to make is named once it is there.
-    const permissions = wanted.permissions.filter(
+const lifecycle = settingsLife<Inputs, object>({
+  plan(session, cib, inputs, previous, isPreview) {
+    const desired = toDeclared(inputs);
+    const previousInputs = sameObject(inputs, previous);
+    const missing = isPreview ? missingAclReferences(cib, desired) : [];
+    // In a preview, omit permissions on objects that the program may still create.
+    const permissions = desired.permissions.filter(
       ({ reference }) =>
         reference === undefined || !missing.includes(reference),
     );
     return {
       commands: planAclRole(
         cib,
-        { ...wanted, permissions },
-        known && declared(known),
+        { ...desired, permissions },
+        previousInputs && toDeclared(previousInputs),
         inputs.adopt === "update",
       ),
     };
   },
   planRemoval: (session, cib, state) =>
-    withKept(planAclRoleDeletion(cib, declared(state))),
-  dangers: ({ cib }, inputs) => remarks(cib, inputs),
+    withKept(planAclRoleDeletion(cib, toDeclared(state))),
+  dangers: ({ cib }, inputs) => findRoleWarnings(cib, inputs),
   ready: (session, inputs) =>
     untilThere(
       session,
-      (cib) => missingAclReferences(cib, declared(inputs)),
+      (cib) => missingAclReferences(cib, toDeclared(inputs)),
       (missing) =>
         new PacemakerError(
           "conflict",
@@ -175,28 +188,35 @@ const life = settingsLife<Inputs, object>({
 export const aclRole = define<object>()({
   name: "aclRole",
   schema,
-  ...life,
+  ...lifecycle,
 
   async read({ session, state }) {
     const { cib } = await observeShared(session);
-    const found = readAclRole(cib, state.resourceId);
-    if (!found) return undefined;
-    const still = (
-      given: readonly string[] | undefined,
-      there: readonly string[],
-    ) => given?.filter((name) => there.includes(name));
+    const actual = readAclRole(cib, state.resourceId);
+    if (!actual) return undefined;
+    const keepExisting = (
+      declaredNames: readonly string[] | undefined,
+      existingNames: readonly string[],
+    ) => declaredNames?.filter((name) => existingNames.includes(name));
     return {
       ...state,
       ...(state.description === undefined
         ? {}
-        : { description: found.description }),
-      permissions: state.permissions.filter((one) =>
-        found.permissions.some((other) =>
-          isSamePermission(one as AclPermission, other),
+        : { description: actual.description }),
+      permissions: state.permissions.filter((declaredPermission) =>
+        actual.permissions.some((actualPermission) =>
+          isSamePermission(
+            declaredPermission as AclPermission,
+            actualPermission,
+          ),
         ),
       ),
-      ...(state.users ? { users: still(state.users, found.users) } : {}),
-      ...(state.groups ? { groups: still(state.groups, found.groups) } : {}),
+      ...(state.users
+        ? { users: keepExisting(state.users, actual.users) }
+        : {}),
+      ...(state.groups
+        ? { groups: keepExisting(state.groups, actual.groups) }
+        : {}),
     };
   },
 });

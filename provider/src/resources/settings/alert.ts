@@ -1,3 +1,4 @@
+/** The resource type behind `Alert`. */
 import { z } from "zod";
 import { reachEach } from "../../cluster/nodes/nodeSet";
 import { observeShared } from "../../cluster/cibReader";
@@ -23,11 +24,12 @@ import {
 import { sameObject } from "../../lifecycle/replacements";
 import { settingsLife, withKept } from "./lifecycle";
 
-const isWords = (value: string): boolean =>
+const isSingleLine = (value: string): boolean =>
   value !== "" && !/\p{Cc}/u.test(value);
 
-const part = {
-  description: text("a text of one line", isWords).optional(),
+/** The inputs that both an alert and its recipients have. */
+const sharedFields = {
+  description: text("a text of one line", isSingleLine).optional(),
   options: attributes({}).optional(),
   meta: attributes({}).optional(),
 };
@@ -38,24 +40,26 @@ const schema = inputsOf<AlertArgs>()({
   adopt: adopt.optional(),
   path: text(
     "the absolute path of the alert's program on the nodes",
-    (value) => isWords(value) && value.startsWith("/"),
+    (value) => isSingleLine(value) && value.startsWith("/"),
   ),
-  ...part,
+  ...sharedFields,
   recipients: z
     .array(
       z.strictObject(
         {
-          // Without the value: an address may hold a token.
+          // The error message omits the value, because a recipient's address may contain a token.
           value: z
             .string({ error: "must be a text of one line" })
-            .refine(isWords, { error: "must be a text of one line" }),
-          ...part,
+            .refine(isSingleLine, { error: "must be a text of one line" }),
+          ...sharedFields,
         },
         { error: `must be like { value: "someone@mail.example" }` },
       ),
     )
     .refine(
-      (all) => new Set(all.map(({ value }) => value)).size === all.length,
+      (recipients) =>
+        new Set(recipients.map(({ value }) => value)).size ===
+        recipients.length,
       { error: "names a recipient twice" },
     )
     .optional(),
@@ -63,50 +67,53 @@ const schema = inputsOf<AlertArgs>()({
 
 type Inputs = z.output<typeof schema>;
 
-const declared = (inputs: Inputs): DeclaredAlert => ({
+const toDeclared = (inputs: Inputs): DeclaredAlert => ({
   id: inputs.resourceId,
   path: inputs.path,
   description: inputs.description,
   options: asStrings(inputs.options),
   meta: asStrings(inputs.meta),
-  recipients: (inputs.recipients ?? []).map((one) => ({
-    value: one.value,
-    description: one.description,
-    options: asStrings(one.options),
-    meta: asStrings(one.meta),
+  recipients: (inputs.recipients ?? []).map((recipient) => ({
+    value: recipient.value,
+    description: recipient.description,
+    options: asStrings(recipient.options),
+    meta: asStrings(recipient.meta),
   })),
 });
 
-const life = settingsLife<Inputs, object>({
+const lifecycle = settingsLife<Inputs, object>({
   plan(session, cib, inputs, previous) {
-    const known = sameObject(inputs, previous);
+    const previousInputs = sameObject(inputs, previous);
     return {
       commands: planAlert(
         cib,
-        declared(inputs),
-        known && declared(known),
+        toDeclared(inputs),
+        previousInputs && toDeclared(previousInputs),
         inputs.adopt === "update",
       ),
     };
   },
   planRemoval: (session, cib, state) =>
-    withKept(planAlertDeletion(cib, declared(state))),
+    withKept(planAlertDeletion(cib, toDeclared(state))),
 
-  /** Pacemaker writes a line into a log where it cannot run it, and nobody is told. */
-  async look(session, _seen, { resourceId, path }) {
-    const lacking = await Promise.all(
-      reachEach(session).map(async (reaching) => {
-        const reached = await reaching;
-        if (!("member" in reached)) return [];
-        const { member } = reached;
-        // What is down is not asked.
-        const found = await member.host
+  /**
+   * Throws if the alert agent is not executable on a node. Pacemaker would only log that, and the alert would be lost
+   * unnoticed.
+   */
+  async look(session, _observation, { resourceId, path }) {
+    const nodesWithoutAgent = await Promise.all(
+      reachEach(session).map(async (attempt) => {
+        const outcome = await attempt;
+        if (!("member" in outcome)) return [];
+        const { member } = outcome;
+        // Skip a node that cannot be reached.
+        const result = await member.host
           .exec(["/usr/bin/test", "-x", path], { reads: true })
           .catch(() => undefined);
-        return found?.code === 1 ? [member.node] : [];
+        return result?.code === 1 ? [member.node] : [];
       }),
     );
-    const nodes = lacking.flat();
+    const nodes = nodesWithoutAgent.flat();
     if (nodes.length > 0)
       throw new PacemakerError(
         "conflict",
@@ -121,7 +128,7 @@ const life = settingsLife<Inputs, object>({
 export const alert = define<object>()({
   name: "alert",
   schema,
-  ...life,
+  ...lifecycle,
 
   isPassive: true,
   secretLists: ["recipients"],
@@ -129,31 +136,35 @@ export const alert = define<object>()({
 
   async read({ session, state }) {
     const { cib } = await observeShared(session);
-    const found = readAlert(cib, state.resourceId);
-    if (!found) return undefined;
-    const read = <Given extends Inputs | Recipient>(
-      given: Given,
-      there: DeclaredAlert | DeclaredAlert["recipients"][number],
+    const actualAlert = readAlert(cib, state.resourceId);
+    if (!actualAlert) return undefined;
+    const refresh = <Given extends Inputs | Recipient>(
+      stored: Given,
+      actual: DeclaredAlert | DeclaredAlert["recipients"][number],
     ): Given => ({
-      ...given,
-      ...(given.description === undefined
+      ...stored,
+      ...(stored.description === undefined
         ? {}
-        : { description: there.description }),
-      ...(given.options
-        ? { options: readAttributes(there.options, given.options, sameText) }
+        : { description: actual.description }),
+      ...(stored.options
+        ? { options: readAttributes(actual.options, stored.options, sameText) }
         : {}),
-      ...(given.meta ? { meta: readAttributes(there.meta, given.meta) } : {}),
+      ...(stored.meta
+        ? { meta: readAttributes(actual.meta, stored.meta) }
+        : {}),
     });
     return {
-      ...read(state, found),
-      path: found.path,
+      ...refresh(state, actualAlert),
+      path: actualAlert.path,
       ...(state.recipients
         ? {
-            recipients: state.recipients.flatMap((one) => {
-              const there = found.recipients.find(
-                ({ value }) => value === one.value,
+            recipients: state.recipients.flatMap((recipient) => {
+              const actualRecipient = actualAlert.recipients.find(
+                ({ value }) => value === recipient.value,
               );
-              return there ? [read(one, there)] : [];
+              return actualRecipient
+                ? [refresh(recipient, actualRecipient)]
+                : [];
             }),
           }
         : {}),

@@ -1,3 +1,4 @@
+/** The resource type behind `ClusterProperties`. */
 import type { z } from "zod";
 import { refuseUnknownProperties } from "../../cluster/preflight/properties";
 import { observeShared, type Observation } from "../../cluster/cibReader";
@@ -29,15 +30,15 @@ import { namedIn, sameIn, settingsLife } from "./lifecycle";
 import { madeAnewAs, replacedBy } from "../../lifecycle/replacements";
 import type { ClusterSession } from "../../session/clusterSession";
 
-const itsOwn = "Pacemaker and its setup write it themselves";
+const reservedReason = "Pacemaker and its setup write it themselves";
 
-/** By name: why no program declares it. */
+/** The properties that a program may not declare, each with the reason. */
 export const ownProperties = {
-  "cluster-infrastructure": itsOwn,
-  "cluster-name": itsOwn,
-  "dc-version": itsOwn,
-  "have-watchdog": itsOwn,
-  "last-lrm-refresh": itsOwn,
+  "cluster-infrastructure": reservedReason,
+  "cluster-name": reservedReason,
+  "dc-version": reservedReason,
+  "have-watchdog": reservedReason,
+  "last-lrm-refresh": reservedReason,
 };
 
 const schema = inputsOf<ClusterPropertiesArgs>()({
@@ -50,79 +51,93 @@ const schema = inputsOf<ClusterPropertiesArgs>()({
 type Inputs = z.output<typeof schema>;
 type State = Inputs & Partial<SettingsOutputs>;
 
-const claimOf = (name: string): string => `the property ${name}`;
+const propertyClaim = (name: string): string => `the property ${name}`;
 
-/** A property with two names has a second claim, which both names share. */
-function claimsOf({ properties }: Inputs): string[] {
+/**
+ * Returns a claim for each property. A property with an old and a new name gets a second claim, which both names share.
+ */
+function propertyClaims({ properties }: Inputs): string[] {
   const names = Object.keys(properties);
   const shared = names.flatMap((name) => {
     const [old, current] = propertyNames(name);
-    return current ? [claimOf(`${old} (also called ${current})`)] : [];
+    return current ? [propertyClaim(`${old} (also called ${current})`)] : [];
   });
-  return [...names.map(claimOf), ...new Set(shared)];
+  return [...names.map(propertyClaim), ...new Set(shared)];
 }
 
-/** What a person who reads the preview should not miss, by the oldest name of the property. */
-const dangers: Readonly<Record<string, (value: string) => string | undefined>> =
-  {
-    "maintenance-mode": whereTrue(
-      "Pacemaker lets go of every resource: what fails is not noticed, and nothing is started, stopped or moved until it is false again.",
-    ),
-    "stop-all-resources": whereTrue(
-      "every resource of the cluster stops, those of others too, until it is false again.",
-    ),
-    "symmetric-cluster": whereFalse(
-      "a resource runs only where a location constraint of its own lets it; every other one stops.",
-    ),
-    "stonith-enabled": whereFalse(
-      "a node that hangs is not fenced: what ran there may run twice, or nowhere.",
-    ),
-    "no-quorum-policy": (value) =>
-      value === "ignore"
-        ? "each part of a cluster that falls apart runs everything: data that both write is lost."
-        : undefined,
-  };
+/** By the oldest name of a property: a function that returns a warning for the preview if the value is dangerous. */
+const riskWarnings: Readonly<
+  Record<string, (value: string) => string | undefined>
+> = {
+  "maintenance-mode": warnIfTrue(
+    "Pacemaker lets go of every resource: what fails is not noticed, and nothing is started, stopped or moved until it is false again.",
+  ),
+  "stop-all-resources": warnIfTrue(
+    "every resource of the cluster stops, those of others too, until it is false again.",
+  ),
+  "symmetric-cluster": warnIfFalse(
+    "a resource runs only where a location constraint of its own lets it; every other one stops.",
+  ),
+  "stonith-enabled": warnIfFalse(
+    "a node that hangs is not fenced: what ran there may run twice, or nowhere.",
+  ),
+  "no-quorum-policy": (value) =>
+    value === "ignore"
+      ? "each part of a cluster that falls apart runs everything: data that both write is lost."
+      : undefined,
+};
 
-function whereTrue(text: string) {
+function warnIfTrue(text: string) {
   return (value: string) => (parseBoolean(value) === true ? text : undefined);
 }
 
-function whereFalse(text: string) {
+function warnIfFalse(text: string) {
   return (value: string) => (parseBoolean(value) === false ? text : undefined);
 }
 
-const life = settingsLife<Inputs, Partial<SettingsOutputs>>({
+const lifecycle = settingsLife<Inputs, Partial<SettingsOutputs>>({
   plan: (session, cib, inputs, previous) =>
-    planned(session, cib, inputs, inputs, previous ?? leftBy(session, inputs)),
+    planProperties(
+      session,
+      cib,
+      inputs,
+      inputs,
+      previous ?? stateInheritedFromReplaced(session, inputs),
+    ),
   planRemoval: (session, cib, state) =>
-    planned(
+    planProperties(
       session,
       cib,
       { ...state, properties: {} },
       state,
       state,
-      staying(session, state),
+      claimsKeptByReplacement(session, state),
     ),
 
   corrected: (session, { properties }, { before = {} }) => ({
-    before: beforeBoth(session, Object.keys(properties), before, claimOf),
+    before: beforeBoth(session, Object.keys(properties), before, propertyClaim),
   }),
 
-  look: (session, seen, { resourceId, properties }) =>
-    refuseUnknownProperties(session, seen, resourceId, asStrings(properties)),
+  look: (session, observation, { resourceId, properties }) =>
+    refuseUnknownProperties(
+      session,
+      observation,
+      resourceId,
+      asStrings(properties),
+    ),
 
   dangers({ cib }, { properties }) {
-    const found = withoutOverriddenProperties(
+    const current = withoutOverriddenProperties(
       unconditionalValues(propertySets(cib)),
       cib.text,
     );
     return Object.entries(asStrings(properties)).flatMap(([name, value]) => {
-      const says = dangers[propertyNames(name)[0]!];
-      const text = says?.(value);
+      const warningFor = riskWarnings[propertyNames(name)[0]!];
+      const warning = warningFor?.(value);
       const isNew =
-        text !== undefined &&
-        says?.(findProperty(found, name).value ?? "") === undefined;
-      return isNew ? [`with ${name}=${value}, ${text}`] : [];
+        warning !== undefined &&
+        warningFor?.(findProperty(current, name).value ?? "") === undefined;
+      return isNew ? [`with ${name}=${value}, ${warning}`] : [];
     });
   },
 });
@@ -131,72 +146,93 @@ export const clusterProperties = define<SettingsOutputs>()({
   name: "clusterProperties",
   schema,
   hasCibId: false,
-  claims: claimsOf,
-  ...life,
+  claims: propertyClaims,
+  ...lifecycle,
 
   cibSection: "crm_config",
 
   async read({ session, state }) {
     const { cib } = await observeShared(session);
-    const given = unconditionalValues(propertySets(cib));
-    const effective = withoutOverriddenProperties(given, cib.text);
+    const configured = unconditionalValues(propertySets(cib));
+    const effective = withoutOverriddenProperties(configured, cib.text);
     // A value that the property's other name overrides has drifted.
-    const found = Object.fromEntries(
-      Object.keys(given).map((name) => [
+    const actual = Object.fromEntries(
+      Object.keys(configured).map((name) => [
         name,
         findProperty(effective, name).value!,
       ]),
     );
-    return { ...state, properties: readAttributes(found, state.properties)! };
+    return { ...state, properties: readAttributes(actual, state.properties)! };
   },
 });
 
-/** What the resource had declared, and found, whose place this one takes: the values that both declare are ours already. */
-function leftBy(session: ClusterSession, inputs: Inputs): State | undefined {
-  const olds = replacedBy(session, inputs) as State | undefined;
-  if (!olds?.before || olds.resourceId === inputs.resourceId) return undefined;
+/**
+ * Returns the state of the resource with another id that this resource replaces, limited to the properties that both
+ * declare. The program already owns those properties.
+ */
+function stateInheritedFromReplaced(
+  session: ClusterSession,
+  inputs: Inputs,
+): State | undefined {
+  const replaced = replacedBy(session, inputs) as State | undefined;
+  if (!replaced?.before || replaced.resourceId === inputs.resourceId)
+    return undefined;
   return {
-    ...olds,
-    properties: namedIn(inputs.properties, olds.properties),
-    before: namedIn(inputs.properties, olds.before),
+    ...replaced,
+    properties: namedIn(inputs.properties, replaced.properties),
+    before: namedIn(inputs.properties, replaced.before),
   };
 }
 
-/** What is set again at once: with the old value in between, the cluster would move resources twice. */
-function staying(session: ClusterSession, state: Inputs): string[] {
-  const next = madeAnewAs(session, state) as Inputs | undefined;
-  return sameIn(asStrings(state.properties), asStrings(next?.properties)).map(
-    claimOf,
-  );
+/**
+ * Returns the claims that the replacement sets to the same value. The delete leaves them in place, because restoring
+ * the original value in between would move resources twice.
+ */
+function claimsKeptByReplacement(
+  session: ClusterSession,
+  state: Inputs,
+): string[] {
+  const replacement = madeAnewAs(session, state) as Inputs | undefined;
+  return sameIn(
+    asStrings(state.properties),
+    asStrings(replacement?.properties),
+  ).map(propertyClaim);
 }
 
-/** @param kept the claims that are left to what takes its place */
-function planned(
+/**
+ * Plans the change from the previous properties to the declared ones. The `before` output has the original values.
+ * @param keptClaims the claims that are left to this resource's replacement
+ */
+function planProperties(
   session: ClusterSession,
   cib: Observation["cib"],
   { resourceId, properties, adopt }: Inputs,
   { connection }: Inputs,
   previous: State | undefined,
-  kept: readonly string[] = [],
+  keptClaims: readonly string[] = [],
 ) {
   const owned: OwnedValues | undefined = previous && {
     values: asStrings(previous.properties),
     before: previous.before ?? {},
   };
-  const others = new Set([
+  const otherClaims = new Set([
     ...claimedElsewhere(session.program, `clusterProperties ${resourceId}`),
-    ...kept,
+    ...keptClaims,
   ]);
-  const elsewhere = new Set(
+  const transferredNames = new Set(
     Object.keys(owned?.values ?? {})
       .concat(Object.keys(owned?.before ?? {}))
-      .filter((name) => others.has(claimOf(name))),
+      .filter((name) => otherClaims.has(propertyClaim(name))),
   );
-  // In a check, nothing is known yet of what was before.
+  // `check` receives only the previous inputs, so it has no original values to pass on.
   if (previous?.before)
-    for (const name of elsewhere)
-      handOver(session, resourceId, claimOf(name), previous.before[name]);
-  const { commands, before, left } = planClusterProperties(
+    for (const name of transferredNames)
+      handOver(session, resourceId, propertyClaim(name), previous.before[name]);
+  const {
+    commands,
+    before,
+    left: changedByOthers,
+  } = planClusterProperties(
     cib,
     {
       what: resourceId,
@@ -204,15 +240,15 @@ function planned(
       adopts: adopt === "update",
     },
     owned,
-    elsewhere,
+    transferredNames,
   );
   return {
     commands,
     outputs: { before },
     warnings:
-      left.length > 0
+      changedByOthers.length > 0
         ? [
-            `${left.join(", ")} is not what was declared any more: somebody else has changed it, so it stays.`,
+            `${changedByOthers.join(", ")} is not what was declared any more: somebody else has changed it, so it stays.`,
           ]
         : [],
   };

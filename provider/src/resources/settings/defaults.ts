@@ -1,3 +1,4 @@
+/** The resource types behind `ResourceDefaults` and `OperationDefaults`. */
 import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import { observe, observeShared } from "../../cluster/cibReader";
@@ -32,7 +33,7 @@ import { madeAnewAs } from "../../lifecycle/replacements";
 import { settingsLife, withKept } from "./lifecycle";
 import { defaultsNodes } from "../nodeInputs";
 
-const scoreWords = `a whole number, "INFINITY" or "-INFINITY"`;
+const expectedScore = `a whole number, "INFINITY" or "-INFINITY"`;
 
 const rule = text(
   `a rule in pcs's own language, such as "resource ocf:heartbeat:IPaddr2"`,
@@ -41,25 +42,25 @@ const rule = text(
   error: `has parentheses nested more than ${maxRuleDepth} deep`,
 });
 
-const ownMark = "it is this package's own mark";
+const reservedMarkReason = "it is this package's own mark";
 
-const schemaFor = (mistakes: typeof validateResourceMeta) =>
+const schemaFor = (validateValues: typeof validateResourceMeta) =>
   inputsOf<DefaultsArgs>()({
     connection,
     resourceId: id,
     adopt: adopt.optional(),
     values: attributes({
-      [stagedMark]: ownMark,
-      [movingMark]: ownMark,
+      [stagedMark]: reservedMarkReason,
+      [movingMark]: reservedMarkReason,
     }).superRefine((values, context) => {
-      for (const [name, message] of mistakes(asStrings(values)))
+      for (const [name, message] of validateValues(asStrings(values)))
         context.addIssue({ code: "custom", path: [name], message });
     }),
     rule: rule.optional(),
     score: z
       .union([z.number(), z.string()])
       .refine((value) => /^[+-]?(\d+|INFINITY)$/.test(String(value)), {
-        error: `must be ${scoreWords}`,
+        error: `must be ${expectedScore}`,
       })
       .optional(),
   });
@@ -67,83 +68,88 @@ const schemaFor = (mistakes: typeof validateResourceMeta) =>
 type Inputs = z.output<ReturnType<typeof schemaFor>>;
 type Outputs = Partial<DefaultsOutputs>;
 
-function defaults(
+/** Defines a resource type for one set of meta attributes in `rsc_defaults` or `op_defaults`. */
+function defineDefaultsType(
   name: string,
-  of: DefaultsScope,
-  mistakes: typeof validateResourceMeta,
+  scope: DefaultsScope,
+  validateValues: typeof validateResourceMeta,
 ) {
-  const declared = ({ resourceId, values, rule, score }: Inputs) =>
+  const toDeclared = ({ resourceId, values, rule, score }: Inputs) =>
     ({
-      ...{ of, id: resourceId, values: asStrings(values), rule },
+      ...{ of: scope, id: resourceId, values: asStrings(values), rule },
       score: score === undefined ? undefined : String(score),
     }) satisfies DeclaredDefaults;
 
-  const life = settingsLife<Inputs, Outputs>({
-    plan(session, cib, inputs, previous, isAhead) {
-      const wanted = declared(inputs);
-      const left = isAhead
+  const lifecycle = settingsLife<Inputs, Outputs>({
+    plan(session, cib, inputs, previous, isPreview) {
+      const desired = toDeclared(inputs);
+      const leftDefaults = isPreview
         ? undefined
         : session.journal.replacements.leftDefaults;
-      const olds =
+      const previousState =
         previous ??
-        (left?.get(inputs.resourceId) as (Inputs & Outputs) | undefined);
-      const known =
-        olds && olds.resourceId === inputs.resourceId
+        (leftDefaults?.get(inputs.resourceId) as
+          (Inputs & Outputs) | undefined);
+      const baseline =
+        previousState && previousState.resourceId === inputs.resourceId
           ? {
-              ...declared(olds),
-              spelledRule: olds.spelledRule,
-              before: olds.before,
+              ...toDeclared(previousState),
+              spelledRule: previousState.spelledRule,
+              before: previousState.before,
             }
           : undefined;
-      const isRenewed = left?.has(inputs.resourceId) === true;
-      const adopts = inputs.adopt === "update" || isRenewed;
+      const isRecreated = leftDefaults?.has(inputs.resourceId) === true;
+      const adopts = inputs.adopt === "update" || isRecreated;
       return {
-        commands: planDefaults(cib, wanted, known, adopts),
-        outputs: { before: originalDefaultValues(cib, wanted, known) },
+        commands: planDefaults(cib, desired, baseline, adopts),
+        outputs: { before: originalDefaultValues(cib, desired, baseline) },
       };
     },
     planRemoval(session, cib, state) {
-      const next = madeAnewAs(session, state) as Inputs | undefined;
-      const stays =
-        next !== undefined &&
-        isDeepStrictEqual(declared(next), declared(state));
+      const replacement = madeAnewAs(session, state) as Inputs | undefined;
+      const isUnchanged =
+        replacement !== undefined &&
+        isDeepStrictEqual(toDeclared(replacement), toDeclared(state));
       session.journal.replacements.leftDefaults.set(
         state.resourceId,
-        stays ? state : undefined,
+        isUnchanged ? state : undefined,
       );
-      // Without its values in between, the cluster would move resources twice.
-      if (stays) return { commands: [] };
+      // The replacement is identical. Removing the values in between would move resources twice.
+      if (isUnchanged) return { commands: [] };
       return withKept(
-        planDefaultsDeletion(cib, { ...declared(state), before: state.before }),
+        planDefaultsDeletion(cib, {
+          ...toDeclared(state),
+          before: state.before,
+        }),
       );
     },
   });
 
   return define<DefaultsOutputs>()({
     name,
-    schema: schemaFor(mistakes),
-    ...life,
-    nodeInputs: defaultsNodes(of),
+    schema: schemaFor(validateValues),
+    ...lifecycle,
+    nodeInputs: defaultsNodes(scope),
 
     async awaitReady({ session, inputs, applied }) {
-      await life.awaitReady({ session, inputs, applied });
+      await lifecycle.awaitReady({ session, inputs, applied });
       const { cib } = await observe(session);
-      const found = findDefaultsSet(cib, of, inputs.resourceId);
-      return { spelledRule: found && readDefaultsRule(found) };
+      const defaultsSet = findDefaultsSet(cib, scope, inputs.resourceId);
+      return { spelledRule: defaultsSet && readDefaultsRule(defaultsSet) };
     },
 
     async read({ session, state }) {
       const { cib } = await observeShared(session);
-      const found = findDefaultsSet(cib, of, state.resourceId);
-      if (!found) return undefined;
-      const actual = readDefaultsRule(found);
-      const { score } = found.element.attributes;
+      const defaultsSet = findDefaultsSet(cib, scope, state.resourceId);
+      if (!defaultsSet) return undefined;
+      const actualRule = readDefaultsRule(defaultsSet);
+      const { score } = defaultsSet.element.attributes;
       const isSameScore =
         parseScore(score) === parseScore(String(state.score ?? 0));
       return {
         ...state,
-        values: readAttributes(found.values, state.values)!,
-        rule: actual === state.spelledRule ? state.rule : actual,
+        values: readAttributes(defaultsSet.values, state.values)!,
+        rule: actualRule === state.spelledRule ? state.rule : actualRule,
         score:
           state.score === undefined || isSameScore ? state.score : (score ?? 0),
       };
@@ -151,13 +157,13 @@ function defaults(
   });
 }
 
-export const resourceDefaults = defaults(
+export const resourceDefaults = defineDefaultsType(
   "resourceDefaults",
   "resources",
   validateResourceMeta,
 );
 
-export const operationDefaults = defaults(
+export const operationDefaults = defineDefaultsType(
   "operationDefaults",
   "operations",
   validateOperationAttributes,

@@ -1,4 +1,7 @@
-/** The life of every kind that is no resource of the cluster, but settings of it: names and values among others'. */
+/**
+ * The handlers that the settings types share. Settings are CIB objects that do not run, such as cluster properties,
+ * defaults, tags and alerts. They may also hold values that the program did not set.
+ */
 import { untilQuiet } from "../../cluster/await/idle";
 import { foretell } from "../../preview/changePreview";
 import { observeShared, type Observation } from "../../cluster/cibReader";
@@ -9,15 +12,17 @@ import type { ClusterSession } from "../../session/clusterSession";
 import type { CommonInputs, ResourceType } from "../../lifecycle/resourceType";
 import { settingsTraits } from "../../manifest/traits";
 
-/** What is to be done, and what is known of it afterwards. */
+/** The pcs commands for a change of settings, and the outputs to store afterwards. */
 export interface SettingsPlan<Outputs> {
   readonly commands: readonly PcsCommand[];
   readonly outputs?: Outputs;
-  /** What a person should know of it. */
+  /** Warnings to log once the change is applied. */
   readonly warnings?: readonly string[];
 }
 
-/** The plan of a removal, with a word on what others have put into the object: it stays for that. */
+/**
+ * Converts the plan of a deletion. It adds a warning if the object stays because it holds entries that others added.
+ */
 export function withKept({
   commands,
   kept,
@@ -36,71 +41,76 @@ export function withKept({
   };
 }
 
-/** Of some values, those whose names stand among others. */
+/** Returns the entries of `values` whose keys also exist in `keySource`. */
 export function namedIn<Value>(
-  others: object | undefined,
+  keySource: object | undefined,
   values: Readonly<Record<string, Value>> | undefined,
 ): Record<string, Value> {
   return Object.fromEntries(
-    Object.entries(values ?? {}).filter(([name]) => name in (others ?? {})),
+    Object.entries(values ?? {}).filter(([name]) => name in (keySource ?? {})),
   );
 }
 
-/** The names that have the same value in both. */
+/** Returns the keys that have the same value in both records. */
 export const sameIn = (
   values: Readonly<Record<string, string>>,
   others: Readonly<Record<string, string>>,
 ): string[] =>
   Object.keys(values).filter((name) => values[name] === others[name]);
 
-/** What a kind says of its settings. */
-interface SettingsKind<Inputs, Outputs> {
+/** The functions that a settings type supplies to `settingsLifecycle`. */
+interface SettingsDefinition<Inputs, Outputs> {
   /**
-   * @param previous what the state holds; in a check, its inputs alone
-   * @param isAhead whether it is only looked at: what the program is about to make is not there yet
-   * @throws PacemakerError when what is there forbids it.
+   * Plans a create or an update.
+   *
+   * @param previous the stored state. In `check`, it has only the inputs.
+   * @param isPreview whether the plan is only checked or previewed, so that objects which the program will create may
+   *   still be missing
+   * @throws PacemakerError if the current CIB does not allow the change.
    */
   readonly plan: (
     session: ClusterSession,
     cib: Cib,
     inputs: Inputs,
     previous: (Inputs & Partial<Outputs>) | undefined,
-    isAhead: boolean,
+    isPreview: boolean,
   ) => SettingsPlan<Outputs>;
-  /** What takes away what is ours, and brings back what was before. */
+  /** Plans a delete, which removes the program's values and restores the original ones. */
   readonly planRemoval: (
     session: ClusterSession,
     cib: Cib,
     state: Inputs & Outputs,
   ) => SettingsPlan<unknown>;
-  /** Asks the nodes, in preview. */
+  /** Runs additional preflight checks on the nodes, and throws if one fails. */
   readonly look?: (
     session: ClusterSession,
-    seen: Observation,
+    observation: Observation,
     inputs: Inputs,
   ) => Promise<void>;
-  /** What a person should know before it is done, given what is there. */
+  /** Returns warnings about the change for the preview, given the current state of the cluster. */
   readonly dangers?: (
-    seen: Observation,
+    observation: Observation,
     inputs: Inputs,
     commands: readonly PcsCommand[],
   ) => readonly string[];
-  /** Waits for what must be there before it. */
+  /** Waits until the objects that the settings refer to are in the CIB. It runs before the change is applied. */
   readonly ready?: (
     session: ClusterSession,
     inputs: Inputs,
   ) => Promise<unknown>;
-  /** What is known of it once others of the program, which change at the same time, have said what they leave to it. */
+  /**
+   * Returns the final outputs, after other resources that change in the same run have passed on their original values.
+   */
   readonly corrected?: (
     session: ClusterSession,
     inputs: Inputs,
     outputs: Outputs,
   ) => Outputs;
-  /** Waits for more than that the cluster has done what comes of it. */
+  /** Verifies the result after the cluster has settled, and throws if it is wrong. */
   readonly prove?: (session: ClusterSession, inputs: Inputs) => Promise<void>;
 }
 
-type Life =
+type SharedMembers =
   | "preflight"
   | "apply"
   | "previewChange"
@@ -109,66 +119,80 @@ type Life =
   | "delete"
   | "traits";
 
+/** Returns the handlers for a settings type. */
 export function settingsLife<Inputs extends CommonInputs, Outputs>({
   plan,
   planRemoval,
-  look,
-  dangers = () => [],
-  ready,
-  corrected = (_cluster, _inputs, outputs) => outputs,
-  prove,
-}: SettingsKind<Inputs, Outputs>): Pick<ResourceType<Inputs, Outputs>, Life> {
+  look: checkNodes,
+  dangers: findWarnings = () => [],
+  ready: waitForDependencies,
+  corrected: finalizeOutputs = (_session, _inputs, outputs) => outputs,
+  prove: verify,
+}: SettingsDefinition<Inputs, Outputs>): Pick<
+  ResourceType<Inputs, Outputs>,
+  SharedMembers
+> {
   return {
     traits: settingsTraits,
 
     async preflight({ session, inputs, previous }) {
-      const what = inputs.resourceId;
-      const seen = await observeShared(session);
-      await look?.(session, seen, inputs);
-      const known = previous as (Inputs & Partial<Outputs>) | undefined;
-      const { commands } = plan(session, seen.cib, inputs, known, true);
-      // The change itself, which comes next, is staged and verified too.
+      const resourceId = inputs.resourceId;
+      const observation = await observeShared(session);
+      await checkNodes?.(session, observation, inputs);
+      const previousInputs = previous as
+        (Inputs & Partial<Outputs>) | undefined;
+      const { commands } = plan(
+        session,
+        observation.cib,
+        inputs,
+        previousInputs,
+        true,
+      );
+      // Skip the rest if the preview is over: `apply` comes next, and it stages and verifies the change itself.
       if (session.pulumi.previewWasShown()) return;
-      // What the program declares beside it may let the whole be accepted.
+      // Only a rejected command counts here. Other resources of the program may still make the whole CIB valid.
       await rehearse(
         session,
-        ({ cib }) => plan(session, cib, inputs, known, true).commands,
+        ({ cib }) => plan(session, cib, inputs, previousInputs, true).commands,
         false,
       );
-      for (const danger of dangers(seen, inputs, commands))
-        session.reporter.warn(what, danger);
-      // Pulumi does not ask what comes of something new.
+      for (const warning of findWarnings(observation, inputs, commands))
+        session.reporter.warn(resourceId, warning);
+      // Pulumi calls no diff for a new resource, so its effects are previewed here.
       if (!previous && commands.length > 0)
         await foretell(session, {
-          what,
+          what: resourceId,
           resources: [],
           step: ({ cib }) => ({
-            commands: plan(session, cib, inputs, known, true).commands,
+            commands: plan(session, cib, inputs, previousInputs, true).commands,
           }),
         });
     },
 
     async apply({ session, inputs, previous }) {
-      let first: SettingsPlan<Outputs> | undefined;
-      await ready?.(session, inputs);
+      let firstPlan: SettingsPlan<Outputs> | undefined;
+      await waitForDependencies?.(session, inputs);
       const { status } = await transact(
         session,
         inputs.resourceId,
         ({ cib }) => {
           const planned = plan(session, cib, inputs, previous, false);
-          // Once it may have been made, what is there may be ours.
-          first ??= planned;
+          // Keep the outputs of the first plan. A retry after a lost push may see our own values, and would record them
+          // as the originals to restore.
+          firstPlan ??= planned;
           return planned.commands;
         },
       );
 
-      for (const text of first?.warnings ?? [])
-        session.reporter.warn(inputs.resourceId, text);
+      for (const warning of firstPlan?.warnings ?? [])
+        session.reporter.warn(inputs.resourceId, warning);
 
       return {
         existed: true,
         statusBefore: status,
-        ...(first?.outputs === undefined ? {} : { outputs: first.outputs }),
+        ...(firstPlan?.outputs === undefined
+          ? {}
+          : { outputs: firstPlan.outputs }),
       };
     },
 
@@ -190,13 +214,16 @@ export function settingsLife<Inputs extends CommonInputs, Outputs>({
           session,
           inputs.resourceId,
           statusBefore,
-          prove !== undefined,
+          verify !== undefined,
         );
-        await prove?.(session, inputs);
+        await verify?.(session, inputs);
       } finally {
-        // Where this fails, the state holds these very outputs.
+        // Update the object in place: if this handler throws, `applied.outputs` is what the state stores.
         if (outputs !== undefined)
-          Object.assign(outputs as object, corrected(session, inputs, outputs));
+          Object.assign(
+            outputs as object,
+            finalizeOutputs(session, inputs, outputs),
+          );
       }
       return outputs ?? ({} as Outputs);
     },
@@ -204,13 +231,13 @@ export function settingsLife<Inputs extends CommonInputs, Outputs>({
     placedResources: () => [],
 
     async delete({ session, state }) {
-      let last: SettingsPlan<unknown> | undefined;
+      let lastPlan: SettingsPlan<unknown> | undefined;
       await transact(session, `delete ${state.resourceId}`, ({ cib }) => {
-        last = planRemoval(session, cib, state);
-        return last.commands;
+        lastPlan = planRemoval(session, cib, state);
+        return lastPlan.commands;
       });
-      for (const text of last?.warnings ?? [])
-        session.reporter.warn(state.resourceId, text);
+      for (const warning of lastPlan?.warnings ?? [])
+        session.reporter.warn(state.resourceId, warning);
       await untilQuiet(session, state.resourceId);
     },
   };

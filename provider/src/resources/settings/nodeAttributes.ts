@@ -1,3 +1,4 @@
+/** The resource type behind `NodeAttributes`. */
 import { z } from "zod";
 import { PacemakerError } from "../../common/errors";
 import { explainNotStopped } from "../../diagnosis/explain";
@@ -39,7 +40,7 @@ import { namedIn, sameIn, settingsLife, type SettingsPlan } from "./lifecycle";
 import type { ClusterSession } from "../../session/clusterSession";
 import { attributeNodes } from "../nodeInputs";
 
-const capacityWords = `a whole number that is not negative`;
+const expectedCapacity = `a whole number that is not negative`;
 
 const schema = inputsOf<NodeAttributesArgs>()({
   connection,
@@ -56,9 +57,9 @@ const schema = inputsOf<NodeAttributesArgs>()({
     .record(
       z.string(),
       z
-        .number({ error: `must be ${capacityWords}` })
+        .number({ error: `must be ${expectedCapacity}` })
         .refine((value) => Number.isInteger(value) && value >= 0, {
-          error: `must be ${capacityWords}`,
+          error: `must be ${expectedCapacity}`,
         }),
     )
     .optional(),
@@ -69,28 +70,32 @@ const schema = inputsOf<NodeAttributesArgs>()({
 type Inputs = z.output<typeof schema>;
 type Outputs = Partial<NodeAttributesOutputs>;
 
-const life = settingsLife<Inputs, Outputs>({
-  plan(session, cib, inputs, previous, isAhead) {
-    // The change itself is planned again, once the resource that makes the node is there.
-    if (isAhead && isStillToCome(session, cib, inputs)) return { commands: [] };
+const lifecycle = settingsLife<Inputs, Outputs>({
+  plan(session, cib, inputs, previous, isPreview) {
+    // The node does not exist yet. `apply` plans again after the resource that defines the node is created.
+    if (isPreview && isNodePending(session, cib, inputs))
+      return { commands: [] };
     if (previous && previous.node !== inputs.node) {
-      const old = takenAway(session, cib, previous);
-      const plan = planned(session, cib, inputs, inputs, undefined);
-      return { ...plan, commands: [...old.commands, ...plan.commands] };
+      const oldNodeRemoval = planSettingsRemoval(session, cib, previous);
+      const plan = planSettings(session, cib, inputs, inputs, undefined);
+      return {
+        ...plan,
+        commands: [...oldNodeRemoval.commands, ...plan.commands],
+      };
     }
-    return planned(
+    return planSettings(
       session,
       cib,
       inputs,
       inputs,
-      previous ?? leftBy(session, inputs),
+      previous ?? stateInheritedFromReplaced(session, inputs),
     );
   },
-  planRemoval: takenAway,
+  planRemoval: planSettingsRemoval,
 
   dangers({ cib }, { node, maintenance }) {
-    const found = readNodeAttributes(cib, node)?.maintenance;
-    return maintenance === true && parseBoolean(found ?? "") !== true
+    const currentMode = readNodeAttributes(cib, node)?.maintenance;
+    return maintenance === true && parseBoolean(currentMode ?? "") !== true
       ? [
           `with maintenance, Pacemaker lets go of what runs on ${node}: what fails there is not noticed, and nothing is started, ` +
             `stopped or moved until it is false again.`,
@@ -98,20 +103,20 @@ const life = settingsLife<Inputs, Outputs>({
       : [];
   },
 
-  corrected: (session, { node, ...given }, { before }) => ({
+  corrected: (session, { node, ...settings }, { before }) => ({
     before: {
       attributes: beforeBoth(
         session,
         Object.keys({
-          ...given.attributes,
-          ...nodeModesToAttributes(modesOf(given)),
+          ...settings.attributes,
+          ...nodeModesToAttributes(declaredModes(settings)),
         }),
         before?.attributes ?? {},
         (name) => attributeClaim(node, name),
       ),
       utilization: beforeBoth(
         session,
-        Object.keys(given.utilization ?? {}),
+        Object.keys(settings.utilization ?? {}),
         before?.utilization ?? {},
         (name) => utilizationClaim(node, name),
       ),
@@ -119,7 +124,7 @@ const life = settingsLife<Inputs, Outputs>({
   }),
 
   prove: async (session, { resourceId, node, standby }) => {
-    if (standby === true) await refuseStillRunning(session, resourceId, node);
+    if (standby === true) await assertNodeIsDrained(session, resourceId, node);
   },
 });
 
@@ -127,45 +132,45 @@ export const nodeAttributes = define<NodeAttributesOutputs>()({
   name: "nodeAttributes",
   schema,
   hasCibId: false,
-  claims: ({ node, ...given }: Inputs) => [
+  claims: ({ node, ...settings }: Inputs) => [
     ...Object.keys({
-      ...given.attributes,
-      ...nodeModesToAttributes(modesOf(given)),
+      ...settings.attributes,
+      ...nodeModesToAttributes(declaredModes(settings)),
     }).map((name) => attributeClaim(node, name)),
-    ...Object.keys(given.utilization ?? {}).map((name) =>
+    ...Object.keys(settings.utilization ?? {}).map((name) =>
       utilizationClaim(node, name),
     ),
   ],
-  ...life,
+  ...lifecycle,
 
   cibSection: "nodes",
   nodeInputs: attributeNodes,
 
   async read({ session, state }) {
     const { cib } = await observeShared(session);
-    const found = readNodeAttributes(cib, state.node);
-    if (!found) return undefined;
-    const mode = (name: NodeMode) =>
+    const actual = readNodeAttributes(cib, state.node);
+    if (!actual) return undefined;
+    const readMode = (name: NodeMode) =>
       state[name] === undefined
         ? undefined
-        : parseBoolean(found[name] ?? "") === true;
+        : parseBoolean(actual[name] ?? "") === true;
     return {
       ...state,
-      attributes: readAttributes(found, state.attributes, sameText),
+      attributes: readAttributes(actual, state.attributes, sameText),
       utilization: asNumbers(
         readAttributes(
           readNodeUtilization(cib, state.node)!,
           state.utilization,
         ),
       ),
-      standby: mode("standby"),
-      maintenance: mode("maintenance"),
+      standby: readMode("standby"),
+      maintenance: readMode("maintenance"),
     };
   },
 });
 
 /** Whether the node is a remote or guest node of the program that the CIB does not have yet. */
-function isStillToCome(
+function isNodePending(
   session: ClusterSession,
   cib: Cib,
   { connection, node }: Inputs,
@@ -175,27 +180,34 @@ function isStillToCome(
   );
 }
 
-/** What the resource had declared, and found, whose place this one takes: the values that both declare are ours already. */
-function leftBy(
+/**
+ * Returns the state of the resource with another id that this resource replaces on the same node, limited to the values
+ * that both declare. The program already owns those values.
+ */
+function stateInheritedFromReplaced(
   session: ClusterSession,
   inputs: Inputs,
 ): (Inputs & Outputs) | undefined {
-  const olds = replacedBy(session, inputs) as (Inputs & Outputs) | undefined;
-  const { before } = olds ?? {};
-  if (!olds || !before || olds.resourceId === inputs.resourceId)
+  const replaced = replacedBy(session, inputs) as
+    (Inputs & Outputs) | undefined;
+  const { before } = replaced ?? {};
+  if (!replaced || !before || replaced.resourceId === inputs.resourceId)
     return undefined;
-  if (olds.node !== inputs.node) return undefined;
+  if (replaced.node !== inputs.node) return undefined;
   const { attributes, utilization } = inputs;
-  const named = { ...attributes, ...nodeModesToAttributes(modesOf(inputs)) };
-  const { standby, maintenance, ...others } = olds;
+  const declaredAttributes = {
+    ...attributes,
+    ...nodeModesToAttributes(declaredModes(inputs)),
+  };
+  const { standby, maintenance, ...rest } = replaced;
   return {
-    ...others,
+    ...rest,
     ...(inputs.standby === undefined ? {} : { standby }),
     ...(inputs.maintenance === undefined ? {} : { maintenance }),
-    attributes: namedIn(attributes, olds.attributes),
-    utilization: namedIn(utilization, olds.utilization),
+    attributes: namedIn(attributes, replaced.attributes),
+    utilization: namedIn(utilization, replaced.utilization),
     before: {
-      attributes: namedIn(named, before.attributes),
+      attributes: namedIn(declaredAttributes, before.attributes),
       utilization: namedIn(utilization, before.utilization),
     },
   };
@@ -206,7 +218,7 @@ const attributeClaim = (node: string, name: string): string =>
 const utilizationClaim = (node: string, name: string): string =>
   `the utilization ${name} of the node ${node}`;
 
-function modesOf({
+function declaredModes({
   standby,
   maintenance,
 }: Pick<Inputs, NodeMode>): DeclaredNodeSettings["modes"] {
@@ -227,38 +239,48 @@ function asNumbers(
   );
 }
 
-/** What is set again at once: with the old value in between, the cluster would move resources twice. */
-function staying(session: ClusterSession, state: Inputs): string[] {
-  const next = madeAnewAs(session, state) as Inputs | undefined;
-  if (next?.node !== state.node) return [];
-  const named = (given: Inputs) => ({
-    ...asStrings(given.attributes),
-    ...nodeModesToAttributes(modesOf(given)),
+/**
+ * Returns the claims that the replacement sets to the same value. The delete leaves them in place, because restoring
+ * the original value in between would move resources twice.
+ */
+function claimsKeptByReplacement(
+  session: ClusterSession,
+  state: Inputs,
+): string[] {
+  const replacement = madeAnewAs(session, state) as Inputs | undefined;
+  if (replacement?.node !== state.node) return [];
+  const attributesOf = (settings: Inputs) => ({
+    ...asStrings(settings.attributes),
+    ...nodeModesToAttributes(declaredModes(settings)),
   });
   return [
-    ...sameIn(named(state), named(next)).map((name) =>
+    ...sameIn(attributesOf(state), attributesOf(replacement)).map((name) =>
       attributeClaim(state.node, name),
     ),
-    ...sameIn(asStrings(state.utilization), asStrings(next.utilization)).map(
-      (name) => utilizationClaim(state.node, name),
-    ),
+    ...sameIn(
+      asStrings(state.utilization),
+      asStrings(replacement.utilization),
+    ).map((name) => utilizationClaim(state.node, name)),
   ];
 }
 
-/** @param kept the claims that are left to what takes its place */
-function planned(
+/**
+ * Plans the change from the previous node settings to the declared ones. The `before` output has the original values.
+ * @param keptClaims the claims that are left to this resource's replacement
+ */
+function planSettings(
   session: ClusterSession,
   cib: Cib,
-  { resourceId, node, adopt, ...given }: Inputs,
+  { resourceId, node, adopt, ...settings }: Inputs,
   { connection }: Inputs,
   previous: (Inputs & Outputs) | undefined,
-  kept: readonly string[] = [],
+  keptClaims: readonly string[] = [],
 ): SettingsPlan<Outputs> {
   const owned: OwnedNodeSettings | undefined = previous && {
     attributes: {
       values: {
         ...asStrings(previous.attributes),
-        ...nodeModesToAttributes(modesOf(previous)),
+        ...nodeModesToAttributes(declaredModes(previous)),
       },
       before: previous.before?.attributes ?? {},
     },
@@ -267,67 +289,76 @@ function planned(
       before: previous.before?.utilization ?? {},
     },
   };
-  const others = new Set([
+  const otherClaims = new Set([
     ...claimedElsewhere(session.program, `nodeAttributes ${resourceId}`),
-    ...kept,
+    ...keptClaims,
   ]);
   const namesOf = ({ values, before }: OwnedValues) =>
     Object.keys({ ...values, ...before });
-  const elsewhere = (
-    part: OwnedValues | undefined,
+  const transferredNames = (
+    section: OwnedValues | undefined,
     claimOf: typeof attributeClaim,
   ): ReadonlySet<string> =>
     new Set(
-      (part ? namesOf(part) : []).filter((name) =>
-        others.has(claimOf(node, name)),
+      (section ? namesOf(section) : []).filter((name) =>
+        otherClaims.has(claimOf(node, name)),
       ),
     );
-  // In a check, nothing is known yet of what was before.
+  // `check` receives only the previous inputs, so it has no original values to pass on.
   if (owned && previous?.before)
-    for (const [part, claimOf] of [
+    for (const [section, claimOf] of [
       [owned.attributes, attributeClaim],
       [owned.utilization, utilizationClaim],
     ] as const)
-      for (const name of namesOf(part))
-        if (others.has(claimOf(node, name)))
-          handOver(session, resourceId, claimOf(node, name), part.before[name]);
-  const { commands, before, left } = planNodeSettings(
+      for (const name of namesOf(section))
+        if (otherClaims.has(claimOf(node, name)))
+          handOver(
+            session,
+            resourceId,
+            claimOf(node, name),
+            section.before[name],
+          );
+  const {
+    commands,
+    before,
+    left: changedByOthers,
+  } = planNodeSettings(
     cib,
     {
       what: resourceId,
       node,
-      attributes: asStrings(given.attributes),
-      utilization: asStrings(given.utilization),
-      modes: modesOf(given),
+      attributes: asStrings(settings.attributes),
+      utilization: asStrings(settings.utilization),
+      modes: declaredModes(settings),
       adopts: adopt === "update",
       isSecret: isSecretName,
     },
     owned,
     {
-      attributes: elsewhere(owned?.attributes, attributeClaim),
-      utilization: elsewhere(owned?.utilization, utilizationClaim),
+      attributes: transferredNames(owned?.attributes, attributeClaim),
+      utilization: transferredNames(owned?.utilization, utilizationClaim),
     },
   );
   return {
     commands,
     outputs: { before },
     warnings:
-      left.length > 0
+      changedByOthers.length > 0
         ? [
-            `${left.join(", ")} of ${node} is not what was declared any more: somebody else has changed it, so it stays.`,
+            `${changedByOthers.join(", ")} of ${node} is not what was declared any more: somebody else has changed it, so it stays.`,
           ]
         : [],
   };
 }
 
-/** A node that is gone has nothing of ours any more. */
-function takenAway(
+/** Plans restoring the node's original values. There is nothing to restore if the node has left the cluster. */
+function planSettingsRemoval(
   session: ClusterSession,
   cib: Cib,
   state: Inputs & Outputs,
 ): SettingsPlan<Outputs> {
   if (!cib.nodes.includes(state.node)) return { commands: [] };
-  return planned(
+  return planSettings(
     session,
     cib,
     {
@@ -336,29 +367,29 @@ function takenAway(
     },
     state,
     state,
-    staying(session, state),
+    claimsKeptByReplacement(session, state),
   );
 }
 
-/** What is there still when the cluster has nothing left to do. */
-async function refuseStillRunning(
+/** Throws if a node in standby still runs managed or blocked resources. Call it after the cluster has settled. */
+async function assertNodeIsDrained(
   session: ClusterSession,
-  what: string,
+  resourceId: string,
   node: string,
 ): Promise<void> {
   const { cib, status } = await observe(session);
-  const held = [...status.resources.values()].filter(
+  const stillRunning = [...status.resources.values()].filter(
     ({ nodes, managed, blocked }) =>
       nodes.includes(node) && (managed || blocked),
   );
-  if (held.length > 0)
+  if (stillRunning.length > 0)
     throw new PacemakerError(
       "cluster",
-      `${what}: ${node} is in standby, and still runs what the cluster could not stop:\n` +
+      `${resourceId}: ${node} is in standby, and still runs what the cluster could not stop:\n` +
         `${explainNotStopped(
           status,
           cib,
-          held.map((one) => one.id),
+          stillRunning.map((resource) => resource.id),
         )}\n` +
         `Fix the cause there, then run this again.`,
     );

@@ -1,50 +1,51 @@
-/** What one resource gives up in the run in which another one of the program declares it. */
+/** Passes the original value of a setting to its new owner when the setting moves between two resources in one run. */
 import type { ClusterSession } from "../../session/clusterSession";
 
 type Values = Readonly<Record<string, string>>;
 
 /**
- * Notes what a resource leaves to the one that claims it now. Where that one was made before, as when a resource gets another name in
- * the program, its state has the first one's value for the earlier one: that is said.
+ * Records the original value of a setting for the resource that claims it now. If that resource was created first, as
+ * after a rename in the program, it has stored the previous owner's value as the original. A warning is logged then.
  */
 export function handOver(
   session: ClusterSession,
-  from: string,
+  previousOwner: string,
   claim: string,
-  before: string | undefined,
+  original: string | undefined,
 ): void {
-  const { transferred, assumed: late } = session.journal.originalValues;
-  transferred.set(claim, before);
-  if (!late.has(claim)) return;
-  const value = late.get(claim);
-  late.delete(claim);
-  if (value !== before)
+  const { transferred, assumed } = session.journal.originalValues;
+  transferred.set(claim, original);
+  if (!assumed.has(claim)) return;
+  const assumedValue = assumed.get(claim);
+  assumed.delete(claim);
+  if (assumedValue !== original)
     session.reporter.warn(
-      from,
-      `${claim} was ${before ?? "not set"} before this program set it, and the resource that declares it now was made too early to ` +
-        `know: a destroy will leave it as it is (${value ?? "not set"}). Set it by hand then. An alias gives a resource ` +
+      previousOwner,
+      `${claim} was ${original ?? "not set"} before this program set it, and the resource that declares it now was made too early to ` +
+        `know: a destroy will leave it as it is (${assumedValue ?? "not set"}). Set it by hand then. An alias gives a resource ` +
         `another name without this.`,
     );
 }
 
 /**
- * What stood there before a resource's values were declared: of what it has from another one, what that one had found.
+ * Returns the values that the settings had before the program set them. A value that a previous owner has passed on
+ * takes precedence. Any other value is recorded as assumed, so that a later transfer can detect a mismatch.
  *
- * @param found what the resource itself has found there
+ * @param observed the original values as this resource read them from the CIB
  */
 export function beforeBoth(
   session: ClusterSession,
   names: readonly string[],
-  found: Values,
+  observed: Values,
   claimOf: (name: string) => string,
 ): Record<string, string> {
-  const { transferred: all, assumed: late } = session.journal.originalValues;
+  const { transferred, assumed } = session.journal.originalValues;
   return Object.fromEntries(
     names.flatMap((name) => {
       const claim = claimOf(name);
-      const isGiven = all.has(claim);
-      const value = isGiven ? all.get(claim) : found[name];
-      if (!isGiven) late.set(claim, value);
+      const isTransferred = transferred.has(claim);
+      const value = isTransferred ? transferred.get(claim) : observed[name];
+      if (!isTransferred) assumed.set(claim, value);
       return value === undefined ? [] : [[name, value] as const];
     }),
   );

@@ -1,3 +1,4 @@
+/** The resource type behind `StonithLevel`. */
 import { z } from "zod";
 import { observeShared } from "../../cluster/cibReader";
 import { formatFencingLevel } from "../../model/references";
@@ -21,32 +22,37 @@ import { isDeclared } from "../../manifest/queries";
 import { fencingLevelTraits } from "../../manifest/traits";
 import { fencingLevelNodes } from "../nodeInputs";
 
-const isWord = (value: string): boolean => /^[^\s\p{Cc}]+$/u.test(value);
-const levelWords = "must be a whole number from 1 to 9";
+const hasNoWhitespace = (value: string): boolean =>
+  /^[^\s\p{Cc}]+$/u.test(value);
+const invalidLevelMessage = "must be a whole number from 1 to 9";
 
 const schema = inputsOf<StonithLevelArgs>()({
   connection,
   resourceId: id,
   adopt: adopt.optional(),
-  node: text("the name of a node of the cluster", isWord).optional(),
-  pattern: text("a regular expression for names of nodes", isWord).optional(),
+  node: text("the name of a node of the cluster", hasNoWhitespace).optional(),
+  pattern: text(
+    "a regular expression for names of nodes",
+    hasNoWhitespace,
+  ).optional(),
   attribute: z
     .strictObject({
-      name: text("the name of an attribute", isWord),
-      value: text("a value without blanks", isWord),
+      name: text("the name of an attribute", hasNoWhitespace),
+      value: text("a value without blanks", hasNoWhitespace),
     })
     .optional(),
   level: z
-    .number({ error: levelWords })
+    .number({ error: invalidLevelMessage })
     .refine((value) => Number.isInteger(value) && value >= 1 && value <= 9, {
-      error: levelWords,
+      error: invalidLevelMessage,
     }),
   devices: z
     .array(id)
     .min(1, "is empty, but a level needs at least one device"),
 }).superRefine(({ node, pattern, attribute }, context) => {
   if (
-    [node, pattern, attribute].filter((one) => one !== undefined).length !== 1
+    [node, pattern, attribute].filter((target) => target !== undefined)
+      .length !== 1
   )
     context.addIssue({
       code: "custom",
@@ -64,50 +70,56 @@ function targetOf({ node, pattern, attribute }: Inputs): FencingTarget {
     : { attribute: attribute!.name, value: attribute!.value };
 }
 
-function declared(inputs: Inputs): DeclaredFencingLevel {
+function toDeclared(inputs: Inputs): DeclaredFencingLevel {
   const { resourceId, level, devices } = inputs;
   return { id: resourceId, target: targetOf(inputs), level, devices };
 }
 
-const targetText = (inputs: Inputs): string =>
+const formatTarget = (inputs: Inputs): string =>
   Object.values(targetOf(inputs)).join("=");
 
-const claimOf = (inputs: Inputs): string =>
-  formatFencingLevel(inputs.level, targetText(inputs));
+const levelClaim = (inputs: Inputs): string =>
+  formatFencingLevel(inputs.level, formatTarget(inputs));
 
-const life = settingsLife<Inputs, object>({
+const lifecycle = settingsLife<Inputs, object>({
   plan(session, cib, inputs, previous) {
-    const coming = claimedElsewhere(
+    const otherClaims = claimedElsewhere(
       session.program,
       `stonithLevel ${inputs.resourceId}`,
     );
-    // No two of the program declare one level: another one that has it still is to be something else.
-    const there =
-      findMatchingFencingLevel(cib, declared(inputs))?.id ?? inputs.resourceId;
-    const isGivenUp =
-      there !== inputs.resourceId && isDeclared(session.program, there);
+    // Two resources of a program cannot declare the same level. If the level in the CIB has the id of another declared
+    // resource, that resource is about to change, and this one may take the level over.
+    const existingId =
+      findMatchingFencingLevel(cib, toDeclared(inputs))?.id ??
+      inputs.resourceId;
+    const isReleasedByOwner =
+      existingId !== inputs.resourceId &&
+      isDeclared(session.program, existingId);
     return {
       commands: planFencingLevel(
         cib,
-        declared(inputs),
-        previous && declared(previous),
-        inputs.adopt === "update" || isGivenUp,
+        toDeclared(inputs),
+        previous && toDeclared(previous),
+        inputs.adopt === "update" || isReleasedByOwner,
         (name) =>
-          coming.has(deviceClaim(name)) ||
+          otherClaims.has(deviceClaim(name)) ||
           (name === inputs.node && declaredNodes(session).includes(name)),
-        previous !== undefined && coming.has(claimOf(previous)),
+        previous !== undefined && otherClaims.has(levelClaim(previous)),
       ),
     };
   },
   planRemoval(session, cib, state) {
-    const elsewhere = claimedElsewhere(
+    const otherClaims = claimedElsewhere(
       session.program,
       `stonithLevel ${state.resourceId}`,
     );
-    // A level has no name in the cluster: under another one in the program, it goes on.
-    const goesOn = elsewhere.has(claimOf(state)) && !isReplaced(session, state);
+    // A level is identified by its number and target, not by an id. Keep it if another resource now declares it.
+    const isTakenOver =
+      otherClaims.has(levelClaim(state)) && !isReplaced(session, state);
     return {
-      commands: goesOn ? [] : planFencingLevelDeletion(cib, declared(state)),
+      commands: isTakenOver
+        ? []
+        : planFencingLevelDeletion(cib, toDeclared(state)),
     };
   },
 });
@@ -115,8 +127,8 @@ const life = settingsLife<Inputs, object>({
 export const stonithLevel = define<object>()({
   name: "stonithLevel",
   schema,
-  claims: (inputs: Inputs) => [claimOf(inputs)],
-  ...life,
+  claims: (inputs: Inputs) => [levelClaim(inputs)],
+  ...lifecycle,
 
   traits: fencingLevelTraits,
   cibSection: "fencing-topology",
@@ -124,11 +136,11 @@ export const stonithLevel = define<object>()({
 
   async read({ session, state }) {
     const { cib } = await observeShared(session);
-    const wanted = JSON.stringify(targetOf(state));
-    const found = readFencingLevels(cib).find(
+    const targetKey = JSON.stringify(targetOf(state));
+    const actual = readFencingLevels(cib).find(
       ({ level, target }) =>
-        level === state.level && JSON.stringify(target) === wanted,
+        level === state.level && JSON.stringify(target) === targetKey,
     );
-    return found && { ...state, devices: [...found.devices] };
+    return actual && { ...state, devices: [...actual.devices] };
   },
 });

@@ -1,3 +1,4 @@
+/** The resource type behind `Tag`. */
 import { z } from "zod";
 import { observeShared } from "../../cluster/cibReader";
 import { PacemakerError } from "../../common/errors";
@@ -24,36 +25,42 @@ const schema = inputsOf<TagArgs<string>>()({
   resources: z
     .array(id, { error: "must be a list of resources or their ids" })
     .min(1, "is empty, but a tag must have at least one resource")
-    .refine((all) => new Set(all).size === all.length, {
+    .refine((ids) => new Set(ids).size === ids.length, {
       error: "names a resource twice",
     }),
 });
 
 type Inputs = z.output<typeof schema>;
 
-const declared = ({ resourceId, resources }: Inputs): DeclaredTag => ({
+const toDeclared = ({ resourceId, resources }: Inputs): DeclaredTag => ({
   id: resourceId,
   resources,
 });
 
-const life = settingsLife<Inputs, object>({
-  plan(session, cib, inputs, previous, isAhead) {
-    const wanted = declared(inputs);
-    const known = sameObject(inputs, previous);
-    const missing = isAhead ? missingTagResources(cib, wanted) : [];
-    const there = wanted.resources.filter((one) => !missing.includes(one));
-    // What the program may still be about to make is named once it is there.
+const lifecycle = settingsLife<Inputs, object>({
+  plan(session, cib, inputs, previous, isPreview) {
+    const desired = toDeclared(inputs);
+    const previousInputs = sameObject(inputs, previous);
+    const missing = isPreview ? missingTagResources(cib, desired) : [];
+    const existing = desired.resources.filter(
+      (resource) => !missing.includes(resource),
+    );
+    // In a preview, omit resources that the program may still create.
     return {
       commands: planTag(
         cib,
-        { ...wanted, resources: there },
-        known && declared(known),
+        { ...desired, resources: existing },
+        previousInputs && toDeclared(previousInputs),
         inputs.adopt === "update",
       ),
     };
   },
   planRemoval(session, cib, state) {
-    const { commands, kept, named } = planTagDeletion(cib, declared(state));
+    const {
+      commands,
+      kept,
+      named: referrers,
+    } = planTagDeletion(cib, toDeclared(state));
     return {
       commands,
       warnings:
@@ -61,16 +68,16 @@ const life = settingsLife<Inputs, object>({
           ? []
           : [
               `stays, since it still names ${kept.join(", ")}, which others have added` +
-                (named.length === 0
+                (referrers.length === 0
                   ? `.`
-                  : `; ${named.join(", ")} holds of these alone now, and no more of ${state.resources.join(", ")}.`),
+                  : `; ${referrers.join(", ")} holds of these alone now, and no more of ${state.resources.join(", ")}.`),
             ],
     };
   },
   ready: (session, inputs) =>
     untilThere(
       session,
-      (cib) => missingTagResources(cib, declared(inputs)),
+      (cib) => missingTagResources(cib, toDeclared(inputs)),
       (missing) =>
         new PacemakerError(
           "conflict",
@@ -84,9 +91,9 @@ const life = settingsLife<Inputs, object>({
 export const tag = define<object>()({
   name: "tag",
   schema,
-  ...life,
+  ...lifecycle,
 
-  // It may have gone with the last resource that it named, and a constraint on it cannot come back without it.
+  // The tag may have been deleted with its last resource. A constraint on the tag cannot be restored without it.
   blocksStart({ session, inputs: { resourceId } }) {
     return declaredOn(session.program, [resourceId]).some((id) =>
       session.journal.reconcile.startBlockers.has(id),
@@ -97,11 +104,13 @@ export const tag = define<object>()({
 
   async read({ session, state }) {
     const { cib } = await observeShared(session);
-    const found = readTagResources(cib, state.resourceId);
+    const tagged = readTagResources(cib, state.resourceId);
     return (
-      found && {
+      tagged && {
         ...state,
-        resources: state.resources.filter((one) => found.includes(one)),
+        resources: state.resources.filter((resource) =>
+          tagged.includes(resource),
+        ),
       }
     );
   },
