@@ -1,4 +1,4 @@
-/** The handlers that the resource types share which copy files to every node. */
+/** The shared handlers of the resource types that copy files to every node. */
 import { deleteEverywhere, type Deletion } from "../../cluster/files/delete";
 import {
   lookEverywhere,
@@ -87,13 +87,13 @@ export interface FilesOutputs {
 }
 
 interface NodePlan {
-  readonly at: FilesNode;
-  readonly wanted: DesiredFiles;
+  readonly target: FilesNode;
+  readonly desired: DesiredFiles;
   readonly plan: FilesPlan;
 }
 
 interface RolloutPlan extends Everywhere {
-  readonly planned: readonly NodePlan[];
+  readonly nodePlans: readonly NodePlan[];
 }
 
 /** Whether the state records pending nodes or drift. */
@@ -204,22 +204,19 @@ async function readFiles(
   declared: DeclaredFiles,
   state: FilesOutputs,
 ): Promise<FilesOutputs> {
-  const { planned: nodePlans, down } = await planRollout(declared, false);
+  const { nodePlans, down } = await planRollout(declared, false);
   const wasPending = state.pendingNodes ?? [];
   const outdatedPlans = nodePlans.filter(({ plan }) => !isFilesPlanEmpty(plan));
   const pendingNodes = [
     ...down.filter((node) => wasPending.includes(node)),
     ...outdatedPlans
-      .map(({ at: target }) => target.node)
+      .map(({ target }) => target.node)
       .filter((node) => wasPending.includes(node)),
   ];
   const drift = Object.fromEntries(
     outdatedPlans
-      .filter(({ at: target }) => !pendingNodes.includes(target.node))
-      .map(({ at: target, plan }) => [
-        target.node,
-        describeDrift(target, plan),
-      ]),
+      .filter(({ target }) => !pendingNodes.includes(target.node))
+      .map(({ target, plan }) => [target.node, describeDrift(target, plan)]),
   );
   warnOfPendingNodes(declared.session, declared.resource, pendingNodes);
   for (const [node, files] of Object.entries(drift))
@@ -254,11 +251,11 @@ async function planRollout(
     );
   return {
     ...inspection,
-    planned: inspection.nodes.map((target) => {
+    nodePlans: inspection.nodes.map((target) => {
       const desired = declared.wanted(target);
       return {
-        at: target,
-        wanted: desired,
+        target,
+        desired,
         plan: planFiles(desired, target.looked.files),
       };
     }),
@@ -268,13 +265,9 @@ async function planRollout(
 /** Returns the rollout of each node, split into nodes that need changes and nodes that are up to date. */
 function buildNodeRollouts(
   { look }: DeclaredFiles,
-  { planned: nodePlans }: RolloutPlan,
+  { nodePlans }: RolloutPlan,
 ) {
-  const rolloutOf = ({
-    at: target,
-    wanted: desired,
-    plan,
-  }: NodePlan): NodeRollout => ({
+  const rolloutOf = ({ target, desired, plan }: NodePlan): NodeRollout => ({
     at: target,
     files: desired.files,
     paths: plan.paths,
@@ -324,11 +317,11 @@ function formatDrift(files: Record<string, string>): string {
 
 function reportPlannedChanges(
   { session, resource }: DeclaredFiles,
-  { planned: nodePlans, down }: RolloutPlan,
+  { nodePlans, down }: RolloutPlan,
 ): void {
   const parts = nodePlans
     .filter(({ plan }) => !isFilesPlanEmpty(plan))
-    .map(({ at: target, plan }) => {
+    .map(({ target, plan }) => {
       const active = target.isActive ? ", the active node" : "";
       return `${plan.paths.join(", ") || "no file, but what reads them is told"} on ${target.node}${active}`;
     });

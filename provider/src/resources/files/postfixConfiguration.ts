@@ -378,7 +378,7 @@ function isServing(service: string | undefined, target: FilesNode): boolean {
  */
 function planActivation(
   session: ClusterSession,
-  { connection, resourceId, address, service, unit }: Inputs,
+  { resourceId, address, service, unit }: Inputs,
   { at: target }: NodeRollout,
   [newParameters, addresses]: readonly Report[],
 ) {

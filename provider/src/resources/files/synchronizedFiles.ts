@@ -65,7 +65,7 @@ export const synchronizedFiles = define<SynchronizedFilesOutputs>()({
 /** Deletes the files and folders that `before` declares and `after` does not. */
 async function removeUndeclaredFiles(
   session: ClusterSession,
-  { connection, resourceId, activate }: Inputs,
+  { resourceId, activate }: Inputs,
   before: Pick<Inputs, "files" | "folders">,
   after: Pick<Inputs, "files" | "folders">,
 ): Promise<void> {

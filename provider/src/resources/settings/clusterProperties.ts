@@ -101,7 +101,6 @@ const lifecycle = settingsLife<Inputs, Partial<SettingsOutputs>>({
       session,
       cib,
       inputs,
-      inputs,
       previous ?? stateInheritedFromReplaced(session, inputs),
     ),
   planRemoval: (session, cib, state) =>
@@ -109,7 +108,6 @@ const lifecycle = settingsLife<Inputs, Partial<SettingsOutputs>>({
       session,
       cib,
       { ...state, properties: {} },
-      state,
       state,
       claimsKeptByReplacement(session, state),
     ),
@@ -207,7 +205,6 @@ function planProperties(
   session: ClusterSession,
   cib: Observation["cib"],
   { resourceId, properties, adopt }: Inputs,
-  { connection }: Inputs,
   previous: State | undefined,
   keptClaims: readonly string[] = [],
 ) {

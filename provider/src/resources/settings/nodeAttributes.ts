@@ -77,7 +77,7 @@ const lifecycle = settingsLife<Inputs, Outputs>({
       return { commands: [] };
     if (previous && previous.node !== inputs.node) {
       const oldNodeRemoval = planSettingsRemoval(session, cib, previous);
-      const plan = planSettings(session, cib, inputs, inputs, undefined);
+      const plan = planSettings(session, cib, inputs, undefined);
       return {
         ...plan,
         commands: [...oldNodeRemoval.commands, ...plan.commands],
@@ -86,7 +86,6 @@ const lifecycle = settingsLife<Inputs, Outputs>({
     return planSettings(
       session,
       cib,
-      inputs,
       inputs,
       previous ?? stateInheritedFromReplaced(session, inputs),
     );
@@ -173,7 +172,7 @@ export const nodeAttributes = define<NodeAttributesOutputs>()({
 function isNodePending(
   session: ClusterSession,
   cib: Cib,
-  { connection, node }: Inputs,
+  { node }: Inputs,
 ): boolean {
   return (
     !nodeNames(cib).includes(node) && declaredNodes(session).includes(node)
@@ -272,7 +271,6 @@ function planSettings(
   session: ClusterSession,
   cib: Cib,
   { resourceId, node, adopt, ...settings }: Inputs,
-  { connection }: Inputs,
   previous: (Inputs & Outputs) | undefined,
   keptClaims: readonly string[] = [],
 ): SettingsPlan<Outputs> {
@@ -365,7 +363,6 @@ function planSettingsRemoval(
       ...{ connection: state.connection, resourceId: state.resourceId },
       node: state.node,
     },
-    state,
     state,
     claimsKeptByReplacement(session, state),
   );
