@@ -1,47 +1,57 @@
+/** Detects that the `activeNode` output in a resource's state is out of date. */
 import type { ClusterStatus } from "../../model/status";
 import type { ClusterSession } from "../../session/clusterSession";
 
-/** What a state says of a resource: where it runs. */
+/** The location of a resource according to its Pulumi state. */
 export interface Placed {
   readonly id: string;
-  /** The resources that it is about: itself, or a group's members. */
+  /** The ids of the primitives: the resource itself, or the members of a group. */
   readonly resources: readonly string[];
   readonly node: string | undefined;
 }
 
-/** The one node on which all the resources run that run at all. */
+/**
+ * Returns the node that runs those of the resources that are running, or undefined unless there is exactly one such
+ * node.
+ */
 export function nodeOf(
-  { resources: found }: ClusterStatus,
+  { resources: statusById }: ClusterStatus,
   resources: readonly string[],
 ): string | undefined {
-  const nodes = new Set(resources.flatMap((id) => found.get(id)?.nodes ?? []));
+  const nodes = new Set(
+    resources.flatMap((id) => statusById.get(id)?.nodes ?? []),
+  );
   return nodes.size === 1 ? [...nodes][0] : undefined;
 }
 
 /**
- * Whether this process has seen that a resource is elsewhere than its state says. Nothing is asked: where it has seen
- * nothing, nothing is known.
+ * Whether the last cluster status that this session read contradicts the node in the resource's state. Does not query
+ * the cluster, and returns false if no status has been read yet. If the resource has not moved, its node is recorded in
+ * the journal for `findResourcesRecordedOn`.
  */
-export function hasMoved(session: ClusterSession, placed: Placed): boolean {
+export function hasMoved(session: ClusterSession, location: Placed): boolean {
   const status = session.cibCache.lastStatus;
-  const moved = status !== undefined && isElsewhere(status, placed);
-  const names = session.journal.checks.storedActiveNodes;
-  if (placed.node === undefined || moved) names.delete(placed.id);
-  else names.set(placed.id, placed.node);
+  const moved = status !== undefined && isStoredNodeStale(status, location);
+  const storedNodes = session.journal.checks.storedActiveNodes;
+  if (location.node === undefined || moved) storedNodes.delete(location.id);
+  else storedNodes.set(location.id, location.node);
   return moved;
 }
 
-function isElsewhere(
+/** Whether the resources run on a node other than the stored one, or the stored node is offline. */
+function isStoredNodeStale(
   status: ClusterStatus,
   { node, resources }: Placed,
 ): boolean {
-  const now = nodeOf(status, resources);
-  if (now !== undefined) return now !== node;
-  // What runs nowhere may be on its way, as long as its node is there.
+  const activeNode = nodeOf(status, resources);
+  if (activeNode !== undefined) return activeNode !== node;
+  // Resources that run on no single node may just be restarting, so they count as moved only if their node is offline.
   return status.nodes.some(({ name, online }) => name === node && !online);
 }
 
-/** The resources that this run leaves as they are, though their outputs name one of these nodes. */
+/**
+ * Returns the ids of the resources that this run does not update, and whose `activeNode` output is one of the nodes.
+ */
 export function keptOn(
   session: ClusterSession,
   nodes: readonly string[],

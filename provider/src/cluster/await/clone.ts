@@ -1,4 +1,4 @@
-/** What becomes of a clone: instances on every node that takes one. */
+/** Waits for the instances of a clone to start, and reports where they run. */
 import { PacemakerError } from "../../common/errors";
 import { clonedPrimitives } from "../../model/cib";
 import { isDisabled } from "../../model/staging";
@@ -14,101 +14,129 @@ import { waitFor } from "./wait";
 import type { ClusterSession } from "../../session/clusterSession";
 import { formatDiagnostics } from "../../diagnosis/diagnostic";
 
-/** Where instances run, and where they are promoted. */
+/** The nodes that run an instance of a clone, and the nodes whose instance is promoted. */
 export interface Instances {
   readonly nodes: string[];
   readonly promotedNodes: string[];
 }
 
-/** @param content the primitives of which it makes instances: it runs where all of them do */
+/**
+ * Returns the nodes on which a clone runs and on which it is promoted. A node counts only if all the cloned primitives
+ * have the role on that node.
+ *
+ * @param primitiveIds the primitives that the clone contains
+ */
 export function instancesOf(
   { resources }: ClusterStatus,
-  content: readonly string[],
+  primitiveIds: readonly string[],
 ): Instances {
-  const on = (id: string, isCounted: (role: string) => boolean): string[] => {
-    const found = resources.get(id);
-    const all = found ? (found.instances ?? [found]) : [];
-    return all
-      .filter(({ role }) => isCounted(role))
+  const nodesWithRole = (
+    id: string,
+    matchesRole: (role: string) => boolean,
+  ): string[] => {
+    const resource = resources.get(id);
+    const instances = resource ? (resource.instances ?? [resource]) : [];
+    return instances
+      .filter(({ role }) => matchesRole(role))
       .flatMap(({ nodes }) => nodes);
   };
-  const everywhere = (isCounted: (role: string) => boolean): string[] => {
-    const [first = [], ...others] = content.map((id) => on(id, isCounted));
+  const nodesWhereAllHaveRole = (
+    matchesRole: (role: string) => boolean,
+  ): string[] => {
+    const [first = [], ...others] = primitiveIds.map((id) =>
+      nodesWithRole(id, matchesRole),
+    );
     return [...new Set(first)]
       .filter((node) => others.every((nodes) => nodes.includes(node)))
       .sort();
   };
   return {
-    nodes: everywhere((role) =>
+    nodes: nodesWhereAllHaveRole((role) =>
       /^(Started|Promoted|Unpromoted|Master|Slave)$/.test(role),
     ),
-    promotedNodes: everywhere((role) => /^(Promoted|Master)$/.test(role)),
+    promotedNodes: nodesWhereAllHaveRole((role) =>
+      /^(Promoted|Master)$/.test(role),
+    ),
   };
 }
 
 /**
- * Waits until the cluster has started all the instances that it wants.
+ * Waits until the cluster has started all the instances of a clone that it can. Only warns if the clone is stopped on
+ * purpose, for example because an operator has disabled it.
  *
- * @param before as things stood before the change. Default: as they stand now
- * @throws PacemakerError when none runs then, or one has failed to start since, with the reasons.
+ * @param statusBefore the status before the change, to tell new start failures from old ones. Defaults to the current
+ *   status.
+ * @throws PacemakerError with a diagnosis if no instance runs, or if a new start failure leaves a node without its
+ *   instance.
  */
 export async function cloneSettles(
   session: ClusterSession,
   id: string,
-  before?: ClusterStatus,
+  statusBefore?: ClusterStatus,
 ): Promise<Instances> {
   const { cib, status } = await observeRecent(session);
   const clone = cib.clones.get(id);
-  const content = clonedPrimitives(cib, clone?.content ?? "");
-  warnIfHeld(session, id, { status, cib }, content);
+  const primitiveIds = clonedPrimitives(cib, clone?.content ?? "");
+  warnIfHeld(session, id, { status, cib }, primitiveIds);
   const disabled = [
     clone,
     cib.groups.get(clone?.content ?? ""),
-    ...content.map((one) => cib.primitives.get(one)),
-  ].find((one) => one !== undefined && isDisabled(one));
+    ...primitiveIds.map((primitiveId) => cib.primitives.get(primitiveId)),
+  ].find((resource) => resource !== undefined && isDisabled(resource));
   if (disabled) {
     session.reporter.warn(
       id,
-      `${content.join(", ")} is not started: ${disabled.id} is disabled by an operator (target-role=Stopped); left so. ` +
+      `${primitiveIds.join(", ")} is not started: ${disabled.id} is disabled by an operator (target-role=Stopped); left so. ` +
         `"pcs resource enable ${disabled.id}" ends it.`,
     );
-    return instancesOf(status, content);
+    return instancesOf(status, primitiveIds);
   }
-  const explain = async (now: ClusterStatus) =>
-    diagnoseNotStarted(now, cib, content, await collectEvidence(session));
+  const explain = async (current: ClusterStatus) =>
+    diagnoseNotStarted(
+      current,
+      cib,
+      primitiveIds,
+      await collectEvidence(session),
+    );
   const started = await waitFor(session, {
     what: `${id} to start`,
-    resources: content,
-    timeoutSeconds: startBound(cib, content),
-    reached: (now) => {
-      const found = instancesOf(now, content);
-      const isWhole = content.every((one) => !now.resources.get(one)?.failed);
-      return found.nodes.length > 0 && isWhole ? { found, now } : undefined;
+    resources: primitiveIds,
+    timeoutSeconds: startBound(cib, primitiveIds),
+    reached: (current) => {
+      const instances = instancesOf(current, primitiveIds);
+      const noneFailed = primitiveIds.every(
+        (primitiveId) => !current.resources.get(primitiveId)?.failed,
+      );
+      return instances.nodes.length > 0 && noneFailed
+        ? { found: instances, now: current }
+        : undefined;
     },
     untilSettled: true,
     explain,
   }).catch(async (error: unknown) => {
-    const now = await waitsForOperator(session, id, content, error);
-    if (now) return { found: instancesOf(now, content), now };
-    if (await reportIfKeptStopped(session, content, error)) return undefined;
+    const current = await waitsForOperator(session, id, primitiveIds, error);
+    if (current)
+      return { found: instancesOf(current, primitiveIds), now: current };
+    if (await reportIfKeptStopped(session, primitiveIds, error))
+      return undefined;
     throw error;
   });
   if (!started) return { nodes: [], promotedNodes: [] };
-  const { found, now } = started;
-  const failed = new Set(
-    newStartFailures(before ?? status, now)
+  const { found: instances, now: current } = started;
+  const failedNodes = new Set(
+    newStartFailures(statusBefore ?? status, current)
       .filter(
         ({ resource, node }) =>
-          content.includes(resource) && !found.nodes.includes(node),
+          primitiveIds.includes(resource) && !instances.nodes.includes(node),
       )
       .map(({ node }) => node),
   );
-  const most = Number(clone?.meta["clone-max"] ?? Infinity);
-  if (failed.size > 0 && found.nodes.length < most)
+  const cloneMax = Number(clone?.meta["clone-max"] ?? Infinity);
+  if (failedNodes.size > 0 && instances.nodes.length < cloneMax)
     throw new PacemakerError(
       "cluster",
-      `${id} runs on ${found.nodes.join(", ")}, and has failed to start on ${[...failed].join(", ")}:\n${formatDiagnostics(await explain(now))}\n` +
+      `${id} runs on ${instances.nodes.join(", ")}, and has failed to start on ${[...failedNodes].join(", ")}:\n${formatDiagnostics(await explain(current))}\n` +
         `Fix the cause and run this again; failures on record are cleaned up then.`,
     );
-  return found;
+  return instances;
 }

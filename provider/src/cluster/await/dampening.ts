@@ -1,3 +1,4 @@
+/** Computes the extra time that a wait needs if a location rule depends on a dampened node attribute. */
 import type { Cib } from "../../model/cib";
 import { parseDuration } from "../../model/duration";
 import {
@@ -7,46 +8,50 @@ import {
 } from "../../model/placement";
 import { descendants } from "../../model/xml";
 
-/** Agents that write what they find as an attribute of their node, which others' rules look at. */
-const lookouts = /^ocf:pacemaker:(ping|ifspeed)$/;
+/**
+ * The resource agents that measure connectivity and store the result in a node attribute, for use in location rules.
+ */
+const connectivityAgentPattern = /^ocf:pacemaker:(ping|ifspeed)$/;
 
-/** What the agents wait by themselves, in milliseconds. */
-const usualDampening = 5000;
+/** The default of the agents' `dampen` parameter. */
+const defaultDampenMs = 5000;
 
-/** From the attribute to what the cluster makes of it, in milliseconds. */
-const afterwards = 3000;
+/** The time allowed for the cluster to react after the attribute has been written. */
+const reactionTimeMs = 3000;
 
 /**
- * How long a cluster with nothing to do may still start these resources, in milliseconds: where a rule asks for what ocf:pacemaker:ping
- * finds, Pacemaker is told of that only after the agent's `dampen`.
+ * Returns how long an idle cluster may still start these resources, in milliseconds. An agent such as
+ * ocf:pacemaker:ping writes its node attribute to the CIB only after its `dampen` delay. Returns 0 unless the cluster
+ * has such an agent and a location rule that may apply to the resources tests a custom node attribute.
  */
 export function dampeningFor(cib: Cib, resources: readonly string[]): number {
-  const waits = cib.memo(dampeningTimes, cib.primitives);
-  if (waits.length === 0) return 0;
-  const placement = cib.memo(placementOf, cib);
-  const subjects = resources.flatMap((id) => [
+  const delaysMs = cib.memo(findDampenDelays, cib.primitives);
+  if (delaysMs.length === 0) return 0;
+  const placement = cib.memo(parseCibPlacement, cib);
+  const affectedIds = resources.flatMap((id) => [
     id,
-    ...resourceAndAncestors(placement, id).map((one) => one.id),
+    ...resourceAndAncestors(placement, id).map((ancestor) => ancestor.id),
   ]);
-  const isAsked = placement.constraints.some(
+  const hasAttributeRule = placement.constraints.some(
     (constraint) =>
       constraint.name === "rsc_location" &&
       (constraint.attributes.rsc === undefined ||
-        subjects.includes(constraint.attributes.rsc)) &&
+        affectedIds.includes(constraint.attributes.rsc)) &&
       [...descendants(constraint)].some(
         ({ name, attributes: { attribute = "#" } }) =>
           name === "expression" && !attribute.startsWith("#"),
       ),
   );
-  return isAsked ? Math.max(...waits) + afterwards : 0;
+  return hasAttributeRule ? Math.max(...delaysMs) + reactionTimeMs : 0;
 }
 
-function dampeningTimes(primitives: Cib["primitives"]): number[] {
+/** Returns the `dampen` delay of each ping and ifspeed resource, in milliseconds. */
+function findDampenDelays(primitives: Cib["primitives"]): number[] {
   return [...primitives.values()]
-    .filter(({ agent }) => lookouts.test(agent))
+    .filter(({ agent }) => connectivityAgentPattern.test(agent))
     .map(
-      ({ options }) => parseDuration(options.dampen ?? "") ?? usualDampening,
+      ({ options }) => parseDuration(options.dampen ?? "") ?? defaultDampenMs,
     );
 }
 
-const placementOf = ({ text }: Cib): Placement => parsePlacement(text);
+const parseCibPlacement = ({ text }: Cib): Placement => parsePlacement(text);

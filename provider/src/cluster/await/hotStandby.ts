@@ -1,3 +1,4 @@
+/** Waits for a service in hot standby, which runs as a clone on every node while its addresses run on one. */
 import { hotStandbyCloneId, findHotStandby } from "../../model/hotStandby";
 import { isTrue } from "../../model/placement";
 import { isDisabled, hasStagedMark } from "../../model/staging";
@@ -13,119 +14,128 @@ import { waitFor } from "./wait";
 import type { ClusterSession } from "../../session/clusterSession";
 import { formatDiagnostics } from "../../diagnosis/diagnostic";
 
-/** A service that stands by hot, and the addresses that follow it; these may be none. */
+/** The resource ids of a service in hot standby, and of the addresses that are colocated with it, if any. */
 export interface Standby {
   readonly service: string;
   readonly addresses: readonly string[];
 }
 
 /**
- * Waits until the service runs on every node that takes resources, and the addresses are on one of these. A node that the
- * operator's constraints keep free of it is named, and not waited for.
+ * Waits until the service runs on every available node, and each address runs on a node that runs the service. If an
+ * operator's constraints keep the service off a node, that node is named in a warning and is not waited for.
  *
- * @param what what a person knows them by
- * @returns what was found; undefined where an operator has disabled them, or they wait for the end of maintenance
- * @throws PacemakerError when the cluster cannot start them, with its reasons.
+ * @param label the name of the resources in messages
+ * @returns the active node with the CIB and the status, or undefined if an operator has disabled the resources or they
+ *   are waiting for maintenance to end
+ * @throws PacemakerError with a diagnosis if the cluster cannot start the resources.
  */
 export async function standsBy(
   session: ClusterSession,
-  what: string,
+  label: string,
   { service, addresses }: Standby,
 ): Promise<Started | undefined> {
   const { cib, status: before } = await observeRecent(session);
   const resources = [...addresses, service];
-  warnIfHeld(session, what, { status: before, cib }, resources);
-  const disabled = disabledIn(cib, { service, addresses });
+  warnIfHeld(session, label, { status: before, cib }, resources);
+  const disabled = findDisabledResource(cib, { service, addresses });
   if (disabled !== undefined) {
     session.reporter.warn(
-      what,
+      label,
       `${resources.join(", ")} is not started: ${disabled} is disabled by an operator (target-role=Stopped); left so. ` +
         `"pcs resource enable ${disabled}" ends it.`,
     );
     return undefined;
   }
-  const found = (status: ClusterStatus) => {
+  const findStarted = (status: ClusterStatus) => {
     const running = runningOn(status, service);
-    // Others' addresses may follow the service to other nodes. Those of one group are bound to each other.
+    // Addresses that belong to different groups may follow the service to different nodes. Only the addresses of one
+    // group are colocated with each other.
     const nodes =
       addresses.length > 0
-        ? addresses.map((one) => runsTogether(status, [one]))
+        ? addresses.map((address) => runsTogether(status, [address]))
         : running.slice(0, 1);
     const [node] = nodes;
-    const isServed = nodes.every(
-      (one) => one !== undefined && running.includes(one),
+    const allOnServiceNodes = nodes.every(
+      (addressNode) =>
+        addressNode !== undefined && running.includes(addressNode),
     );
-    return node !== undefined && isServed ? { node, cib, status } : undefined;
+    return node !== undefined && allOnServiceNodes
+      ? { node, cib, status }
+      : undefined;
   };
   const explain = async (status: ClusterStatus) =>
     diagnoseNotStarted(status, cib, resources, await collectEvidence(session));
   try {
     return await waitFor(session, {
-      what: `${what} to start`,
+      what: `${label} to start`,
       resources,
       timeoutSeconds: startBound(cib, resources),
       reached: (status) =>
-        nodesWithout(status, service).length === 0 ? found(status) : undefined,
-      // Right after a change, what it restarts still looks as before.
+        nodesWithout(status, service).length === 0
+          ? findStarted(status)
+          : undefined,
+      // Right after a change, a resource that is about to restart still appears as started.
       untilSettled: true,
       explain,
     });
   } catch (error) {
-    // Where the cluster is busy with something else, the wait ends by its time.
-    const isOutcome =
+    // If the cluster stays busy with other resources, the wait ends with a timeout instead of a cluster error.
+    const isWaitFailure =
       error instanceof PacemakerError &&
       ["cluster", "timeout"].includes(error.kind);
-    if (!isOutcome) throw error;
+    if (!isWaitFailure) throw error;
     const { status } = await observe(session);
-    const reached = found(status);
-    const missing = nodesWithout(status, service);
-    const isBroken = status.failures.some(
-      ({ resource, node }) => resource === service && missing.includes(node),
+    const started = findStarted(status);
+    const missingNodes = nodesWithout(status, service);
+    const hasServiceFailed = status.failures.some(
+      ({ resource, node }) =>
+        resource === service && missingNodes.includes(node),
     );
-    if (!reached && (await waitsForOperator(session, what, resources, error)))
+    if (!started && (await waitsForOperator(session, label, resources, error)))
       return undefined;
-    if (!reached || isBroken) throw error;
+    if (!started || hasServiceFailed) throw error;
     session.reporter.warn(
-      what,
-      `${service} does not run on ${missing.join(", ")}, so the address cannot move there:\n${formatDiagnostics(await explain(status))}`,
+      label,
+      `${service} does not run on ${missingNodes.join(", ")}, so the address cannot move there:\n${formatDiagnostics(await explain(status))}`,
     );
-    return reached;
+    return started;
   }
 }
 
-/** As `memberSettled`, of a member that may stand by hot. */
+/** Waits until a group member runs after a change, whether its group is an ordinary one or is in hot standby. */
 export async function memberSettles(
   session: ClusterSession,
   id: string,
   group: string,
 ): Promise<Started | undefined> {
   const { cib } = await observeRecent(session);
-  const found = cib.primitives.get(id);
+  const primitive = cib.primitives.get(id);
   const standby = findHotStandby(cib, id);
   const service = cib.primitives.get(standby?.service ?? "");
   const clone = cib.clones.get(service?.parent?.id ?? "");
-  // What follows a promoted instance, or a group's clone, does not stand by.
-  const isHot = clone !== undefined && !isTrue(clone.meta.promotable);
+  // An address that is colocated with a promotable clone, or with a clone of a group, is not in hot standby.
+  const isHotStandby = clone !== undefined && !isTrue(clone.meta.promotable);
   if (
-    !found ||
+    !primitive ||
     !standby ||
-    !isHot ||
-    found.group !== undefined ||
-    hasStagedMark(found)
+    !isHotStandby ||
+    primitive.group !== undefined ||
+    hasStagedMark(primitive)
   )
     return memberSettled(session, id, group);
   return standsBy(session, id, {
     service: standby.service,
-    // Those that wait to be started by another change of ours are not waited for.
+    // Staged addresses are started by another handler later, so they are not waited for.
     addresses: standby.addresses
-      .filter((one) => !hasStagedMark(cib.primitives.get(one)!))
-      // The first one says the node: others' addresses may be elsewhere.
-      .sort((one, other) => Number(other === id) - Number(one === id)),
+      .filter((address) => !hasStagedMark(cib.primitives.get(address)!))
+      // The first address determines the reported node, so this member comes first. The other addresses may run
+      // elsewhere.
+      .sort((left, right) => Number(right === id) - Number(left === id)),
   });
 }
 
-/** The object whose target-role an operator set to Stopped: an address, the service or its clone. */
-function disabledIn(
+/** Returns the id of the clone, service or address whose target-role an operator has set to Stopped, if any. */
+function findDisabledResource(
   cib: Cib,
   { service, addresses }: Standby,
 ): string | undefined {
@@ -136,25 +146,31 @@ function disabledIn(
   return [...(clone ? [clone] : []), ...primitives].find(isDisabled)?.id;
 }
 
-/** The nodes on which an instance runs, and nothing is about to change with it. */
+/** Returns the nodes on which an instance of the service is started, has not failed and has no pending operation. */
 export function runningOn(
   { resources }: ClusterStatus,
   service: string,
 ): string[] {
-  const found = resources.get(service);
-  return (found?.instances ?? (found ? [found] : [])).flatMap((one) =>
-    one.role === "Started" && !one.failed && one.pending === undefined
-      ? one.nodes
-      : [],
+  const resource = resources.get(service);
+  return (resource?.instances ?? (resource ? [resource] : [])).flatMap(
+    (instance) =>
+      instance.role === "Started" &&
+      !instance.failed &&
+      instance.pending === undefined
+        ? instance.nodes
+        : [],
   );
 }
 
-/** The nodes that take resources and do not run it. */
+/**
+ * Returns the nodes that could run the service but do not: those that are online, and not pending, in standby or in
+ * maintenance.
+ */
 export function nodesWithout(status: ClusterStatus, service: string): string[] {
   const running = runningOn(status, service);
-  const isOpen = (node: NodeStatus): boolean =>
+  const isAvailable = (node: NodeStatus): boolean =>
     node.online && !node.pending && !node.standby && !node.maintenance;
   return status.nodes
-    .filter((node) => isOpen(node) && !running.includes(node.name))
+    .filter((node) => isAvailable(node) && !running.includes(node.name))
     .map(({ name }) => name);
 }

@@ -1,3 +1,4 @@
+/** Waits for the cluster to finish the actions that a change of its settings has caused. */
 import { diagnoseNotStopped } from "../../diagnosis/explain";
 import { hasOperationInProgress, type ClusterStatus } from "../../model/status";
 import { refuseLost } from "./startFailures";
@@ -7,22 +8,25 @@ import { observePlans, observeRecent, observeStatus } from "../cibReader";
 import type { ClusterSession } from "../../session/clusterSession";
 
 /**
- * Waits until the cluster has done what comes of a change that is not one of a resource: what it plans now has been done, or
- * it has given it up.
+ * Waits until the cluster has completed or abandoned the actions that are scheduled or in progress now. This is used
+ * after a change that is not about one resource, such as a change of a cluster property.
  *
- * @param before as things stood right before the change
- * @param isForAll whether also what failed to start before is waited for: it may be tried for ever, whatever is changed
- * @throws PacemakerError (timeout) when it is still at it after 300 s; (cluster) when what ran before has failed to start.
+ * @param label the name of the changed object in messages
+ * @param before the cluster status right before the change
+ * @param includeFailing whether to also wait for resources that had already failed to start. Pacemaker may retry those
+ *   forever, regardless of the change.
+ * @throws PacemakerError (timeout) if the cluster is still busy after the start timeout, which is at least 300 s, or
+ *   (cluster) if a resource that ran before the change has failed to start.
  */
 export async function untilQuiet(
   session: ClusterSession,
-  what: string,
+  label: string,
   before?: ClusterStatus,
-  isForAll = false,
+  includeFailing = false,
 ): Promise<void> {
   const status = await observeStatus(session);
   const { actions, resources } = await observePlans(session, status);
-  const planned = [
+  const scheduledIds = [
     ...actions
       .filter(({ blocked, action }) => !blocked && action !== "delete")
       .map(({ resource }) => resource),
@@ -30,31 +34,35 @@ export async function untilQuiet(
       .filter(hasOperationInProgress)
       .map(({ id }) => id),
   ];
-  const busy = new Set(
-    planned.filter((id) => isForAll || !wasFailing(before ?? status, id)),
+  const busyIds = new Set(
+    scheduledIds.filter(
+      (id) => includeFailing || !isFailingToStart(before ?? status, id),
+    ),
   );
-  if (busy.size === 0) return;
-  const ids = [...busy].filter((id) => resources.has(id));
+  if (busyIds.size === 0) return;
+  const ids = [...busyIds].filter((id) => resources.has(id));
   const { cib } = await observeRecent(session);
   const after = await waitFor(session, {
-    what: `${ids.join(", ")} to become as ${what} has it`,
+    what: `${ids.join(", ")} to become as ${label} has it`,
     resources: ids,
     timeoutSeconds: startBound(cib, ids),
-    reached: (now) => now,
+    reached: (current) => current,
     untilSettled: true,
-    explain: (now) => diagnoseNotStopped(now, cib, ids),
+    explain: (current) => diagnoseNotStopped(current, cib, ids),
   });
-  if (before) await refuseLost(session, what, cib, before, after);
+  if (before) await refuseLost(session, label, cib, before, after);
 }
 
-function wasFailing(
+/** Whether the resource has a failed start on record, and is not running normally. */
+function isFailingToStart(
   { resources, failures }: ClusterStatus,
   id: string,
 ): boolean {
-  const found = resources.get(id);
-  const ran = found?.active && !found.failed && !hasOperationInProgress(found);
+  const current = resources.get(id);
+  const isRunning =
+    current?.active && !current.failed && !hasOperationInProgress(current);
   return (
-    !ran &&
+    !isRunning &&
     failures.some(({ resource, task }) => resource === id && task === "start")
   );
 }

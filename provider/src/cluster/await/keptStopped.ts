@@ -1,4 +1,4 @@
-/** Tells a resource that is stopped on purpose from one that cannot start. */
+/** Distinguishes a resource that is stopped on purpose from a resource that cannot start. */
 import { PacemakerError } from "../../common/errors";
 import { holdsIn } from "../../model/holds";
 import { clonedPrimitives, type Cib } from "../../model/cib";
@@ -20,11 +20,11 @@ import { explainNotStarted } from "../../diagnosis/explain";
 import type { ClusterSession } from "../../session/clusterSession";
 
 /**
- * Whether the resources are stopped only because of the time of day, a ticket that is not granted, or a hold. The cause
- * may also apply to a resource that they depend on. Pacemaker answers this in a simulation without those conditions. If
- * the answer is yes, the user gets a warning with the reasons.
+ * Returns true, and logs a warning with the reasons, if the resources are stopped only because of a time-based rule, a
+ * ticket that is not granted, or a hold. The cause may also apply to a resource that they depend on. To find out, runs
+ * crm_simulate on a copy of the CIB without those conditions.
  *
- * @param error how the wait for their start ended
+ * @param error the error that ended the wait for the resources to start
  */
 export async function reportIfKeptStopped(
   session: ClusterSession,
@@ -40,13 +40,14 @@ export async function reportIfKeptStopped(
   const hasFailed = status.failures.some(({ resource }) =>
     resources.includes(resource),
   );
-  if (stopped.length === 0 || hasFailed || !hasConditions(cib)) return false;
-  const printed = await read(
+  if (stopped.length === 0 || hasFailed || !hasStartConditions(cib))
+    return false;
+  const simulationXml = await read(
     member,
     ["/usr/sbin/crm_simulate", "--xml-pipe", "--run", "--output-as=xml"],
-    { stdin: withoutConditions(whole, cib, status) },
+    { stdin: withoutStartConditions(whole, cib, status) },
   );
-  const starting = parseSimulatedActions(printed)
+  const starting = parseSimulatedActions(simulationXml)
     .filter(({ action, blocked }) => action === "start" && !blocked)
     .map(({ resource }) => resource);
   if (!stopped.every((id) => starting.includes(id))) return false;
@@ -59,7 +60,8 @@ export async function reportIfKeptStopped(
   return true;
 }
 
-function hasConditions(cib: Cib): boolean {
+/** Whether the CIB has a ticket constraint, a constraint with a date expression, or a hold for a missing constraint. */
+function hasStartConditions(cib: Cib): boolean {
   return (
     holdsIn(cib).some(({ purpose }) => purpose === "waiting") ||
     cib.constraints.some(
@@ -73,58 +75,65 @@ const isDateExpression = ({ name }: XmlElement): boolean =>
   name === "date_expression";
 
 /**
- * The CIB as it would be at the most favourable time, with all tickets granted and no resource waiting for a constraint.
+ * Returns the CIB's XML as it would be at the most favourable time, with all tickets granted and no resource waiting
+ * for a constraint.
  *
- * @param text the whole CIB, with its status
+ * @param cibXml the whole CIB, including its status section
  */
-function withoutConditions(
-  text: string,
+function withoutStartConditions(
+  cibXml: string,
   cib: Cib,
   status: ClusterStatus,
 ): string {
-  const waiting = new Set(
+  const holdIds = new Set(
     holdsIn(cib)
       .filter(({ purpose }) => purpose === "waiting")
       .map(({ id }) => id),
   );
-  const relax = (element: XmlElement): XmlElement => {
+  const removeConditions = (element: XmlElement): XmlElement => {
     if (element.name === "node")
-      return withPromotionScores(element, stoppedPromotable(cib, status));
-    // While a dependency is replaced, it is staged until its own handler starts it.
-    if (element.name === "resources" && waiting.size > 0)
+      return withPromotionScores(
+        element,
+        findStoppedPromotablePrimitives(cib, status),
+      );
+    // A dependency that is being replaced stays staged (stopped) until its own handler starts it.
+    if (element.name === "resources" && holdIds.size > 0)
       return withoutStaging(element, cib);
     if (["cib", "configuration", "nodes"].includes(element.name))
-      return { ...element, children: element.children.map(relax) };
+      return { ...element, children: element.children.map(removeConditions) };
     if (element.name !== "constraints") return element;
     const kept = element.children.filter(
       ({ name, attributes }) =>
-        name !== "rsc_ticket" && !waiting.has(attributes.id ?? ""),
+        name !== "rsc_ticket" && !holdIds.has(attributes.id ?? ""),
     );
     return {
       ...element,
       children: kept.map((constraint) => ({
         ...constraint,
         children: constraint.children.map((rule) =>
-          withDates(rule, parseScore(rule.attributes.score) >= 0),
+          replaceDateExpressions(rule, parseScore(rule.attributes.score) >= 0),
         ),
       })),
     };
   };
-  return renderXml(relax(parseXml(text)));
+  return renderXml(removeConditions(parseXml(cibXml)));
 }
 
-/** Lets the staged primitives in an element start. */
+/**
+ * Returns a copy of the element in which the staged primitives have no target-role, so that the scheduler can start
+ * them.
+ */
 function withoutStaging(
   element: XmlElement,
   cib: Cib,
   isInStaged = false,
 ): XmlElement {
-  const found =
+  const primitive =
     element.name === "primitive"
       ? cib.primitives.get(element.attributes.id ?? "")
       : undefined;
   const isStagedHere =
-    isInStaged || (found !== undefined && hasStagedMark(found));
+    isInStaged || (primitive !== undefined && hasStagedMark(primitive));
   return {
     ...element,
     children: element.children
@@ -132,19 +141,25 @@ function withoutStaging(
         ({ attributes }) =>
           !(isStagedHere && attributes.name === "target-role"),
       )
-      .map((one) => withoutStaging(one, cib, isStagedHere)),
+      .map((child) => withoutStaging(child, cib, isStagedHere)),
   };
 }
 
-/** The primitives of promotable clones that run nowhere. Their agents have not set promotion scores yet. */
-function stoppedPromotable(cib: Cib, status: ClusterStatus): string[] {
+/** Returns the stopped primitives of promotable clones. Their resource agents have not set promotion scores yet. */
+function findStoppedPromotablePrimitives(
+  cib: Cib,
+  status: ClusterStatus,
+): string[] {
   return [...cib.clones.values()]
     .filter(({ meta }) => isTrue(meta.promotable))
     .flatMap(({ content }) => clonedPrimitives(cib, content))
     .filter((id) => status.resources.get(id)?.active !== true);
 }
 
-/** Gives the primitives a promotion score on a node. The simulation runs no agent, so it would promote nothing otherwise. */
+/**
+ * Returns a copy of a `<node>` element with a promotion score for each primitive. crm_simulate runs no resource agent,
+ * so it would otherwise promote nothing.
+ */
 function withPromotionScores(
   node: XmlElement,
   primitives: readonly string[],
@@ -166,12 +181,20 @@ function withPromotionScores(
   return { ...node, children: [...node.children, scores] };
 }
 
-/** Replaces each date expression by an expression that is always true, or always false. Rules have no negation. */
-function withDates(element: XmlElement, value: boolean): XmlElement {
+/**
+ * Replaces each date expression with an expression that always evaluates to `value`. Pacemaker's rules have no
+ * negation, so this makes the whole rule as true, or as false, as any date could.
+ */
+function replaceDateExpressions(
+  element: XmlElement,
+  value: boolean,
+): XmlElement {
   if (!isDateExpression(element))
     return {
       ...element,
-      children: element.children.map((one) => withDates(one, value)),
+      children: element.children.map((child) =>
+        replaceDateExpressions(child, value),
+      ),
     };
   return {
     name: "expression",

@@ -1,6 +1,7 @@
 /**
- * The outcome of a change while Pacemaker does not manage its resources: the cluster, a node or a resource is in maintenance, or
- * a resource is unmanaged. The change is in the CIB and takes effect when that ends, so it has succeeded, and it waits.
+ * Handles changes to resources that Pacemaker does not manage at the moment, because the cluster, a node or a resource
+ * is in maintenance, or a resource is unmanaged. Such a change counts as successful: it is in the CIB, and takes effect
+ * when the operator ends the hold.
  */
 import { PacemakerError } from "../../common/errors";
 import { parseSimulatedActions } from "../../model/simulatedActions";
@@ -15,109 +16,119 @@ import {
 import { simulateScores } from "../../diagnosis/inspectCluster";
 import type { ClusterSession } from "../../session/clusterSession";
 
-/** Warns that a change waits, if Pacemaker does not manage one of the resources. */
+/** Warns that the change will not take effect yet, if Pacemaker does not manage one of the resources. */
 export function warnIfHeld(
   session: ClusterSession,
-  what: string,
+  label: string,
   { status, cib }: Pick<Observation, "status" | "cib">,
   resources: readonly string[],
 ): void {
-  const held = findOperatorHold(status, cib, resources);
-  if (held) warnOfWaiting(session, what, held);
+  const hold = findOperatorHold(status, cib, resources);
+  if (hold) warnChangeDeferred(session, label, hold);
 }
 
-function warnOfWaiting(
+function warnChangeDeferred(
   session: ClusterSession,
-  what: string,
-  { why, remedy: wayOut }: OperatorHold,
+  label: string,
+  { why, remedy }: OperatorHold,
 ): void {
   session.reporter.warn(
-    what,
-    `${why}, so Pacemaker neither starts nor stops it. The change is in the CIB, and waits until "${wayOut}" ends that.`,
+    label,
+    `${why}, so Pacemaker neither starts nor stops it. The change is in the CIB, and waits until "${remedy}" ends that.`,
   );
 }
 
 /**
- * Accepts that resources have not started, if they only wait for Pacemaker to manage something again. The caller has called
- * `warnIfHeld` for them.
+ * Checks whether the resources have failed to start only because of maintenance or an unmanaged resource. The caller
+ * must have called `warnIfHeld` for them, so this warns only about a hold on other nodes or resources.
  *
- * @param error what the wait for their start ended with
- * @returns the current status, or undefined if the error stands
+ * @param error the error that ended the wait for the resources to start
+ * @returns the current cluster status if the error can be ignored, or undefined if the caller must throw it
  */
 export async function waitsForOperator(
   session: ClusterSession,
-  what: string,
+  label: string,
   resources: readonly string[],
   error: unknown,
 ): Promise<ClusterStatus | undefined> {
-  const seen = await observeAfter(session, error);
-  if (!seen) return undefined;
-  const { status, cib } = seen;
-  const down = resources.filter((id) => !runs(status, id));
-  const managed = down.filter((id) => !findOperatorHold(status, cib, [id]));
-  if (managed.length === 0)
+  const observation = await observeAfterFailure(session, error);
+  if (!observation) return undefined;
+  const { status, cib } = observation;
+  const stoppedIds = resources.filter((id) => !isRunning(status, id));
+  const managedIds = stoppedIds.filter(
+    (id) => !findOperatorHold(status, cib, [id]),
+  );
+  if (managedIds.length === 0)
     return findOperatorHold(status, cib, resources) && status;
-  const held = await holdOnOthers(seen, managed);
-  if (held && !findOperatorHold(status, cib, resources))
-    warnOfWaiting(session, what, held);
-  return held && status;
+  const hold = await findIndirectHold(observation, managedIds);
+  if (hold && !findOperatorHold(status, cib, resources))
+    warnChangeDeferred(session, label, hold);
+  return hold && status;
 }
 
 /**
- * Accepts that a check of running resources has failed, such as of their ports, if Pacemaker does not manage one of them: it
- * still runs as it did before the change.
+ * Checks whether a failed check of running resources, such as a port check, can be ignored because Pacemaker does not
+ * manage one of them. That resource still runs as it did before the change. If so, logs the error as a warning.
  *
- * @returns the current status, or undefined if the error stands
+ * @returns the current cluster status if the error can be ignored, or undefined if the caller must throw it
  */
 export async function checkWaitsForOperator(
   session: ClusterSession,
-  what: string,
+  label: string,
   resources: readonly string[],
   error: unknown,
 ): Promise<ClusterStatus | undefined> {
-  const seen = await observeAfter(session, error);
-  if (!seen) return undefined;
-  const { status, cib } = seen;
-  const known = resources.filter((id) => cib.primitives.has(id));
-  const allRun = known.length > 0 && known.every((id) => runs(status, id));
-  const held = allRun && findOperatorHold(status, cib, known);
-  if (!held) return undefined;
+  const observation = await observeAfterFailure(session, error);
+  if (!observation) return undefined;
+  const { status, cib } = observation;
+  const primitiveIds = resources.filter((id) => cib.primitives.has(id));
+  const allRunning =
+    primitiveIds.length > 0 &&
+    primitiveIds.every((id) => isRunning(status, id));
+  const hold = allRunning && findOperatorHold(status, cib, primitiveIds);
+  if (!hold) return undefined;
   session.reporter.warn(
-    what,
-    `is not yet as declared, and ${held.why}. When that has ended, "pulumi refresh" checks this again:\n` +
+    label,
+    `is not yet as declared, and ${hold.why}. When that has ended, "pulumi refresh" checks this again:\n` +
       indent((error as PacemakerError).message),
   );
   return status;
 }
 
-/** Reads the cluster again, if the error is about an outcome and not about reaching the cluster. */
-async function observeAfter(
+/**
+ * Reads the cluster again after a "cluster" or "timeout" error. Returns undefined for other errors, such as a lost
+ * connection, and if the read fails.
+ */
+async function observeAfterFailure(
   session: ClusterSession,
   error: unknown,
 ): Promise<Observation | undefined> {
-  const isOutcome =
+  const isWaitFailure =
     error instanceof PacemakerError &&
     ["cluster", "timeout"].includes(error.kind);
-  return isOutcome ? observe(session).catch(() => undefined) : undefined;
+  return isWaitFailure ? observe(session).catch(() => undefined) : undefined;
 }
 
-function runs({ resources }: ClusterStatus, id: string): boolean {
-  const found = resources.get(id);
-  return found !== undefined && found.nodes.length > 0 && !found.failed;
+function isRunning({ resources }: ClusterStatus, id: string): boolean {
+  const resource = resources.get(id);
+  return (
+    resource !== undefined && resource.nodes.length > 0 && !resource.failed
+  );
 }
 
 /**
- * What keeps managed resources from starting, if they would start once everything is managed again. They may need a node that is
- * in maintenance, or a resource that is unmanaged.
+ * Returns the operator hold that indirectly keeps managed resources from starting: they may need a node that is in
+ * maintenance, or a resource that is unmanaged. Returns undefined unless a simulation without the holds starts all the
+ * resources.
  */
-async function holdOnOthers(
+async function findIndirectHold(
   { member, status, cib, whole }: Observation,
   resources: readonly string[],
 ): Promise<OperatorHold | undefined> {
   // A resource that failed to start is an error, even if a node in maintenance could take it later.
   if (status.failures.some(({ resource }) => resources.includes(resource)))
     return undefined;
-  const holds = allHolds({ status, cib });
+  const holds = findAllOperatorHolds({ status, cib });
   if (holds.length === 0) return undefined;
   const actions = await simulateScores(member, withoutHolds(whole))
     .then(parseSimulatedActions)
@@ -130,32 +141,43 @@ async function holdOnOthers(
   return resources.every(wouldStart)
     ? {
         why: holds.map(({ why }) => why).join(" and "),
-        remedy: holds.map(({ remedy: wayOut }) => wayOut).join(" && "),
+        remedy: holds.map(({ remedy }) => remedy).join(" && "),
       }
     : undefined;
 }
 
-/** The nodes that are in maintenance, and the unmanaged resources that are not on these. */
-function allHolds({
+/**
+ * Returns one hold for the nodes that are in maintenance, and one for the unmanaged resources that are not on those
+ * nodes.
+ */
+function findAllOperatorHolds({
   status,
   cib,
 }: Pick<Observation, "status" | "cib">): OperatorHold[] {
-  const nodes = status.nodes.flatMap(({ name, maintenance }) =>
+  const maintenanceNodes = status.nodes.flatMap(({ name, maintenance }) =>
     maintenance ? [name] : [],
   );
-  const elsewhere = [...status.resources.values()]
-    .filter((one) => !one.nodes.some((node) => nodes.includes(node)))
+  const idsOnOtherNodes = [...status.resources.values()]
+    .filter(
+      (resource) =>
+        !resource.nodes.some((node) => maintenanceNodes.includes(node)),
+    )
     .map(({ id }) => id);
-  const unmanaged = findOperatorHold(status, cib, elsewhere);
+  const unmanaged = findOperatorHold(status, cib, idsOnOtherNodes);
   return [
-    ...(nodes.length > 0 ? [nodeMaintenanceHold(nodes)] : []),
+    ...(maintenanceNodes.length > 0
+      ? [nodeMaintenanceHold(maintenanceNodes)]
+      : []),
     ...(unmanaged ? [unmanaged] : []),
   ];
 }
 
-/** The CIB with everything managed. The settings are renamed, not removed, so that references to their ids stay valid. */
-function withoutHolds(cib: string): string {
-  return cib.replace(
+/**
+ * Returns the CIB's XML with all maintenance and is-managed settings disabled. The nvpairs are renamed, not removed, so
+ * that references to their ids stay valid.
+ */
+function withoutHolds(cibXml: string): string {
+  return cibXml.replace(
     /(<nvpair\b[^>]*\sname=")(maintenance-mode|maintenance|is-managed)"/g,
     '$1ignored-$2"',
   );

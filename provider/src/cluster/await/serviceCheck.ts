@@ -1,3 +1,4 @@
+/** Verifies on a node that a started resource has its IP addresses and listens on its TCP ports. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { PacemakerError } from "../../common/errors";
 import {
@@ -10,22 +11,22 @@ import { memberOn, type Member } from "../nodes/nodeSet";
 import { indent } from "../../common/reporter";
 import type { ClusterSession } from "../../session/clusterSession";
 
-/** An address that must be on the node, with the length of its prefix where it is known. */
+/** An IP address that must be configured on the node, with its prefix length if that is known. */
 export interface ExpectedAddress {
   readonly resource: string;
   readonly ip: string;
   readonly cidrNetmask?: number;
 }
 
-const path = "PATH=/usr/sbin:/usr/bin:/sbin:/bin";
+const pathAssignment = "PATH=/usr/sbin:/usr/bin:/sbin:/bin";
 
-/** How long a started service may take to listen, in seconds. */
-const listenSeconds = 20;
+/** How long a service may take to listen on its ports after Pacemaker has started it. */
+const listenTimeoutSeconds = 20;
 
 /**
- * Looks on the node whether it carries the addresses.
+ * Verifies that the addresses are configured on the node. Only warns if the node cannot be reached.
  *
- * @throws PacemakerError (cluster) that says what was found where.
+ * @throws PacemakerError (cluster) if an address is missing or has another prefix length.
  */
 export async function checkAddresses(
   session: ClusterSession,
@@ -33,16 +34,16 @@ export async function checkAddresses(
   expected: readonly ExpectedAddress[],
 ): Promise<void> {
   if (expected.length === 0) return;
-  const look = await lookAt(session, node, expected[0]!.resource);
-  if (!look) return;
-  const [wrong] = wrongAddresses(look.addresses, node, expected);
-  if (wrong) throw wrong.error;
+  const network = await readNetworkState(session, node, expected[0]!.resource);
+  if (!network) return;
+  const [mismatch] = findAddressMismatches(network.addresses, node, expected);
+  if (mismatch) throw mismatch.error;
 }
 
 /**
- * Looks on the node whether something listens on the TCP ports, and gives a service that has just started some time.
+ * Waits until the TCP ports are open on the node, at each of the addresses. Only warns if the node cannot be reached.
  *
- * @throws PacemakerError (cluster) that says which port is closed where.
+ * @throws PacemakerError (cluster) that lists the ports that are still closed after `listenTimeoutSeconds`.
  */
 export async function checkPorts(
   session: ClusterSession,
@@ -52,22 +53,23 @@ export async function checkPorts(
   addresses: readonly string[],
 ): Promise<void> {
   if (ports.length === 0) return;
-  const started = Date.now();
+  const startedAt = Date.now();
   for (;;) {
-    const look = await lookAt(session, node, resource);
-    const closed = look && closedPorts(look.tables, ports, addresses);
+    const network = await readNetworkState(session, node, resource);
+    const closed =
+      network && describeClosedPorts(network.tables, ports, addresses);
     if (closed === undefined) return;
-    if (Date.now() - started > listenSeconds * 1000)
+    if (Date.now() - startedAt > listenTimeoutSeconds * 1000)
       throw new PacemakerError(
         "cluster",
-        `${resource} is Started on ${node}, but nothing listens on port ${closed}, after ${listenSeconds} s. ` +
+        `${resource} is Started on ${node}, but nothing listens on port ${closed}, after ${listenTimeoutSeconds} s. ` +
           `See "ss -lntp" and the service's log on ${node}, fix its configuration, and run this again.`,
       );
     await sleep(100);
   }
 }
 
-/** What a resource must find on its node. */
+/** The addresses and listening ports that a resource must have on its node. */
 export interface Expected {
   readonly resource: string;
   readonly node: string;
@@ -76,33 +78,37 @@ export interface Expected {
 }
 
 /**
- * Looks again at what was proved when a change was made, as a refresh does: once on each node for all that run there. What is
- * not so any more is told.
+ * Repeats the address and port checks, as a refresh does, and logs a warning for each one that fails. Resources on the
+ * same node share one read of its network state.
  *
- * @returns whether all that could be looked at is as it should be
+ * @returns false if a check failed; true if all passed or the node could not be inspected
  */
 export async function isStillProved(
   session: ClusterSession,
   { resource, node, addresses, ports }: Expected,
 ): Promise<boolean> {
   if (addresses.length === 0 && ports.length === 0) return true;
-  const started = Date.now();
+  const startedAt = Date.now();
   for (;;) {
-    const look = await lookShared(session, node, resource);
-    if (!look) return true;
-    const wrong = wrongAddresses(look.addresses, node, addresses);
-    const closed = closedPorts(
-      look.tables,
+    const network = await readNetworkStateCached(session, node, resource);
+    if (!network) return true;
+    const mismatches = findAddressMismatches(
+      network.addresses,
+      node,
+      addresses,
+    );
+    const closed = describeClosedPorts(
+      network.tables,
       ports,
       addresses.map(({ ip }) => ip),
     );
-    if (wrong.length === 0 && closed === undefined) return true;
-    if (Date.now() - started < againAfter) {
-      // After a failover that has just ended, the service may be about to listen.
-      await sleep(againAfter);
+    if (mismatches.length === 0 && closed === undefined) return true;
+    if (Date.now() - startedAt < recheckDelayMs) {
+      // Right after a failover, the service may not be listening yet, so check once more.
+      await sleep(recheckDelayMs);
       continue;
     }
-    for (const { resource: id, error } of wrong)
+    for (const { resource: id, error } of mismatches)
       session.reporter.warn(id, error.message.slice(id.length + 1));
     if (closed !== undefined)
       session.reporter.warn(
@@ -114,90 +120,111 @@ export async function isStillProved(
   }
 }
 
-/** Whether something listens on the ports now; where nobody can look, it counts as so. */
+/** Whether all the ports are open now, without waiting. Returns true if the node cannot be inspected. */
 export async function listensNow(
   session: ClusterSession,
   { resource, node, addresses, ports }: Expected,
 ): Promise<boolean> {
-  const look = await lookShared(session, node, resource);
+  const network = await readNetworkStateCached(session, node, resource);
   const ips = addresses.map(({ ip }) => ip);
-  return !look || closedPorts(look.tables, ports, ips) === undefined;
+  return (
+    !network || describeClosedPorts(network.tables, ports, ips) === undefined
+  );
 }
 
-/** In milliseconds. */
-const againAfter = 1500;
+/** The delay before a refresh repeats a failed check. */
+const recheckDelayMs = 1500;
 
-/** A look at a node serves for less, in milliseconds. */
-const sharedFor = 1000;
+/**
+ * How long a node's network state is cached. It is less than `recheckDelayMs`, so that the repeated check reads the
+ * node again.
+ */
+const networkStateTtlMs = 1000;
 
-interface NodeLook {
+interface NetworkState {
   readonly addresses: readonly NodeAddress[];
+  /** The contents of /proc/net/tcp and /proc/net/tcp6. */
   readonly tables: string;
 }
 
 export interface SharedLook {
+  /** When the read began, in milliseconds since the epoch. */
   readonly at: number;
-  readonly look: Promise<NodeLook | undefined>;
+  /** The result of the read, which is undefined if the node could not be inspected. */
+  readonly look: Promise<NetworkState | undefined>;
 }
 
-function lookShared(
+/**
+ * Returns the node's network state from the session's cache, or reads it again. If the read fails, warns and returns
+ * undefined.
+ */
+function readNetworkStateCached(
   session: ClusterSession,
   node: string,
   resource: string,
-): Promise<NodeLook | undefined> {
-  const all = session.nodeCache.networkState;
-  const last = all.get(node);
-  if (last && Date.now() - last.at < sharedFor) return last.look;
-  const look = lookAt(session, node, resource).catch((error: unknown) => {
-    session.reporter.warn(
-      resource,
-      `whether it answers on ${node} could not be checked: ${error instanceof Error ? error.message : String(error)}`,
-    );
-    return undefined;
-  });
-  all.set(node, { at: Date.now(), look });
-  return look;
+): Promise<NetworkState | undefined> {
+  const cache = session.nodeCache.networkState;
+  const cached = cache.get(node);
+  if (cached && Date.now() - cached.at < networkStateTtlMs) return cached.look;
+  const reading = readNetworkState(session, node, resource).catch(
+    (error: unknown) => {
+      session.reporter.warn(
+        resource,
+        `whether it answers on ${node} could not be checked: ${error instanceof Error ? error.message : String(error)}`,
+      );
+      return undefined;
+    },
+  );
+  cache.set(node, { at: Date.now(), look: reading });
+  return reading;
 }
 
-async function lookAt(
+/**
+ * Reads the node's IP addresses and TCP socket tables with one command. Returns undefined if the node cannot be
+ * reached.
+ */
+async function readNetworkState(
   session: ClusterSession,
   node: string,
   resource: string,
-): Promise<NodeLook | undefined> {
-  const member = await memberToAsk(session, node, resource);
+): Promise<NetworkState | undefined> {
+  const member = await connectOrWarn(session, node, resource);
   if (!member) return undefined;
-  // A node without IPv6 has no second table.
+  // /proc/net/tcp6 does not exist on a node without IPv6.
   const script = `ip -json address show && echo && cat /proc/net/tcp && { cat /proc/net/tcp6 2>/dev/null || true; }`;
-  const output = await run(member, [
-    ...["/usr/bin/env", path, "sh", "-c", script],
+  const output = await runReadOnly(member, [
+    ...["/usr/bin/env", pathAssignment, "sh", "-c", script],
   ]);
   const [json = "", ...tables] = output.split("\n");
   return { addresses: parseAddresses(json), tables: tables.join("\n") };
 }
 
-function wrongAddresses(
-  found: readonly NodeAddress[],
+/** Returns an error for each expected address that is missing on the node, or has another prefix length. */
+function findAddressMismatches(
+  actual: readonly NodeAddress[],
   node: string,
   expected: readonly ExpectedAddress[],
 ): { resource: string; error: PacemakerError }[] {
-  const words = (all: readonly NodeAddress[]): string =>
-    all.map(({ ip, prefix, nic }) => `${ip}/${prefix} on ${nic}`).join(", ");
+  const formatAddresses = (addresses: readonly NodeAddress[]): string =>
+    addresses
+      .map(({ ip, prefix, nic }) => `${ip}/${prefix} on ${nic}`)
+      .join(", ");
   return expected.flatMap(({ resource, ip, cidrNetmask }) => {
-    const same = found.filter((address) => sameAddress(address.ip, ip));
-    if (same.length === 0)
+    const matching = actual.filter((address) => sameAddress(address.ip, ip));
+    if (matching.length === 0)
       return [
         {
           resource,
           error: new PacemakerError(
             "cluster",
-            `${resource} is Started on ${node}, but ${ip} is not on any interface there. Found: ${words(found)}. ` +
+            `${resource} is Started on ${node}, but ${ip} is not on any interface there. Found: ${formatAddresses(actual)}. ` +
               `"ip address show" on ${node} shows more.`,
           ),
         },
       ];
     const isAsDeclared =
       cidrNetmask === undefined ||
-      same.some(({ prefix }) => prefix === cidrNetmask);
+      matching.some(({ prefix }) => prefix === cidrNetmask);
     return isAsDeclared
       ? []
       : [
@@ -205,7 +232,7 @@ function wrongAddresses(
             resource,
             error: new PacemakerError(
               "cluster",
-              `${resource} is Started on ${node}, but the address there is ${words(same)}, declared is ` +
+              `${resource} is Started on ${node}, but the address there is ${formatAddresses(matching)}, declared is ` +
                 `${ip}/${cidrNetmask}. Declare the prefix that is there, or take that address off the node and run this again.`,
             ),
           },
@@ -213,30 +240,43 @@ function wrongAddresses(
   });
 }
 
-/** Which of the ports are closed at which of the addresses, in words: "25, 587 there at 192.0.2.25". */
-function closedPorts(
-  tables: string,
+/**
+ * Describes the closed ports for a message, for example "25, 587 there at 192.0.2.25". Returns undefined if all ports
+ * are open.
+ */
+function describeClosedPorts(
+  socketTables: string,
   ports: readonly number[],
   addresses: readonly string[],
 ): string | undefined {
-  const byPlace = new Map<string, number[]>();
+  const portsByLocation = new Map<string, number[]>();
   for (const port of ports) {
-    const closed = addresses.filter((one) => !listensOn(tables, port, [one]));
+    const closed = addresses.filter(
+      (address) => !listensOn(socketTables, port, [address]),
+    );
     if (
-      addresses.length > 0 ? closed.length === 0 : listensOn(tables, port, [])
+      addresses.length > 0
+        ? closed.length === 0
+        : listensOn(socketTables, port, [])
     )
       continue;
-    const place = `there${closed.length > 0 ? ` at ${closed.join(", ")}` : ""}`;
-    byPlace.set(place, [...(byPlace.get(place) ?? []), port]);
+    const location = `there${closed.length > 0 ? ` at ${closed.join(", ")}` : ""}`;
+    portsByLocation.set(location, [
+      ...(portsByLocation.get(location) ?? []),
+      port,
+    ]);
   }
-  const words = [...byPlace].map(
-    ([place, closed]) => `${closed.join(", ")} ${place}`,
+  const phrases = [...portsByLocation].map(
+    ([location, closed]) => `${closed.join(", ")} ${location}`,
   );
-  return words.length > 0 ? words.join(", nor on port ") : undefined;
+  return phrases.length > 0 ? phrases.join(", nor on port ") : undefined;
 }
 
-/** The member to look on. Where the connection does not reach it, a warning says what was not looked at. */
-async function memberToAsk(
+/**
+ * Returns the connection to the node. If no host of the connection is that node, warns that the check is skipped and
+ * returns undefined.
+ */
+async function connectOrWarn(
   session: ClusterSession,
   node: string,
   resource: string,
@@ -250,7 +290,10 @@ async function memberToAsk(
   return member;
 }
 
-async function run(member: Member, argv: readonly string[]): Promise<string> {
+async function runReadOnly(
+  member: Member,
+  argv: readonly string[],
+): Promise<string> {
   const result = await member.host.exec(argv, { reads: true });
   if (result.code === 0) return result.stdout;
   throw new PacemakerError(

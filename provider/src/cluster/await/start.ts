@@ -1,3 +1,4 @@
+/** Waits for a primitive, or for the members of a group, to start on one node. */
 import {
   withLaterGroupMembers,
   type Cib,
@@ -19,14 +20,19 @@ import { observe, observeRecent, type Observation } from "../cibReader";
 import { waitFor } from "./wait";
 import type { ClusterSession } from "../../session/clusterSession";
 
-/** The bound on a start: three nodes may be tried in turn, each with the agent's own time-out of up to 100 s. */
+/**
+ * The base timeout of a start. The cluster may try three nodes in turn, each with an operation timeout of up to 100 s.
+ */
 export const startSeconds = 300;
 
-/** The bound for these resources, which a change may have to stop before they start. */
+/**
+ * Returns the timeout for starting the resources, in seconds. It includes stopping them first, because a change may
+ * restart them.
+ */
 export const startBound = (cib: Cib, resources: readonly string[]): number =>
   boundFor(cib, resources, startSeconds, ["stop", "start", "promote"]);
 
-/** Resources that run together, as they were found. */
+/** The node on which the resources were found started, with the CIB and the cluster status at that time. */
 export interface Started {
   readonly node: string;
   readonly cib: Cib;
@@ -34,91 +40,97 @@ export interface Started {
 }
 
 /**
- * Waits until all the resources are started on one node. Where they do not, the configuration is looked at again: what was
- * taken away from them or stopped meanwhile, by another change of ours or by an operator, is not waited for.
+ * Waits until all the resources are started on one node. If the wait fails, reads the CIB again and retries without the
+ * resources that another handler or an operator has removed or stopped in the meantime.
  *
- * @param what what a person knows them by: the group, or the resource
- * @param which they are, in the order in which they start; where that changes, given the configuration
- * @returns what was found; undefined when nothing is to be expected, such as of what an operator has disabled, or of
- *   what waits for the end of maintenance.
- * @throws PacemakerError when the cluster cannot start them, with its reasons.
+ * @param label the name of the group or resource in messages
+ * @param selection the resource ids in start order, or a function that reads them from the CIB if they may change
+ * @returns the node, CIB and status, or undefined if the resources are not expected to start, for example because an
+ *   operator has disabled them or they are waiting for maintenance to end
+ * @throws PacemakerError with a diagnosis if the cluster cannot start the resources.
  */
 export async function startedOn(
   session: ClusterSession,
-  what: string,
-  which: readonly string[] | ((cib: Cib) => readonly string[]),
+  label: string,
+  selection: readonly string[] | ((cib: Cib) => readonly string[]),
 ): Promise<Started | undefined> {
-  const begun = Date.now();
-  const resourcesIn = typeof which === "function" ? which : () => which;
+  const startedAt = Date.now();
+  const selectResources =
+    typeof selection === "function" ? selection : () => selection;
   const seen = await observeRecent(session);
-  const { cib: first, status: before } = seen;
-  const resources = resourcesIn(first);
-  warnIfHeld(session, what, seen, resources);
-  // Right after a change, what it restarts still looks as before; what is not up yet cannot be taken for its result.
+  const { cib: initialCib, status: before } = seen;
+  const resources = selectResources(initialCib);
+  warnIfHeld(session, label, seen, resources);
+  // A running resource that the change restarts still appears as started at first, so the scheduler must be checked
+  // too. If all the resources are stopped now, any start is the result of the change.
   const untilSettled = resources.some((id) => isUp(before, id));
-  let cib = first;
-  let expected = untilDisabled(cib, resources);
-  const held = resources.find((id) => !expected.includes(id));
-  if (held !== undefined) {
-    const disabled = disabledBy(cib, held)!;
+  let cib = initialCib;
+  let expected = takeUntilDisabled(cib, resources);
+  const firstDisabled = resources.find((id) => !expected.includes(id));
+  if (firstDisabled !== undefined) {
+    const disabled = disabledBy(cib, firstDisabled)!;
     session.reporter.warn(
-      what,
-      `${resources.slice(resources.indexOf(held)).join(", ")} is not started: ${disabled} is disabled by an operator ` +
+      label,
+      `${resources.slice(resources.indexOf(firstDisabled)).join(", ")} is not started: ${disabled} is disabled by an operator ` +
         `(target-role=Stopped); left so. "${enableResourceCommand(cib, disabled)}" ends it.`,
     );
   }
   while (expected.length > 0) {
-    const waited = expected;
-    const judged = cib;
-    const timeoutSeconds = startBound(judged, waited);
+    const awaitedIds = expected;
+    const attemptCib = cib;
+    const timeoutSeconds = startBound(attemptCib, awaitedIds);
     try {
       const started = await waitFor(session, {
-        what: `${what} to start`,
-        resources: waited,
+        what: `${label} to start`,
+        resources: awaitedIds,
         timeoutSeconds,
         reached: (status) => {
-          const node = runsTogether(status, waited);
-          return node === undefined ? undefined : { node, cib: judged, status };
+          const node = runsTogether(status, awaitedIds);
+          return node === undefined
+            ? undefined
+            : { node, cib: attemptCib, status };
         },
         untilSettled,
-        ...(judged === first ? { seen } : {}),
-        idleFor: dampeningFor(judged, waited),
+        ...(attemptCib === initialCib ? { seen } : {}),
+        idleFor: dampeningFor(attemptCib, awaitedIds),
         explain: async (status) =>
           diagnoseNotStarted(
             status,
-            judged,
-            waited,
+            attemptCib,
+            awaitedIds,
             await collectEvidence(session),
           ),
       });
-      warnOfPretended(session, what, started.status, waited);
+      warnOfIgnoredStartFailures(session, label, started.status, awaitedIds);
       return started;
     } catch (error) {
       ({ cib } = await observe(session));
-      const now = untilDisabled(cib, resourcesIn(cib));
-      expected = waited.filter((id) => now.includes(id));
-      // What another change of ours had stopped may be on its way up again already.
-      const isOver =
-        sameConfiguration(judged, cib) ||
-        Date.now() - begun > timeoutSeconds * 1000;
-      if (expected.length < waited.length || !isOver) continue;
-      if (await waitsForOperator(session, what, waited, error))
+      const stillExpected = takeUntilDisabled(cib, selectResources(cib));
+      expected = awaitedIds.filter((id) => stillExpected.includes(id));
+      // Retry if the configuration has changed during the wait: another handler may have stopped a resource and started
+      // it again.
+      const isFinalAttempt =
+        hasSameConfigVersion(attemptCib, cib) ||
+        Date.now() - startedAt > timeoutSeconds * 1000;
+      if (expected.length < awaitedIds.length || !isFinalAttempt) continue;
+      if (await waitsForOperator(session, label, awaitedIds, error))
         return undefined;
-      if (await reportIfKeptStopped(session, waited, error)) return undefined;
+      if (await reportIfKeptStopped(session, awaitedIds, error))
+        return undefined;
       throw error;
     }
   }
   return undefined;
 }
 
-/** With on-fail=ignore, Pacemaker shows as started what has failed to. */
-function warnOfPretended(
+/** Warns about resources whose start failed, but which Pacemaker reports as started because of on-fail=ignore. */
+function warnOfIgnoredStartFailures(
   session: ClusterSession,
-  what: string,
+  label: string,
   { resources, failures }: ClusterStatus,
-  waited: readonly string[],
+  awaitedIds: readonly string[],
 ): void {
-  for (const id of waited) {
+  for (const id of awaitedIds) {
     const { isFailureIgnored, nodes = [] } = resources.get(id) ?? {};
     const failure = failures.find(
       ({ resource, task, node }) =>
@@ -126,131 +138,167 @@ function warnOfPretended(
     );
     if (isFailureIgnored && failure)
       session.reporter.warn(
-        what,
+        label,
         `${id} has failed to start on ${failure.node} (${failure.exitReason || failure.exitStatus}), and counts as started, since its ` +
           `start has on-fail=ignore.`,
       );
   }
 }
 
-/** Whether nobody has changed the configuration in between. */
-function sameConfiguration(
-  { version: one }: Pick<Cib, "version">,
-  { version: other }: Pick<Cib, "version">,
+/** Whether two CIBs have the same configuration version. Changes to the status section do not count. */
+function hasSameConfigVersion(
+  { version: left }: Pick<Cib, "version">,
+  { version: right }: Pick<Cib, "version">,
 ): boolean {
-  return one.adminEpoch === other.adminEpoch && one.epoch === other.epoch;
+  return left.adminEpoch === right.adminEpoch && left.epoch === right.epoch;
 }
 
 /**
- * Waits until a member that stands in its group already, and those after it, run again after a change. Members that wait
- * to be started by another change of ours, and those after them, are not waited for.
+ * Waits until a member that is already in its group, and the members after it, run again after a change. The wait
+ * excludes everything from the first member that is staged (another handler starts it) or had failed before the change.
  *
- * @returns what was found; undefined when nothing is to be expected of it.
+ * @returns the node, CIB and status, or undefined if the member is not expected to start
  */
 export async function memberSettled(
   session: ClusterSession,
   id: string,
   group: string,
 ): Promise<Started | undefined> {
-  const failed = session.journal.checks.failedFollowers.get(id);
-  const isCut = (found: Primitive): boolean =>
-    hasStagedMark(found) || failed?.has(found.id) === true;
+  const failedFollowers = session.journal.checks.failedFollowers.get(id);
+  const isExcluded = (primitive: Primitive): boolean =>
+    hasStagedMark(primitive) || failedFollowers?.has(primitive.id) === true;
   const { cib, status } = await observeRecent(session);
-  const broken = withLaterGroupMembers(cib, id).find((one) => failed?.has(one));
-  if (broken !== undefined && status.resources.get(broken)?.role !== "Started")
+  const failedMember = withLaterGroupMembers(cib, id).find((member) =>
+    failedFollowers?.has(member),
+  );
+  if (
+    failedMember !== undefined &&
+    status.resources.get(failedMember)?.role !== "Started"
+  )
     session.reporter.warn(
       id,
-      `${broken}, after it in the group ${group}, did not run before the change either; not waited for:\n` +
+      `${failedMember}, after it in the group ${group}, did not run before the change either; not waited for:\n` +
         explainNotStarted(
           status,
           cib,
-          [broken],
+          [failedMember],
           await collectEvidence(session),
         ),
     );
-  return startedOn(session, id, (now) => {
-    if (now.primitives.get(id)?.group !== group) return [];
-    const members = withLaterGroupMembers(now, id);
-    const end = members.findIndex((one) => isCut(now.primitives.get(one)!));
+  return startedOn(session, id, (currentCib) => {
+    if (currentCib.primitives.get(id)?.group !== group) return [];
+    const members = withLaterGroupMembers(currentCib, id);
+    const end = members.findIndex((member) =>
+      isExcluded(currentCib.primitives.get(member)!),
+    );
     return end < 0 ? members : members.slice(0, end);
   });
 }
 
+/**
+ * Records in the journal which members after a running group member have already failed, so that the wait after its
+ * change skips them.
+ *
+ * @param isRetry whether the previous change of this member ended with an error
+ */
 export function noteFailed(
   session: ClusterSession,
   { cib, status }: Observation,
   id: string,
-  isRepeated: boolean,
+  isRetry: boolean,
 ): void {
-  const isUp = status.resources.get(id)?.role === "Started";
-  // Where the last change of it ended badly, they may have broken by that.
+  const isStarted = status.resources.get(id)?.role === "Started";
+  // If the previous change of this member failed, it may have broken the later members, so they are still waited for.
   const failed = withLaterGroupMembers(cib, id).filter(
-    (one) =>
-      one !== id &&
-      isUp &&
-      !isRepeated &&
-      status.resources.get(one)?.role !== "Started" &&
-      status.failures.some(({ resource }) => resource === one),
+    (member) =>
+      member !== id &&
+      isStarted &&
+      !isRetry &&
+      status.resources.get(member)?.role !== "Started" &&
+      status.failures.some(({ resource }) => resource === member),
   );
   session.journal.checks.failedFollowers.set(id, new Set(failed));
 }
 
-/** Of a group's members, or of a resource and those after it: what is to run, and runs nowhere. */
+/**
+ * Returns the primitives that run on no node and are not staged. `id` is a group, whose members are checked, or a
+ * primitive, which is checked together with the members after it.
+ */
 export function downOf({ cib, status }: Observation, id: string): string[] {
-  const all = cib.groups.get(id)?.members ?? withLaterGroupMembers(cib, id);
-  return all.filter((one) => {
-    const found = cib.primitives.get(one);
-    const { nodes = [] } = status.resources.get(one) ?? {};
-    return found !== undefined && !hasStagedMark(found) && nodes.length === 0;
+  const members = cib.groups.get(id)?.members ?? withLaterGroupMembers(cib, id);
+  return members.filter((member) => {
+    const primitive = cib.primitives.get(member);
+    const { nodes = [] } = status.resources.get(member) ?? {};
+    return (
+      primitive !== undefined && !hasStagedMark(primitive) && nodes.length === 0
+    );
   });
 }
 
-/** The members of a group that can run: from the first that an operator has disabled on, none does. */
-function untilDisabled(cib: Cib, resources: readonly string[]): string[] {
+/**
+ * Returns the resources before the first one that an operator has disabled. In a group, no member runs from that one
+ * on.
+ */
+function takeUntilDisabled(cib: Cib, resources: readonly string[]): string[] {
   const end = resources.findIndex((id) => disabledBy(cib, id) !== undefined);
   return resources.slice(0, end < 0 ? resources.length : end);
 }
 
-/** The object whose target-role an operator set to Stopped: the resource, one before it in its group, or the group. */
+/**
+ * Returns the id of the object that keeps a resource stopped because an operator set its target-role to Stopped: the
+ * resource itself, an earlier member of its group, or the group.
+ */
 export function disabledBy(cib: Cib, id: string): string | undefined {
   const group = cib.groups.get(cib.primitives.get(id)?.group ?? "");
-  const chain = group?.members.slice(0, group.members.indexOf(id) + 1) ?? [id];
-  for (const one of chain) {
-    const found = ownDisabled(cib, one);
-    if (found !== undefined) return found;
+  const membersUpToId = group?.members.slice(
+    0,
+    group.members.indexOf(id) + 1,
+  ) ?? [id];
+  for (const member of membersUpToId) {
+    const disabledId = findDisabledSelfOrGroup(cib, member);
+    if (disabledId !== undefined) return disabledId;
   }
   return undefined;
 }
 
-function ownDisabled(cib: Cib, id: string): string | undefined {
+/**
+ * Returns the id of the primitive or of its group if an operator has disabled it. Earlier group members are not
+ * considered.
+ */
+function findDisabledSelfOrGroup(cib: Cib, id: string): string | undefined {
   const primitive = cib.primitives.get(id);
   const group = primitive?.group ? cib.groups.get(primitive.group) : undefined;
-  // A primitive's own role wins over its group's.
+  // The target-role of a primitive overrides that of its group.
   if (primitive && isDisabled(primitive)) return primitive.id;
   if (primitive?.meta["target-role"] !== undefined) return undefined;
   return group && isDisabled(group) ? group.id : undefined;
 }
 
 function isUp({ resources }: ClusterStatus, id: string): boolean {
-  const found = resources.get(id);
-  return found !== undefined && (found.active || found.nodes.length > 0);
+  const resource = resources.get(id);
+  return (
+    resource !== undefined && (resource.active || resource.nodes.length > 0)
+  );
 }
 
-/** The one node on which all the resources run, and nothing is about to change there. */
+/**
+ * Returns the node on which all the resources are started without a pending operation, or undefined if there is no such
+ * single node.
+ */
 export function runsTogether(
   status: ClusterStatus,
   resources: readonly string[],
 ): string | undefined {
   const nodes = new Set<string>();
   for (const id of resources) {
-    const found = status.resources.get(id);
-    const [node, ...others] = found?.nodes ?? [];
+    const resource = status.resources.get(id);
+    const [node, ...others] = resource?.nodes ?? [];
     if (
-      found?.role !== "Started" ||
-      // Of what an operator has taken out of Pacemaker's hands, nothing better is to come.
-      // What it has given up itself is unmanaged too, and blocked.
-      (found.failed && (found.managed || found.blocked)) ||
-      found.pending !== undefined ||
+      resource?.role !== "Started" ||
+      // Accept a failed resource that an operator has made unmanaged, because Pacemaker will not recover it. A resource
+      // that Pacemaker has given up on is also unmanaged, but is blocked as well, and is not accepted.
+      (resource.failed && (resource.managed || resource.blocked)) ||
+      resource.pending !== undefined ||
       node === undefined ||
       others.length > 0
     )

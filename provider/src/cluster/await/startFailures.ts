@@ -1,4 +1,7 @@
-/** What a change takes down that is not about a resource itself: it has to go elsewhere, and fails to start there. */
+/**
+ * Detects resources that a change has taken down indirectly, for example by moving them to a node where they fail to
+ * start.
+ */
 import { PacemakerError } from "../../common/errors";
 import type { Cib } from "../../model/cib";
 import { isTargetRoleStopped } from "../../model/staging";
@@ -7,54 +10,56 @@ import { collectEvidence } from "../../diagnosis/collectEvidence";
 import { explainNotStarted } from "../../diagnosis/explain";
 import type { ClusterSession } from "../../session/clusterSession";
 
-/** The starts that have failed since. */
+/** Returns the failed start operations that are in `after` and not in `before`. */
 export function newStartFailures(
   before: ClusterStatus,
-  now: ClusterStatus,
+  after: ClusterStatus,
 ): FailureStatus[] {
-  const keyOf = ({ operationKey, node, lastChange }: FailureStatus) =>
+  const failureKey = ({ operationKey, node, lastChange }: FailureStatus) =>
     `${operationKey} ${node} ${lastChange}`;
-  const known = new Set(before.failures.map(keyOf));
-  return now.failures.filter(
-    (one) => one.task === "start" && !known.has(keyOf(one)),
+  const oldKeys = new Set(before.failures.map(failureKey));
+  return after.failures.filter(
+    (failure) => failure.task === "start" && !oldKeys.has(failureKey(failure)),
   );
 }
 
 /**
- * Looks whether all still runs that ran before a change.
+ * Verifies that no resource that ran before a change is now down because of a failed start. Resources with
+ * target-role=Stopped are ignored.
  *
- * @param before as things stood right before it
- * @throws PacemakerError (cluster) that names what has failed to start since, with the causes.
+ * @param label the name of the changed object in messages
+ * @param before the cluster status right before the change
+ * @throws PacemakerError (cluster) that names those resources, with a diagnosis.
  */
 export async function refuseLost(
   session: ClusterSession,
-  what: string,
+  label: string,
   cib: Cib,
   before: ClusterStatus,
-  now: ClusterStatus,
+  after: ClusterStatus,
 ): Promise<void> {
-  const isToRun = (id: string): boolean => {
-    const found = cib.primitives.get(id);
-    const group = cib.groups.get(found?.group ?? "");
+  const shouldRun = (id: string): boolean => {
+    const primitive = cib.primitives.get(id);
+    const group = cib.groups.get(primitive?.group ?? "");
     return (
-      !!found &&
-      !isTargetRoleStopped(found) &&
+      !!primitive &&
+      !isTargetRoleStopped(primitive) &&
       !(group && isTargetRoleStopped(group))
     );
   };
-  const lost = [
-    ...new Set(newStartFailures(before, now).map(({ resource }) => resource)),
+  const lostIds = [
+    ...new Set(newStartFailures(before, after).map(({ resource }) => resource)),
   ].filter(
     (id) =>
       (before.resources.get(id)?.nodes.length ?? 0) > 0 &&
-      now.resources.get(id)?.nodes.length === 0 &&
-      isToRun(id),
+      after.resources.get(id)?.nodes.length === 0 &&
+      shouldRun(id),
   );
-  if (lost.length === 0) return;
+  if (lostIds.length === 0) return;
   throw new PacemakerError(
     "cluster",
-    `${what} is in place, but ${lost.join(", ")} ran before, and has failed to start since:\n` +
-      `${explainNotStarted(now, cib, lost, await collectEvidence(session))}\n` +
+    `${label} is in place, but ${lostIds.join(", ")} ran before, and has failed to start since:\n` +
+      `${explainNotStarted(after, cib, lostIds, await collectEvidence(session))}\n` +
       `Fix the cause, or take the change back.`,
   );
 }

@@ -1,3 +1,4 @@
+/** Computes the timeout of a wait from the operation timeouts in the CIB. */
 import {
   clonedPrimitives,
   withLaterGroupMembers,
@@ -5,38 +6,49 @@ import {
 } from "../../model/cib";
 import { parseDuration } from "../../model/duration";
 
-/** What the bounds of our waits allow each operation already, in seconds: pcs gives a systemd resource as much. */
-const usual = 100;
+/**
+ * The time per operation that the base timeouts of the waits already include. It is the timeout that pcs gives a
+ * systemd resource.
+ */
+const standardTimeoutSeconds = 100;
 
 /**
- * The bound of a wait, in seconds: longer by what the resources' own time-outs allow beyond the usual. A database that is being
- * recovered must not be taken for one that does not start.
+ * Returns the timeout of a wait, in seconds. It is `baseSeconds`, extended if the resources, or the dependents that
+ * must stop first, have long operation timeouts. For example, a database in recovery must not be reported as failing to
+ * start.
  *
- * @param operations those that the wait may have to see: "start"
+ * @param operations the names of the operations that may run during the wait, such as "start"
  */
 export function boundFor(
   cib: Cib,
   resources: readonly string[],
-  least: number,
+  baseSeconds: number,
   operations: readonly string[],
 ): number {
-  const timeouts = timeoutsOf(cib, resources, operations);
-  const others = timeoutsOf(cib, stoppingFirst(cib, resources), ["stop"]);
-  // Several that take their time one after the other are longer than the usual together.
+  const timeouts = findOperationTimeouts(cib, resources, operations);
+  const dependentTimeouts = findOperationTimeouts(
+    cib,
+    findDependentsToStop(cib, resources),
+    ["stop"],
+  );
+  // Operations run one after another, so their sum can exceed the base timeout even if none of them is long.
   return (
-    Math.max(least + beyondUsual(timeouts), sumOf(timeouts)) +
-    beyondUsual(others)
+    Math.max(baseSeconds + sumExcessSeconds(timeouts), sumOf(timeouts)) +
+    sumExcessSeconds(dependentTimeouts)
   );
 }
 
-const sumOf = (all: readonly number[]): number =>
-  all.reduce((sum, one) => sum + one, 0);
+const sumOf = (values: readonly number[]): number =>
+  values.reduce((sum, value) => sum + value, 0);
 
-const beyondUsual = (all: readonly number[]): number =>
-  sumOf(all.map((one) => Math.max(0, one - usual)));
+/** Returns the total number of seconds by which the timeouts exceed `standardTimeoutSeconds`. */
+const sumExcessSeconds = (timeouts: readonly number[]): number =>
+  sumOf(
+    timeouts.map((timeout) => Math.max(0, timeout - standardTimeoutSeconds)),
+  );
 
-/** In seconds. */
-const timeoutsOf = (
+/** Returns the configured timeouts of the named operations of the resources, in seconds. */
+const findOperationTimeouts = (
   { primitives }: Cib,
   resources: readonly string[],
   operations: readonly string[],
@@ -48,21 +60,32 @@ const timeoutsOf = (
       ({ attributes }) => (parseDuration(attributes.timeout ?? "") ?? 0) / 1000,
     );
 
-/** What has to stop before these can: what comes after them in a group or by an order, and what comes after that in turn. */
-function stoppingFirst(cib: Cib, resources: readonly string[]): string[] {
-  const found = new Set(resources);
-  // What is added on the way has its turn too.
-  for (const id of found) {
+/**
+ * Returns the resources that must stop before these can: later group members and the `then` resources of order
+ * constraints, transitively.
+ */
+function findDependentsToStop(
+  cib: Cib,
+  resources: readonly string[],
+): string[] {
+  const visited = new Set(resources);
+  // Iterating over a Set also visits the ids that are added during the loop.
+  for (const id of visited) {
     const { group, parent } = cib.primitives.get(id) ?? {};
-    const names = [id, group, parent?.id];
-    const after = cib.constraints.flatMap(({ kind, attributes }) => {
+    const selfAndParentIds = [id, group, parent?.id];
+    const orderedAfter = cib.constraints.flatMap(({ kind, attributes }) => {
       const { first, then = "" } = attributes;
-      return kind === "order" && first !== undefined && names.includes(first)
+      return kind === "order" &&
+        first !== undefined &&
+        selfAndParentIds.includes(first)
         ? clonedPrimitives(cib, cib.clones.get(then)?.content ?? then)
         : [];
     });
-    for (const one of [...withLaterGroupMembers(cib, id), ...after])
-      found.add(one);
+    for (const dependent of [
+      ...withLaterGroupMembers(cib, id),
+      ...orderedAfter,
+    ])
+      visited.add(dependent);
   }
-  return [...found].filter((id) => !resources.includes(id));
+  return [...visited].filter((id) => !resources.includes(id));
 }

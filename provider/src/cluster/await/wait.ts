@@ -1,3 +1,4 @@
+/** The polling loop that waits for the cluster to reach a state after a change. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { PacemakerError } from "../../common/errors";
 import type { SchedulerSnapshot } from "../../model/simulatedActions";
@@ -21,61 +22,65 @@ import {
   formatDiagnostic,
 } from "../../diagnosis/diagnostic";
 
+/** Describes the state that `waitFor` waits for. */
 export interface Wait<Result> {
-  /** What is waited for, in words: "smtp-stack to start". */
+  /** A phrase that follows "waited for" in messages, such as "smtp-stack to start". */
   readonly what: string;
-  /** The resources that it concerns. */
+  /** The ids of the resources whose scheduled and running actions matter to the wait. */
   readonly resources: readonly string[];
-  /** The bound, in seconds. */
   readonly timeoutSeconds: number;
   /**
-   * The result once it is reached, undefined while it may still come.
+   * Returns the result if the status shows the awaited state, or undefined to keep waiting.
    *
-   * @throws PacemakerError when it is decided that it will not come.
+   * @throws PacemakerError if the state can no longer be reached.
    */
   readonly reached: (status: ClusterStatus) => Result | undefined;
   /**
-   * Whether the result counts only once the cluster plans nothing more for the resources: right after a change, those
-   * that it will restart still look as before.
+   * Whether the result counts only when no action is scheduled or running for the resources. Right after a change, a
+   * resource that is about to restart still appears as started.
    */
   readonly untilSettled?: boolean;
-  /** What was observed a moment ago. As long as this process has changed nothing, that may show the result already. */
+  /**
+   * A recent observation of the cluster. If the session has not pushed a CIB yet, it is checked before polling begins.
+   */
   readonly seen?: Observation;
-  /** How long a cluster with nothing to do may still bring it, in milliseconds. Default 1500. */
+  /** How long to keep waiting after the cluster has become idle, in milliseconds. The default and minimum is 1500. */
   readonly idleFor?: number;
-  /** Why it did not come, in words, given the last status. It may look further; it must not fail. */
+  /**
+   * Returns the reasons why the state is not reached in the given status. It may query the cluster, and must not throw.
+   */
   readonly explain: (
     status: ClusterStatus,
   ) => readonly Diagnostic[] | Promise<readonly Diagnostic[]>;
 }
 
-/** When a person is first told that the wait goes on, in ms; each next time after twice as long. */
-const firstTold = 10_000;
+/** The time until the first progress message. It doubles for each further message. */
+const firstProgressMs = 10_000;
 
-const shortestPause = 25;
-const longestPause = 100;
+const minPollIntervalMs = 25;
+const maxPollIntervalMs = 100;
 
-/** How long the cluster must have had nothing left to do before we believe that it has stopped trying, in ms. */
-const idleBeforeDecided = 1500;
+/** How long the cluster must be idle before a wait concludes that it has stopped trying. */
+const minIdleGraceMs = 1500;
 
 /**
- * How long the controller may be idle, in ms, before we believe that it will not run what crm_simulate still plans. The controller
- * does not call the scheduler again after a transition that went as planned, although the scheduler may then want more:
- * Pacemaker 2.1.5 can plan to move a clone instance to a node that has one already.
+ * How long the controller must be idle before a wait ignores the actions that crm_simulate still schedules. The
+ * controller does not call the scheduler again after a transition that went as planned, although the scheduler may then
+ * want more actions: Pacemaker 2.1.5 can schedule moving a clone instance to a node that already has one.
  */
-const idleBeforePlansIgnored = 15_000;
+const ignorePlansAfterIdleMs = 15_000;
 
 /**
- * How long a wait goes on while no node tells how things stand, in ms: until another designated controller is elected in the place
- * of a lost one, or until the way to the nodes is open again.
+ * How long a wait continues while no node returns the cluster status. This covers the election of a new DC, or a short
+ * network outage.
  */
-const longestBlind = 30_000;
+const statusOutageTimeoutMs = 30_000;
 
 /**
- * Looks at the cluster until the result is reached, or it is decided that it will not be: the controller is idle and
- * plans nothing for these resources.
+ * Polls the cluster status until `wait.reached` returns a result, and returns that result.
  *
- * @throws PacemakerError (cluster) when it will not be reached, (timeout) when the bound ended.
+ * @throws PacemakerError (cluster) if the controller is idle and schedules nothing for the resources, but the state is
+ *   not reached; (timeout) if `wait.timeoutSeconds` has passed.
  */
 export async function waitFor<Result>(
   session: ClusterSession,
@@ -83,39 +88,44 @@ export async function waitFor<Result>(
 ): Promise<Result> {
   const { seen } = wait;
   if (seen && session.cibCache.pushCount === 0) {
-    // One look serves all of the hundreds that may be taken over as they are.
-    const plans = () => plansIn(session, seen);
-    const result = await reachedBy(wait, seen.status, plans);
+    // A program may adopt hundreds of resources unchanged. They can all share one observation.
+    const readPlans = () => plansIn(session, seen);
+    const result = await checkReached(wait, seen.status, readPlans);
     if (result !== undefined) return result;
   }
-  const started = Date.now();
-  let pause = shortestPause;
+  const startedAt = Date.now();
+  let pollIntervalMs = minPollIntervalMs;
   let idleSince: number | undefined;
-  let lastBusy = started;
-  let tellAfter = firstTold;
+  let lastBusyAt = startedAt;
+  let nextProgressMs = firstProgressMs;
   for (;;) {
-    const status = await statusAgain(session);
-    const plans = () => observePlans(session, status);
-    const result = await reachedBy(wait, status, plans);
+    const status = await readStatusWithRetry(session);
+    const readPlans = () => observePlans(session, status);
+    const result = await checkReached(wait, status, readPlans);
     if (result !== undefined) {
-      // What was read before it was reached must not be planned with.
+      // Later changes must not be planned with a CIB that was read before this state was reached.
       session.cibCache.invalidate();
       return result;
     }
-    const elapsed = Date.now() - started;
-    if (elapsed > wait.timeoutSeconds * 1000) {
-      // With a start-delay, a first look may be under way for minutes after all the rest.
-      const last = await whenUnplanned(plans(), status, wait.resources);
-      const isBusy = wait.resources.some((id) =>
-        hasOperationInProgress(last?.resources.get(id)),
+    const elapsedMs = Date.now() - startedAt;
+    if (elapsedMs > wait.timeoutSeconds * 1000) {
+      // With a start-delay, the first monitor operation can stay pending for minutes after everything else has
+      // finished.
+      const settled = await statusIfNothingScheduled(
+        readPlans(),
+        status,
+        wait.resources,
       );
-      const late =
-        last && !isBusy
-          ? wait.reached(withoutPendingMonitors(last))
+      const isBusy = wait.resources.some((id) =>
+        hasOperationInProgress(settled?.resources.get(id)),
+      );
+      const lateResult =
+        settled && !isBusy
+          ? wait.reached(withoutPendingMonitors(settled))
           : undefined;
-      if (late !== undefined) {
+      if (lateResult !== undefined) {
         session.cibCache.invalidate();
-        return late;
+        return lateResult;
       }
       throw new PacemakerError(
         "timeout",
@@ -123,41 +133,42 @@ export async function waitFor<Result>(
           `Fix the cause and run this again.`,
       );
     }
-    if (elapsed > tellAfter) {
-      tellAfter *= 2;
-      const [first] = await wait.explain(status);
+    if (elapsedMs > nextProgressMs) {
+      nextProgressMs *= 2;
+      const [firstDiagnostic] = await wait.explain(status);
       session.reporter.progress(
         wait.what,
-        elapsed / 1000,
+        elapsedMs / 1000,
         wait.timeoutSeconds,
-        first ? formatDiagnostic(first) : "",
+        firstDiagnostic ? formatDiagnostic(firstDiagnostic) : "",
       );
     }
-    if (elapsed > idleBeforeDecided) {
-      const isNowIdle = await isIdle(session, status).catch(unlessLost);
-      if (!isNowIdle) lastBusy = Date.now();
+    if (elapsedMs > minIdleGraceMs) {
+      const isNowIdle = await isIdle(session, status).catch(ignoreLostNode);
+      if (!isNowIdle) lastBusyAt = Date.now();
       const settled = isNowIdle
-        ? await whenUnplanned(plans(), status, wait.resources)
+        ? await statusIfNothingScheduled(readPlans(), status, wait.resources)
         : undefined;
       if (!settled) {
         idleSince = undefined;
-        const found =
-          Date.now() - lastBusy > idleBeforePlansIgnored
-            ? reachedDespitePlans(session, wait, status)
+        const idleResult =
+          Date.now() - lastBusyAt > ignorePlansAfterIdleMs
+            ? acceptDespitePlans(session, wait, status)
             : undefined;
-        if (found !== undefined) {
+        if (idleResult !== undefined) {
           session.cibCache.invalidate();
-          return found;
+          return idleResult;
         }
       } else {
         idleSince ??= Date.now();
-        const idleFor = Math.max(wait.idleFor ?? 0, idleBeforeDecided);
-        if (Date.now() - idleSince > idleFor) {
-          // A first look at what has started is waited for as long as the cluster has to do; a later one may always be under way.
-          const found = wait.reached(withoutPendingMonitors(settled));
-          if (found !== undefined) {
+        const graceMs = Math.max(wait.idleFor ?? 0, minIdleGraceMs);
+        if (Date.now() - idleSince > graceMs) {
+          // A pending first monitor is waited for only while the cluster is busy. Now ignore pending monitors, because
+          // a recurring one may be in progress at any time.
+          const idleResult = wait.reached(withoutPendingMonitors(settled));
+          if (idleResult !== undefined) {
             session.cibCache.invalidate();
-            return found;
+            return idleResult;
           }
           throw new PacemakerError(
             "cluster",
@@ -167,12 +178,16 @@ export async function waitFor<Result>(
         }
       }
     }
-    await sleep(pause);
-    pause = Math.min(longestPause, pause * 1.3);
+    await sleep(pollIntervalMs);
+    pollIntervalMs = Math.min(maxPollIntervalMs, pollIntervalMs * 1.3);
   }
 }
 
-function reachedDespitePlans<Result>(
+/**
+ * Returns the result although the scheduler still plans an action that the idle controller does not run, and warns
+ * about that action.
+ */
+function acceptDespitePlans<Result>(
   session: ClusterSession,
   wait: Wait<Result>,
   status: ClusterStatus,
@@ -187,51 +202,64 @@ function reachedDespitePlans<Result>(
   return result;
 }
 
-/** The status, as soon as a node tells it again; of a cluster that has let nobody in, the error at once. */
-async function statusAgain(session: ClusterSession): Promise<ClusterStatus> {
-  const end = Date.now() + longestBlind;
+/**
+ * Reads the cluster status, and retries for up to `statusOutageTimeoutMs` if the node is lost. Throws at once if the
+ * session has never reached a node.
+ */
+async function readStatusWithRetry(
+  session: ClusterSession,
+): Promise<ClusterStatus> {
+  const deadline = Date.now() + statusOutageTimeoutMs;
   for (;;) {
     try {
       return await observeStatus(session);
     } catch (error) {
-      if (!isLost(error) || !session.nodes.isReached || Date.now() > end)
+      if (!isLost(error) || !session.nodes.isReached || Date.now() > deadline)
         throw error;
-      await sleep(longestPause);
+      await sleep(maxPollIntervalMs);
     }
   }
 }
 
-/** What cannot be asked just now is asked again with the next look. */
-function unlessLost(error: unknown): undefined {
+/** Ignores the error of a lost node, because the next poll repeats the query. Rethrows any other error. */
+function ignoreLostNode(error: unknown): undefined {
   if (!isLost(error)) throw error;
 }
 
-/** The result, where it is reached and stays so. */
-async function reachedBy<Result>(
+/**
+ * Returns the result of the wait if it is reached. With `untilSettled`, also requires that no action is scheduled or
+ * running for the resources.
+ */
+async function checkReached<Result>(
   wait: Wait<Result>,
   status: ClusterStatus,
-  plans: () => Promise<SchedulerSnapshot>,
+  readPlans: () => Promise<SchedulerSnapshot>,
 ): Promise<Result | undefined> {
   const result = wait.reached(status);
   if (result === undefined || !wait.untilSettled) return result;
-  const unplanned = await whenUnplanned(plans(), status, wait.resources);
-  // Of a stop or start under way nothing is planned any more.
-  const changes = wait.resources.some((id) =>
+  const unplanned = await statusIfNothingScheduled(
+    readPlans(),
+    status,
+    wait.resources,
+  );
+  // The scheduler does not list a stop or start that is already in progress, so check for those separately.
+  const isBusy = wait.resources.some((id) =>
     hasOperationInProgress(unplanned?.resources.get(id)),
   );
-  return unplanned && !changes ? wait.reached(unplanned) : undefined;
+  return unplanned && !isBusy ? wait.reached(unplanned) : undefined;
 }
 
 /**
- * The status at a moment at which the cluster plans nothing for the resources; undefined where it does. The plans and what
- * runs must be of one moment: between two looks, what was planned may have begun.
+ * Returns the status if the scheduler plans no runnable action for the resources, or else undefined. The resource
+ * states in the result come from the scheduler's snapshot, because a planned action may have begun between reading the
+ * status and running the scheduler.
  */
-async function whenUnplanned(
+async function statusIfNothingScheduled(
   planning: Promise<SchedulerSnapshot>,
   status: ClusterStatus,
   ids: readonly string[],
 ): Promise<ClusterStatus | undefined> {
-  const plans = await planning.catch(unlessLost);
+  const plans = await planning.catch(ignoreLostNode);
   const isPlanned = plans?.actions.some(
     ({ resource, blocked }) => ids.includes(resource) && !blocked,
   );

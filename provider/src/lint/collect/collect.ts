@@ -1,3 +1,4 @@
+/** Collects the evidence for the lint rules from a running cluster. */
 import { PacemakerError } from "../../common/errors";
 import {
   createLintEvidence,
@@ -26,61 +27,77 @@ import {
 } from "./probe";
 import type { ClusterSession } from "../../session/clusterSession";
 
-/** A node that could not be checked, and why. */
+/** A node that could not be inspected, with the error that prevented it. */
 export interface Unseen {
   readonly node: string;
   readonly error: PacemakerError;
 }
 
-/** How long a node may take to say all that it is asked, in seconds. */
-const lookSeconds = 45;
+/** The timeout of the inspection script on one node. */
+const inspectionTimeoutSeconds = 45;
 
 /**
- * Looks at the cluster, by a few commands on one node, and then at each node that is online, by one command on each.
+ * Reads the CIB, the status and the quorum flags from one node, and then runs the inspection script on each online
+ * node. Nodes that are offline or cannot be inspected are returned in `unseen`.
  *
- * @throws PacemakerError where no node of the cluster's partition can be asked.
+ * @throws PacemakerError if no node of the cluster's partition can be queried.
  */
 export async function lookAtCluster(
   session: ClusterSession,
 ): Promise<{ evidence: LintEvidence; unseen: readonly Unseen[] }> {
   const { member, status, whole } = await observe(session);
-  const quorumFlags = await flagsOf(member);
-  const first = parse(member, "cibadmin", whole, (text) =>
+  const quorumFlags = await readQuorumFlags(member);
+  const clusterEvidence = parse(member, "cibadmin", whole, (text) =>
     createLintEvidence(text, status, quorumFlags ? { quorumFlags } : {}),
   );
-  const subjects = findInspectionTargets(first);
+  const targets = findInspectionTargets(clusterEvidence);
   const nodes = new Map<string, NodeSnapshot>();
   const unseen: Unseen[] = [];
   await Promise.all(
-    votingNodeNames(first).map(async (node) => {
+    votingNodeNames(clusterEvidence).map(async (node) => {
       try {
-        const known = status.nodes.find(({ name }) => name === node);
-        if (!known?.online)
+        const nodeStatus = status.nodes.find(({ name }) => name === node);
+        if (!nodeStatus?.online)
           throw new PacemakerError("connect", `${node} is offline.`);
-        nodes.set(node, await lookAt(session, node, subjects));
+        nodes.set(node, await inspectNode(session, node, targets));
       } catch (error) {
         unseen.push({ node, error: asPacemakerError(error) });
       }
     }),
   );
-  const later = await readStatus(member);
+  const statusAfter = await readStatus(member);
   return {
-    evidence: { ...first, nodes, status: atRest(status, later) },
+    evidence: {
+      ...clusterEvidence,
+      nodes,
+      status: withoutChangedResources(status, statusAfter),
+    },
     unseen,
   };
 }
 
-/** What has moved while the nodes were asked is left out: what they said of it is of no one moment. */
-function atRest(before: ClusterStatus, after: ClusterStatus): ClusterStatus {
+/**
+ * Returns `before` without the resources whose role or nodes changed while the nodes were inspected. The nodes' reports
+ * about those resources may be inconsistent.
+ */
+function withoutChangedResources(
+  before: ClusterStatus,
+  after: ClusterStatus,
+): ClusterStatus {
   const resources = [...before.resources].filter(([id, { nodes, role }]) => {
-    const found = after.resources.get(id);
-    return found?.role === role && found.nodes.join() === nodes.join();
+    const resourceAfter = after.resources.get(id);
+    return (
+      resourceAfter?.role === role &&
+      resourceAfter.nodes.join() === nodes.join()
+    );
   });
   return { ...before, resources: new Map(resources) };
 }
 
-/** How corosync counts; undefined where the user may not ask it. */
-async function flagsOf({ host }: Member): Promise<string[] | undefined> {
+/** Returns the quorum flags that corosync-quorumtool prints, or undefined if the login user may not run it. */
+async function readQuorumFlags({
+  host,
+}: Member): Promise<string[] | undefined> {
   const { stdout } = await host.exec(["/usr/sbin/corosync-quorumtool", "-s"], {
     rights: "cluster",
     reads: true,
@@ -88,10 +105,11 @@ async function flagsOf({ host }: Member): Promise<string[] | undefined> {
   return parseQuorumFlags(stdout);
 }
 
-async function lookAt(
+/** Runs the inspection script on a node, and returns the state of its systemd units, addresses and files. */
+async function inspectNode(
   session: ClusterSession,
   node: string,
-  subjects: InspectionTargets,
+  targets: InspectionTargets,
 ) {
   const member = await memberOn(session, node);
   if (!member)
@@ -101,8 +119,8 @@ async function lookAt(
     );
   const { code, stdout, stderr } = await member.host.exec(pythonCommand("-"), {
     reads: true,
-    stdin: buildInspectionScript(subjects),
-    timeoutSeconds: lookSeconds,
+    stdin: buildInspectionScript(targets),
+    timeoutSeconds: inspectionTimeoutSeconds,
   });
   if (code !== 0)
     throw new PacemakerError(
@@ -111,6 +129,6 @@ async function lookAt(
       member.host.address,
     );
   return parse(member, "the look at the node", stdout, (text) =>
-    parseNodeSnapshot(subjects, JSON.parse(text) as JobResults),
+    parseNodeSnapshot(targets, JSON.parse(text) as JobResults),
   );
 }
