@@ -1,25 +1,31 @@
-/** The files by which systemd tells Pacemaker that a service has ended. */
+/** Builds the systemd drop-in and the script that notify Pacemaker as soon as a service exits. */
 import type { DesiredFile } from "../../model/files";
 import { fullUnitName } from "../../model/unit";
 import { postfixInstanceOfUnit } from "../../postfix/instance";
 import { readNodeScript } from "../../common/nodeScripts";
 
-/** The unit cannot be started again while the script runs, so the script is ended after this many seconds. */
-const reportSeconds = 10;
+/** The script is killed after this time, because systemd cannot start the unit again while the script runs. */
+const reportTimeoutSeconds = 10;
 
-const folderOf = (fullUnit: string): string =>
+const folderOfFullUnit = (fullUnit: string): string =>
   `/etc/systemd/system/${fullUnit}.d`;
 
-/** The name has the resource's id, so that a resource that gives up a unit does not delete the files of the one that takes it. */
+/**
+ * Returns the file name without its extension. It contains the resource's id, so that if a unit moves to another
+ * resource, the old resource does not delete the new one's files.
+ */
 const baseName = (resource: string): string => `pulumi-pacemaker-${resource}`;
 
 export const dropInFolder = (unit: string): string =>
-  folderOf(fullUnitName(unit));
+  folderOfFullUnit(fullUnitName(unit));
 
 export const dropInPath = (resource: string, unit: string): string =>
   `${dropInFolder(unit)}/${baseName(resource)}.conf`;
 
-/** The script comes first, so that it exists when the drop-in names it. */
+/**
+ * Returns the report script and the drop-in for a unit. The script comes first, so that it exists before the drop-in
+ * refers to it.
+ */
 export function crashReportFiles(
   resource: string,
   unit: string,
@@ -29,10 +35,11 @@ export function crashReportFiles(
   const dropIn = [
     header,
     "[Service]",
-    // Debian 12 turns this off. Unlike PIDFile, it does not depend on Postfix's queue_directory.
+    // Debian 12's Postfix unit turns GuessMainPID off. Unlike PIDFile, this setting does not depend on Postfix's
+    // queue_directory.
     ...(postfixInstanceOfUnit(unit) === undefined ? [] : ["GuessMainPID=yes"]),
     // "-" ignores a failure, and "+" runs the command as root outside the unit's sandbox. %n is the unit's name.
-    `ExecStopPost=-+/usr/bin/timeout -s KILL ${reportSeconds} /bin/sh ${folderOf("%n")}/${script} ${resource} %n`,
+    `ExecStopPost=-+/usr/bin/timeout -s KILL ${reportTimeoutSeconds} /bin/sh ${folderOfFullUnit("%n")}/${script} ${resource} %n`,
   ];
   const access = { owner: "root", group: "root", mode: "0644" };
   return [

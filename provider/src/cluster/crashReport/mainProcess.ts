@@ -1,4 +1,4 @@
-/** Whether systemd knows the main process of a service, without which it does not notice a crash. */
+/** Determines whether systemd knows the main process of a service. Without it, systemd does not notice a crash. */
 import { fullUnitName } from "../../model/unit";
 import {
   instanceShellFunctions,
@@ -7,38 +7,43 @@ import {
 import { systemctl } from "../systemd/inspect";
 
 /**
- * - `known`: systemd knows it, or will at the next start.
- * - `after-reload`: Postfix runs, and was started without the drop-in.
- * - `unknown`: the unit stops only when its last process has ended.
+ * Whether systemd tracks the main process of a unit.
+ *
+ * - `known`: systemd knows the process, or will at the next start.
+ * - `after-reload`: Postfix was started without the drop-in, so systemd needs a reload to find its master process.
+ * - `unknown`: the unit stops only when its last process has exited.
  * - `never`: the unit's state does not follow its processes at all.
  */
 export type MainProcess = "known" | "after-reload" | "unknown" | "never";
 
-/** The command whose output `mainProcessOf` reads. */
+/** Returns the `systemctl show` command whose output `parseMainProcess` reads. */
 export const showMainProcess = (unit: string): string[] => [
   ...[systemctl, "show"],
   "--property=Type,RemainAfterExit,GuessMainPID,PIDFile,MainPID,ActiveState",
   ...["--", fullUnitName(unit)],
 ];
 
-export function mainProcessOf(unit: string, shown: string): MainProcess {
-  const lines = new Set(shown.split("\n"));
+/** Classifies a unit from the output of `showMainProcessCommand`. */
+export function mainProcessOf(unit: string, showOutput: string): MainProcess {
+  const lines = new Set(showOutput.split("\n"));
   if (lines.has("Type=oneshot")) return "never";
   if (!lines.has("Type=forking")) return "known";
-  const runsWithout = lines.has("ActiveState=active") && lines.has("MainPID=0");
+  const isActiveWithoutMainPid =
+    lines.has("ActiveState=active") && lines.has("MainPID=0");
   if (postfixInstanceOfUnit(unit) !== undefined)
-    return runsWithout ? "after-reload" : "known";
-  const cannotFind = lines.has("GuessMainPID=no") && !/^PIDFile=./m.test(shown);
-  if (cannotFind && lines.has("RemainAfterExit=yes")) return "never";
-  return cannotFind || runsWithout ? "unknown" : "known";
+    return isActiveWithoutMainPid ? "after-reload" : "known";
+  const cannotFindMainPid =
+    lines.has("GuessMainPID=no") && !/^PIDFile=./m.test(showOutput);
+  if (cannotFindMainPid && lines.has("RemainAfterExit=yes")) return "never";
+  return cannotFindMainPid || isActiveWithoutMainPid ? "unknown" : "known";
 }
 
 /**
- * The command that makes systemd find the master of a running Postfix, by a reload. It does nothing if Postfix is stopped, or
- * its master is known.
+ * Returns the command that reloads a running Postfix so that systemd finds its master process. The command does nothing
+ * if Postfix is stopped, or if systemd already knows the process.
  *
- * GuessMainPID works at a start, but not here: "postfix reload" leaves postsuper running in the background, and systemd does not
- * choose between two processes. So the unit has a PIDFile for this one reload.
+ * GuessMainPID works at a start, but not at a reload: "postfix reload" leaves postsuper running in the background, and
+ * systemd does not choose between two processes. The command therefore gives the unit a PIDFile for this one reload.
  */
 export function findMaster(unit: string, instance: string): string[] {
   const script = `${instanceShellFunctions}

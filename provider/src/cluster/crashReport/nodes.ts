@@ -19,14 +19,15 @@ import type { ClusterSession } from "../../session/clusterSession";
 export interface CrashReportTarget {
   readonly session: ClusterSession;
   readonly resource: string;
-  /** The unit that is to have the files, if any is. */
+  /** The systemd unit that should have the files, or undefined if none should. */
   readonly unit: string | undefined;
-  /** The units that are to lose them. */
+  /** The units whose files should be removed. */
   readonly dropped: readonly string[];
-  /** Whether Pacemaker has `unit` already. If not, the unit is stopped and started anyway, and needs no reload. */
+  /** Whether Pacemaker already manages `unit`. If not, the unit is stopped and started anyway, and needs no reload. */
   readonly isRegistered: boolean;
 }
 
+/** The changes that one node needs. */
 export interface NodePlan {
   readonly at: FilesNode;
   readonly files: FilesPlan;
@@ -44,21 +45,22 @@ export interface CrashReportPlan extends CrashReportTarget {
 
 const daemonReload = [systemctl, "daemon-reload"];
 
-const pathsOf = (resource: string, unit: string): string[] =>
+const crashReportPaths = (resource: string, unit: string): string[] =>
   crashReportFiles(resource, unit).map(({ path }) => path);
 
 export const needsInstall = ({ files, reloads }: NodePlan): boolean =>
   !isFilesPlanEmpty(files) || reloads;
 
-/** Runs one command on each node, which changes nothing. */
+/** Works out which files each node needs to have installed or removed. Runs one read-only command per node. */
 export async function planCrashReport(
   target: CrashReportTarget,
 ): Promise<CrashReportPlan> {
   const { session, resource, unit, dropped, isRegistered } = target;
-  const wanted = unit === undefined ? [] : crashReportFiles(resource, unit);
+  const desiredFiles =
+    unit === undefined ? [] : crashReportFiles(resource, unit);
   const units = [...(unit === undefined ? [] : [unit]), ...dropped];
   const { nodes, down } = await lookEverywhere(session, resource, resource, {
-    paths: units.flatMap((one) => pathsOf(resource, one)),
+    paths: units.flatMap((unitName) => crashReportPaths(resource, unitName)),
     folders: units.map(dropInFolder),
     texts: [],
     owners: [],
@@ -67,19 +69,24 @@ export async function planCrashReport(
   const planNode = (at: FilesNode): NodePlan => {
     const { files, reports } = at.looked;
     const mainProcess = mainProcessOf(unit ?? "", reports[0]?.words ?? "");
-    const seen = Object.entries(files).filter(([path]) =>
-      wanted.some((file) => file.path === path),
+    const observedFiles = Object.entries(files).filter(([path]) =>
+      desiredFiles.some((file) => file.path === path),
     );
     return {
       at,
-      files: planFiles({ files: wanted, builds: [] }, Object.fromEntries(seen)),
+      files: planFiles(
+        { files: desiredFiles, builds: [] },
+        Object.fromEntries(observedFiles),
+      ),
       mainProcess,
       reloads:
         mainProcess === "after-reload" &&
         isRegistered &&
         at.runs(resource).includes(at.node),
-      dropped: dropped.filter((one) =>
-        pathsOf(resource, one).some((path) => files[path]?.sha256),
+      dropped: dropped.filter((droppedUnit) =>
+        crashReportPaths(resource, droppedUnit).some(
+          (path) => files[path]?.sha256,
+        ),
       ),
     };
   };
@@ -87,18 +94,19 @@ export async function planCrashReport(
 }
 
 /**
- * Returns the nodes that were lost at the end.
+ * Installs the files on the nodes that need them, and reloads systemd. A dry run only records the reload commands.
  *
- * @throws PacemakerError if it fails on a node. The files of all nodes are then as before.
+ * @returns the nodes that were lost during the final cleanup of the rollout
+ * @throws PacemakerError if the installation fails on a node. The old files are then restored on all nodes.
  */
 export async function installCrashReport(
   plan: CrashReportPlan,
 ): Promise<readonly string[]> {
   const { session, resource, unit, isRegistered } = plan;
-  const open = plan.nodes.filter(needsInstall);
-  if (unit === undefined || open.length === 0) return [];
+  const outdatedNodes = plan.nodes.filter(needsInstall);
+  if (unit === undefined || outdatedNodes.length === 0) return [];
   if (session.isShadow) {
-    for (const { at, reloads } of open) {
+    for (const { at, reloads } of outdatedNodes) {
       await at.who.host.exec(daemonReload);
       if (reloads)
         await at.who.host.exec([systemctl, "reload", fullUnitName(unit)]);
@@ -118,12 +126,12 @@ export async function installCrashReport(
       checks: [],
       activation: () => ({ argv }),
     },
-    open.map(({ at, files }) => ({
+    outdatedNodes.map(({ at, files }) => ({
       at,
       files: crashReportFiles(resource, unit),
       paths: files.paths,
       builds: [],
-      all: pathsOf(resource, unit),
+      all: crashReportPaths(resource, unit),
     })),
   );
 }
@@ -141,7 +149,7 @@ export async function removeCrashReport(
     }
     const failed = await deleteFiles(at.who, at.node, {
       files: [],
-      paths: units.flatMap((unit) => pathsOf(resource, unit)),
+      paths: units.flatMap((unit) => crashReportPaths(resource, unit)),
       folders: units.map(dropInFolder),
       activate: [daemonReload],
     });
@@ -154,6 +162,6 @@ export async function removeCrashReport(
       );
   };
   const outcomes = await Promise.allSettled(nodes.map(removeFrom));
-  const failure = outcomes.find((one) => one.status === "rejected");
+  const failure = outcomes.find((outcome) => outcome.status === "rejected");
   if (failure) throw failure.reason;
 }

@@ -7,14 +7,14 @@ import type { ClusterSession } from "../../session/clusterSession";
 
 export interface Deletion {
   readonly paths: readonly string[];
-  /** These are removed too, if they are empty afterwards. */
+  /** Folders that are removed too, if they are empty afterwards. */
   readonly folders: readonly string[];
-  /** These commands run on each node where a file was deleted. */
+  /** Commands that run on each node where a file was deleted. */
   readonly activate: readonly (readonly string[])[];
 }
 
 /**
- * A node that is down keeps its files, and a warning names them.
+ * Deletes the files on every reachable node. A node that is down keeps its files, and a warning lists them.
  *
  * @throws PacemakerError if a file could not be deleted, or a command failed.
  */
@@ -29,13 +29,13 @@ export async function deleteEverywhere(
     owners: [],
     reports: [],
   });
-  for (const { who, node } of nodes) {
-    const failed = await deleteFiles(who, node, { ...deletion, files: [] });
+  for (const { who: target, node } of nodes) {
+    const failed = await deleteFiles(target, node, { ...deletion, files: [] });
     if (failed.length > 0)
       throw new PacemakerError(
         "cluster",
         `${resource}: its files were deleted on ${node}, but then a command failed there:\n${inWords(failed)}`,
-        who.host.address,
+        target.host.address,
       );
   }
   if (down.length > 0 && deletion.paths.length > 0)

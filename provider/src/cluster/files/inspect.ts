@@ -1,3 +1,4 @@
+/** Inspects files on every node, and works out which nodes are active or down. */
 import { userOf } from "../../common/connection";
 import { PacemakerError } from "../../common/errors";
 import { parseStatus, type ClusterStatus } from "../../model/status";
@@ -10,95 +11,115 @@ import {
 import { lookAt, type Looked, type LookRequest, type Who } from "./script";
 import type { ClusterSession } from "../../session/clusterSession";
 
-/** A node whose files can be worked on, and what was seen there. */
+/** A reachable node, with the state of its files and the cluster's view of its resources. */
 export interface FilesNode {
   readonly who: Who;
-  /** Pacemaker's name for it; where Pacemaker never told it, the host's own. */
+  /** The node's name in Pacemaker, or its host name if Pacemaker did not report a name. */
   readonly node: string;
   readonly looked: Looked;
-  /** Whether the cluster runs there what reads the files, or what clients come to: it comes last. */
+  /** Whether the node runs the resource that reads the files or serves the clients. The active node is updated last. */
   readonly isActive: boolean;
-  /** The nodes on which a resource runs. */
+  /** Returns the nodes on which a resource runs. */
   readonly runs: (resource: string) => readonly string[];
-  /** What keeps Pacemaker from stopping and starting a resource. */
+  /**
+   * Returns the reason why Pacemaker would not stop or start a resource (maintenance or unmanaged), if there is one.
+   */
   readonly held: (resource: string) => OperatorHold | undefined;
-  /** The agents of all the cluster's resources, such as "systemd:postfix". */
+  /** The resource agents of all the cluster's resources, such as "systemd:postfix". */
   readonly agents: readonly string[];
 }
 
 export interface Everywhere {
-  /** In the order in which they are worked on: the active one last. */
+  /** The reachable nodes in update order, with the active node last. */
   readonly nodes: readonly FilesNode[];
-  /** The nodes that are down. */
+  /** The names of the nodes that are down, or their addresses if no node reported the cluster status. */
   readonly down: readonly string[];
   readonly status: ClusterStatus | undefined;
 }
 
-interface Answered {
+interface InspectedHost {
   readonly address: string;
   readonly who: Who;
   readonly looked: Looked;
 }
 
-interface Lost {
+interface FailedHost {
   readonly address: string;
   readonly error: PacemakerError;
 }
 
-/** Once every node that is online has answered, the others are no longer waited for. In milliseconds. */
-const graceForOthers = 300;
+/** How long to wait for the remaining hosts after every online node has answered. */
+const remainingHostsGraceMs = 300;
 
-/** These say that a host is down, or may be; of the others a person has to know. */
-const downKinds = ["connect", "timeout"];
+/** The error kinds that mean that a host is, or may be, down. Any other error is reported to the user. */
+const hostDownErrorKinds = ["connect", "timeout"];
 
 /**
- * Looks at the files on every node, by one command a node. A node that the cluster knows to be offline may be missing; one
- * that only lacks Pacemaker is worked on like the others.
+ * Inspects the files on every node, with one command per node. A node that the cluster reports as offline may be
+ * unreachable. A reachable node on which Pacemaker is stopped is included like any other.
  *
- * @param active the resource whose node comes last
- * @throws PacemakerError when no host answers, or one that should be there does not.
+ * @param activeResource the resource whose node is sorted last
+ * @throws PacemakerError if no host answers, or if a node that the cluster reports as online does not.
  */
 export async function lookEverywhere(
   session: ClusterSession,
   resource: string,
-  active: string | undefined,
+  activeResource: string | undefined,
   request: LookRequest,
 ): Promise<Everywhere> {
-  const { answered: all, lost } = await reachAll(session, resource, request);
-  // A node may be named by an address in each of its networks: it is worked on once.
-  const answered = all.filter(
+  const { answered: allAnswers, lost } = await inspectAllHosts(
+    session,
+    resource,
+    request,
+  );
+  // The connection may list several addresses of one node, one per network. Keep only the first.
+  const answered = allAnswers.filter(
     ({ looked: { node } }, index) =>
-      node === "" || all.findIndex((one) => one.looked.node === node) === index,
+      node === "" ||
+      allAnswers.findIndex((answer) => answer.looked.node === node) === index,
   );
   if (answered.length === 0)
     throw noMember(
       session.connection.hosts,
       new Map(lost.map(({ address, error }) => [address, error])),
     );
-  const refused = lost.find(({ error }) => !downKinds.includes(error.kind));
-  if (refused) throw refused.error;
-  const status = statusOf(answered);
+  const fatal = lost.find(
+    ({ error }) => !hostDownErrorKinds.includes(error.kind),
+  );
+  if (fatal) throw fatal.error;
+  const status = chooseClusterStatus(answered);
   const agents = [...(status?.resources.values() ?? [])].map(
     ({ agent }) => agent,
   );
-  const nodes = answered.map(({ who, looked }): FilesNode => {
-    const node = nameOf(looked, status);
-    const runs = (id: string) => status?.resources.get(id)?.nodes ?? [];
-    const isActive = runs(active ?? "").includes(node);
-    const held = (id: string) => status && heldIn(status, id);
-    return { who, node, looked, isActive, runs, held, agents };
-  });
-  refuseStrangers(resource, nodes, status);
+  const nodes = answered.map(
+    ({ who: target, looked: inspection }): FilesNode => {
+      const node = resolveNodeName(inspection, status);
+      const nodesRunning = (id: string) =>
+        status?.resources.get(id)?.nodes ?? [];
+      const isActive = nodesRunning(activeResource ?? "").includes(node);
+      const findHold = (id: string) => status && findHoldInStatus(status, id);
+      return {
+        who: target,
+        node,
+        looked: inspection,
+        isActive,
+        runs: nodesRunning,
+        held: findHold,
+        agents,
+      };
+    },
+  );
+  assertHostsAreClusterNodes(resource, nodes, status);
   const missing = (status?.nodes ?? []).filter(
     ({ name, isRemote }) =>
       !isRemote && !nodes.some(({ node }) => node === name),
   );
-  const online = missing.filter((node) => node.online);
-  if (lost.length > 0 && online.length > 0)
+  const missingOnline = missing.filter((node) => node.online);
+  if (lost.length > 0 && missingOnline.length > 0)
     throw new PacemakerError(
       lost[0]!.error.kind,
       `${resource}: its files must be the same on every node, but ${lost[0]!.error.message}\n` +
-        `The cluster says that ${online.map(({ name }) => name).join(", ")} is online. Nothing was changed.`,
+        `The cluster says that ${missingOnline.map(({ name }) => name).join(", ")} is online. Nothing was changed.`,
       lost[0]!.address,
     );
   const down = missing.map(({ name }) => name);
@@ -107,7 +128,7 @@ export async function lookEverywhere(
       ...nodes.filter(({ isActive }) => !isActive),
       ...nodes.filter(({ isActive }) => isActive),
     ],
-    // A node that no host of the connection leads to is not ours.
+    // If every host has answered, a missing node is not in `connection.hosts`, so it is not reported as down.
     down:
       lost.length === 0
         ? []
@@ -118,8 +139,14 @@ export async function lookEverywhere(
   };
 }
 
-/** The status alone does not tell which setting makes a resource unmanaged, so the usual command is named. */
-function heldIn(status: ClusterStatus, id: string): OperatorHold | undefined {
+/**
+ * Returns the operator hold on a resource. The status does not show which setting makes a resource unmanaged, so the
+ * remedy is the usual pcs command.
+ */
+function findHoldInStatus(
+  status: ClusterStatus,
+  id: string,
+): OperatorHold | undefined {
   const [unmanaged] = findUnmanagedResources(status, [id]);
   return (
     findMaintenanceHold(status, [id]) ??
@@ -130,14 +157,18 @@ function heldIn(status: ClusterStatus, id: string): OperatorHold | undefined {
   );
 }
 
-async function reachAll(
+/**
+ * Inspects all hosts of the connection in parallel. Stops waiting for silent hosts shortly after every online node has
+ * answered.
+ */
+async function inspectAllHosts(
   session: ClusterSession,
   resource: string,
   request: LookRequest,
-): Promise<{ answered: Answered[]; lost: Lost[] }> {
+): Promise<{ answered: InspectedHost[]; lost: FailedHost[] }> {
   const { hosts } = session.connection;
-  const answered: Answered[] = [];
-  const lost = new Map<string, Lost>(
+  const answered: InspectedHost[] = [];
+  const lost = new Map<string, FailedHost>(
     hosts.map((address) => [
       address,
       {
@@ -150,76 +181,94 @@ async function reachAll(
     ]),
   );
   await new Promise<void>((resolve) => {
-    const reaching = hosts.map(async (address) => {
+    const inspections = hosts.map(async (address) => {
       try {
         const host = await session.nodes.open(session.connection, address);
-        const who = { host, user: userOf(session.connection), resource };
-        const looked = await lookAt(who, request);
-        answered.push({ address, who, looked });
+        const target = { host, user: userOf(session.connection), resource };
+        const inspection = await lookAt(target, request);
+        answered.push({ address, who: target, looked: inspection });
         lost.delete(address);
       } catch (error) {
         lost.set(address, { address, error: asPacemakerError(error) });
         return;
       }
-      const status = statusOf(answered);
-      const found = answered.map(({ looked }) => nameOf(looked, status));
-      // A node that is cut off takes all others for offline.
+      const status = chooseClusterStatus(answered);
+      const answeredNodes = answered.map(({ looked: inspection }) =>
+        resolveNodeName(inspection, status),
+      );
+      // Trust only a status with quorum, because an isolated node reports all the others as offline.
       if (
         status?.quorate &&
         status.nodes.every(
           ({ name, online, isRemote }) =>
-            !online || isRemote || found.includes(name),
+            !online || isRemote || answeredNodes.includes(name),
         )
       )
-        setTimeout(resolve, graceForOthers);
+        setTimeout(resolve, remainingHostsGraceMs);
     });
-    void Promise.all(reaching).then(() => resolve());
+    void Promise.all(inspections).then(() => resolve());
   });
-  const order = ({ address }: { address: string }) => hosts.indexOf(address);
+  const hostIndex = ({ address }: { address: string }) =>
+    hosts.indexOf(address);
   return {
-    answered: [...answered].sort((one, other) => order(one) - order(other)),
+    answered: [...answered].sort(
+      (left, right) => hostIndex(left) - hostIndex(right),
+    ),
     lost: [...lost.values()],
   };
 }
 
-/** The status as the partition with quorum has it, else as any node has it. */
-function statusOf(answered: readonly Answered[]): ClusterStatus | undefined {
-  const all = answered.flatMap(({ looked }) => {
+/** Returns the status from a node that has quorum, or else from any node that reported one. */
+function chooseClusterStatus(
+  answered: readonly InspectedHost[],
+): ClusterStatus | undefined {
+  const statuses = answered.flatMap(({ looked: inspection }) => {
     try {
-      return looked.status === "" ? [] : [parseStatus(looked.status)];
+      return inspection.status === "" ? [] : [parseStatus(inspection.status)];
     } catch {
       return [];
     }
   });
-  return all.find((status) => status.quorate) ?? all[0];
+  return statuses.find((status) => status.quorate) ?? statuses[0];
 }
 
-function nameOf(looked: Looked, status: ClusterStatus | undefined): string {
-  const known = status?.nodes.map(({ name }) => name) ?? [];
-  const names = [looked.node, looked.hostName, looked.hostName.split(".")[0]!];
+/** Returns the name by which the cluster knows the inspected host, or the host's own name if no node matches. */
+function resolveNodeName(
+  inspection: Looked,
+  status: ClusterStatus | undefined,
+): string {
+  const clusterNames = status?.nodes.map(({ name }) => name) ?? [];
+  const candidates = [
+    inspection.node,
+    inspection.hostName,
+    inspection.hostName.split(".")[0]!,
+  ];
   return (
-    names.find((name) => known.includes(name)) ??
-    // Where Pacemaker is down, the cluster may know the node by its full name.
-    (looked.node === ""
-      ? known.find((name) => name.startsWith(`${looked.hostName}.`))
+    candidates.find((name) => clusterNames.includes(name)) ??
+    // If Pacemaker is stopped on the host, only its host name is known. The cluster may use the fully qualified name.
+    (inspection.node === ""
+      ? clusterNames.find((name) => name.startsWith(`${inspection.hostName}.`))
       : undefined) ??
-    names.find((name) => name !== "")!
+    candidates.find((name) => name !== "")!
   );
 }
 
-/** A host by mistake in the list must not be given what is another cluster's. */
-function refuseStrangers(
+/**
+ * Throws if a host is not a node of the cluster, so that a host that is listed by mistake never receives this cluster's
+ * files.
+ */
+function assertHostsAreClusterNodes(
   resource: string,
   nodes: readonly FilesNode[],
   status: ClusterStatus | undefined,
 ): void {
   if (!status) return;
-  for (const { who, node } of nodes)
+  for (const { who: target, node } of nodes)
     if (!status.nodes.some(({ name }) => name === node))
       throw new PacemakerError(
         "configuration",
-        `${resource}: ${who.host.label} is the node ${node}, and the cluster has only ` +
+        `${resource}: ${target.host.label} is the node ${node}, and the cluster has only ` +
           `${status.nodes.map(({ name }) => name).join(", ")}. Correct connection.hosts. Nothing was changed.`,
-        who.host.address,
+        target.host.address,
       );
 }

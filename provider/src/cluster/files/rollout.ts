@@ -1,3 +1,7 @@
+/**
+ * Replaces files on all nodes: stages and checks them everywhere, commits them node by node, and rolls back if that
+ * fails.
+ */
 import { PacemakerError } from "../../common/errors";
 import type { FileBuild, DesiredFile } from "../../model/files";
 import { asPacemakerError } from "../nodes/nodeSet";
@@ -21,47 +25,57 @@ import {
   type Trial,
 } from "./trial";
 
-/** What is to be done on one node. */
+/** The part of a rollout that applies to one node. */
 export interface NodeRollout {
+  /** The node, with the result of its inspection. */
   readonly at: FilesNode;
-  /** All files, changed or not: the checks look at them together. */
+  /** All declared files, including unchanged ones, because the checks examine them together. */
   readonly files: readonly DesiredFile[];
   /** The paths to replace. */
   readonly paths: readonly string[];
   readonly builds: readonly FileBuild[];
-  /** Checks of single files, which run before those of the whole rollout. */
+  /** Commands that check single files. They run before the checks of the whole rollout. */
   readonly fileChecks?: readonly (readonly string[])[];
-  /** Every path that is ours there: a rollout that was broken off may have left something beside any of them. */
+  /**
+   * Every path that the resource manages on the node. An interrupted rollout may have left staged or backup files next
+   * to any of them.
+   */
   readonly all: readonly string[];
 }
 
-/** How a node comes to use its new files. */
+/** The steps that make the service on a node use its new files. */
 export interface Activation {
   readonly argv: readonly (readonly string[])[];
-  /** Whether that stops and starts what reads the files. */
+  /** Whether the commands restart the service that reads the files. */
   readonly isRestart?: boolean;
-  /** What else is run where the old files are put back: what reads them may have ended over the new ones. */
+  /**
+   * Additional commands to run after the old files are restored, because the service may have exited on the new ones.
+   */
   readonly onReturn?: readonly (readonly string[])[];
-  /** Whether the service runs there and serves clients: the trial then compares its answers before and after. */
+  /**
+   * Whether the service is serving clients on the node. If so, the trial compares its responses before and after the
+   * change.
+   */
   readonly isServing?: boolean;
-  /** What only the cluster may do, after that. */
+  /** A step that must go through Pacemaker, such as restarting the resource. It runs after the commands. */
   readonly byCluster?: () => Promise<void>;
 }
 
+/** The settings of a rollout that are the same for all nodes. */
 export interface Rollout {
-  /** The id of the resource; the names beside the files hold it. */
+  /** The id of the resource. It is part of the names of the staged and backup files. */
   readonly resource: string;
   /** Folders that are created if they are missing. */
   readonly folders?: readonly string[] | undefined;
-  /** Commands that have to succeed on each node before anything is replaced on any. */
+  /** Commands that must succeed on every node before any file is replaced. */
   readonly checks: readonly (readonly string[])[];
   readonly trial?: Trial | undefined;
-  /** Commands that tell of the copy what the activation has to know. */
+  /** Commands that run on the staged copy, and whose output is passed to `accept` and `activation`. */
   readonly reports?: readonly (readonly string[])[];
   /**
-   * Is given each node's reports before anything is replaced on any.
+   * Validates the reports of a node. It is called for every node before any file is replaced.
    *
-   * @throws PacemakerError if they show that the new files must not be used.
+   * @throws PacemakerError if the reports show that the new files must not be used.
    */
   readonly accept?: (node: string, reports: readonly Report[]) => void;
   readonly activation: (
@@ -69,79 +83,91 @@ export interface Rollout {
     reports: readonly Report[],
   ) => Activation;
   /**
-   * Is asked for each node before anything is replaced on any.
+   * Validates the activation of a node. It is called for every node before any file is replaced.
    *
-   * @throws PacemakerError where the activation would disturb more than it may.
+   * @throws PacemakerError if the activation would cause more disruption than is allowed.
    */
   readonly permit?: (node: FilesNode, activation: Activation) => void;
 }
 
 /**
- * Has the nodes check what they are to get. Nothing is left on them.
+ * Runs the checks of a rollout on a temporary copy of the files on each node. Leaves nothing on the nodes.
  *
- * @throws PacemakerError with the words of each check that failed, or with why it could not be put to use.
+ * @throws PacemakerError with the output of each failed check, or with the reason why the files could not be activated.
  */
 export async function tryEverywhere(
   rollout: Rollout,
   nodes: readonly NodeRollout[],
 ): Promise<void> {
-  permitAll(rollout, nodes, await stageEverywhere(rollout, nodes, true));
+  validateActivations(
+    rollout,
+    nodes,
+    await stageOnAllNodes(rollout, nodes, true),
+  );
 }
 
-/** @throws PacemakerError where the new files could not be put to use, or must not. */
-function permitAll(
+/**
+ * Calls the rollout's `accept`, `activation` and `permit` hooks for every node.
+ *
+ * @throws PacemakerError if the new files cannot or must not be activated.
+ */
+function validateActivations(
   { accept, activation, permit }: Rollout,
   nodes: readonly NodeRollout[],
   reports: ReadonlyMap<NodeRollout, readonly Report[]>,
 ): void {
   for (const node of nodes) {
     accept?.(node.at.node, reports.get(node) ?? []);
-    const found = activation(node, reports.get(node) ?? []);
-    permit?.(node.at, found);
+    const nodeActivation = activation(node, reports.get(node) ?? []);
+    permit?.(node.at, nodeActivation);
   }
 }
 
 /**
- * Replaces files on the nodes, in the order given: all of them are staged and checked first. What fails on one node puts back
- * the files of all.
+ * Replaces files on the nodes, in the given order, after staging and checking them on all nodes. A failure on one node
+ * restores the old files on all nodes.
  *
- * @param done the nodes that have all of it already
- * @param lost the nodes that were lost at the very end of the last one
- * @returns the nodes that were lost at the very end: they have the files, and still keep what there was before
- * @throws PacemakerError when it could not be done; it says whether everything is as before.
+ * @param upToDate the nodes that already have the new files
+ * @param lostDuringCleanup the nodes that the previous rollout returned
+ * @returns the nodes that were lost during the final cleanup. They have the new files, and still have the backups.
+ * @throws PacemakerError if the rollout fails. The message says whether the old files were restored.
  */
 export async function rollOut(
   rollout: Rollout,
   nodes: readonly NodeRollout[],
-  done: readonly NodeRollout[] = [],
-  lost: readonly string[] = [],
+  upToDate: readonly NodeRollout[] = [],
+  lostDuringCleanup: readonly string[] = [],
 ): Promise<readonly string[]> {
   const { resource, trial } = rollout;
-  const reports = await stageEverywhere(rollout, nodes, false);
+  const reports = await stageOnAllNodes(rollout, nodes, false);
   try {
-    permitAll(rollout, nodes, reports);
+    validateActivations(rollout, nodes, reports);
   } catch (error) {
     await unstage(nodes);
     throw error;
   }
-  const ended = endedBefore(nodes, done, lost);
-  const begun: Begun[] = [];
+  const completed = findCompletedNodes(nodes, upToDate, lostDuringCleanup);
+  const updated: UpdatedNode[] = [];
   for (const node of nodes) {
     try {
       const activation = rollout.activation(node, reports.get(node) ?? []);
-      const wasBegun = hasRemains(node) && !ended.includes(node);
-      const one: Begun = { node, activation, byCluster: wasBegun };
-      const refuseWorse =
+      const wasInterrupted = hasBackups(node) && !completed.includes(node);
+      const updatedNode: UpdatedNode = {
+        node,
+        activation,
+        byCluster: wasInterrupted,
+      };
+      const assertServiceNotWorse =
         trial && activation.isServing
           ? await recordService(resource, trial, node)
           : undefined;
-      begun.push(one);
+      updated.push(updatedNode);
       const failed = await commitFiles(node.at.who, node.at.node, {
         files: node.files,
-        seen: digestsSeen(node),
+        seen: inspectedDigests(node),
         paths: node.paths,
         activate: activation.argv,
-        ended: ended.includes(node) ? node.all : [],
+        ended: completed.includes(node) ? node.all : [],
       });
       if (failed.length > 0)
         throw new PacemakerError(
@@ -150,17 +176,19 @@ export async function rollOut(
           node.at.who.host.address,
         );
       if (activation.byCluster) {
-        one.byCluster = true;
+        updatedNode.byCluster = true;
         await activation.byCluster();
       }
-      await refuseWorse?.();
+      await assertServiceNotWorse?.();
     } catch (error) {
-      const others = nodes.slice(begun.length);
-      await unstage(others);
-      const broken = others.filter((one) => !ended.includes(one));
-      throw await undone(
+      const remaining = nodes.slice(updated.length);
+      await unstage(remaining);
+      const notCompleted = remaining.filter(
+        (remainingNode) => !completed.includes(remainingNode),
+      );
+      throw await rollBack(
         resource,
-        [...begun, ...begunBefore(rollout, broken, reports)],
+        [...updated, ...findInterruptedNodes(rollout, notCompleted, reports)],
         asPacemakerError(error),
       );
     }
@@ -173,37 +201,46 @@ export async function rollOut(
   );
 }
 
-const hasRemains = ({ at }: NodeRollout): boolean =>
+/** Whether the node has backup files from a rollout that did not finish there. */
+const hasBackups = ({ at }: NodeRollout): boolean =>
   Object.values(at.looked.files).some(({ isUnfinished }) => isUnfinished);
 
-/** Those that were lost at the very end of the last rollout: they have what a node has on which nothing is left of it. */
-function endedBefore(
+/**
+ * Returns the nodes on which the previous rollout succeeded except for removing the backups. Such a node is listed in
+ * `lostDuringCleanup`, or has the same file digests as a node without backups.
+ */
+function findCompletedNodes(
   nodes: readonly NodeRollout[],
-  done: readonly NodeRollout[],
-  lost: readonly string[],
+  upToDate: readonly NodeRollout[],
+  lostDuringCleanup: readonly string[],
 ): NodeRollout[] {
-  const digests = ({ at, all }: NodeRollout): string =>
+  const digestKey = ({ at, all }: NodeRollout): string =>
     JSON.stringify(all.map((path) => at.looked.files[path]?.sha256 ?? null));
-  const whole = [...nodes.filter((node) => !hasRemains(node)), ...done].map(
-    digests,
-  );
+  const completedKeys = [
+    ...nodes.filter((node) => !hasBackups(node)),
+    ...upToDate,
+  ].map(digestKey);
   return nodes.filter(
     (node) =>
-      hasRemains(node) &&
-      // Files may have parts that are each node's own: those that the state names are known all the same.
-      (lost.includes(node.at.node) || whole.includes(digests(node))),
+      hasBackups(node) &&
+      // Digests differ if the files have node-specific parts, so also accept the nodes that the state lists.
+      (lostDuringCleanup.includes(node.at.node) ||
+        completedKeys.includes(digestKey(node))),
   );
 }
 
-/** Those that have newer files than the others go back to, of a rollout that was broken off before. */
-function begunBefore(
+/**
+ * Returns the nodes that an earlier, interrupted rollout has updated. A rollback must include them, or they would keep
+ * newer files than the other nodes.
+ */
+function findInterruptedNodes(
   rollout: Rollout,
   nodes: readonly NodeRollout[],
   reports: ReadonlyMap<NodeRollout, readonly Report[]>,
-): Begun[] {
-  return nodes.filter(hasRemains).map((node) => ({
+): UpdatedNode[] {
+  return nodes.filter(hasBackups).map((node) => ({
     node,
-    // It may not be possible there: the others go back all the same.
+    // This is a getter because it may throw for one node, which must not prevent the rollback of the others.
     get activation() {
       return rollout.activation(node, reports.get(node) ?? []);
     },
@@ -211,8 +248,11 @@ function begunBefore(
   }));
 }
 
-/** Of what is to be replaced. What is built is made anew from its source, whoever has changed it. */
-function digestsSeen({ at, files, paths }: NodeRollout) {
+/**
+ * Returns the inspected digest of each declared file that will be replaced, so that the commit can detect a concurrent
+ * edit. Built files are left out, because they are always rebuilt from their source.
+ */
+function inspectedDigests({ at, files, paths }: NodeRollout) {
   return Object.fromEntries(
     files
       .filter(({ path }) => paths.includes(path))
@@ -220,14 +260,21 @@ function digestsSeen({ at, files, paths }: NodeRollout) {
   );
 }
 
-interface Begun {
+/** A node on which files may have been replaced, and which a rollback must restore. */
+interface UpdatedNode {
   readonly node: NodeRollout;
   readonly activation: Activation;
-  /** Whether the cluster was asked to do its part, now or by the rollout that was broken off. */
+  /** Whether the Pacemaker step of the activation was started, by this rollout or by an interrupted one. */
   byCluster: boolean;
 }
 
-async function stageEverywhere(
+/**
+ * Stages and checks the files on all nodes in parallel, and returns each node's reports. If any node fails, unstages
+ * the files everywhere and throws.
+ *
+ * @param isTrial whether to run only the checks, without leaving staged files
+ */
+async function stageOnAllNodes(
   { resource, folders, checks, trial, reports = [] }: Rollout,
   nodes: readonly NodeRollout[],
   isTrial: boolean,
@@ -241,57 +288,64 @@ async function stageEverywhere(
       }),
     ),
   );
-  const found = new Map<NodeRollout, readonly Report[]>();
-  const refused: string[] = [];
+  const reportsByNode = new Map<NodeRollout, readonly Report[]>();
+  const nodeFailures: string[] = [];
   const findings = new Map<string, readonly Finding[]>();
   let advice = "Correct the files.";
-  let first: unknown;
+  let firstError: unknown;
   outcomes.forEach((outcome, index) => {
     const node = nodes[index]!;
     if (outcome.status === "rejected") {
-      first ??= outcome.reason;
+      firstError ??= outcome.reason;
       return;
     }
-    const { failed, reports, findings: told = [] } = outcome.value;
-    const ofNode = trial && isTrial ? told.map(trial.inPreview) : told;
-    findings.set(node.at.node, ofNode);
-    const refusals = trial ? refusalsIn(trial, ofNode) : [];
+    const { failed, reports, findings: stagedFindings = [] } = outcome.value;
+    const nodeFindings =
+      trial && isTrial ? stagedFindings.map(trial.inPreview) : stagedFindings;
+    findings.set(node.at.node, nodeFindings);
+    const refusals = trial ? refusalsIn(trial, nodeFindings) : [];
     if (trial && refusals.length > 0)
       advice = `Correct the files. ${trial.howToSkip}`;
     if (failed.length > 0) refusals.push(inWords(failed));
-    if (refusals.length === 0) found.set(node, reports);
-    else refused.push(`On ${node.at.node}:\n${refusals.join("\n")}`);
+    if (refusals.length === 0) reportsByNode.set(node, reports);
+    else nodeFailures.push(`On ${node.at.node}:\n${refusals.join("\n")}`);
   });
-  if (first === undefined && refused.length === 0) {
+  if (firstError === undefined && nodeFailures.length === 0) {
     if (trial) warnOfFindings(resource, trial, findings);
-    return found;
+    return reportsByNode;
   }
   if (!isTrial) await unstage(nodes);
-  if (first !== undefined) throw first;
+  if (firstError !== undefined) throw firstError;
   throw new PacemakerError(
     "cluster",
-    `${resource}: the check of its files failed. Nothing was changed on any node.\n${refused.join("\n")}\n${advice}`,
+    `${resource}: the check of its files failed. Nothing was changed on any node.\n${nodeFailures.join("\n")}\n${advice}`,
   );
 }
 
-/** Takes away what was staged. What an earlier rollout has left says that it was broken off, and that is still so. */
+/**
+ * Removes the staged files, and ignores errors. The backups of an earlier rollout are kept, because they show that it
+ * is still unfinished.
+ */
 async function unstage(nodes: readonly NodeRollout[]): Promise<void> {
   await Promise.allSettled(
     nodes.map(({ at, all }) => unstageFiles(at.who, all)),
   );
 }
 
-/** Puts back the files of every node that had any replaced. */
-async function undone(
+/**
+ * Restores and activates the old files on the nodes. Returns the error to throw, which is a `HalfAppliedError` if the
+ * rollback failed on a node.
+ */
+async function rollBack(
   resource: string,
-  nodes: readonly Begun[],
+  nodes: readonly UpdatedNode[],
   cause: PacemakerError,
 ): Promise<PacemakerError> {
-  const left = await Promise.all(
-    nodes.map(async (one) => {
-      const { node } = one;
+  const problemsByNode = await Promise.all(
+    nodes.map(async (updatedNode) => {
+      const { node } = updatedNode;
       try {
-        const { activation, byCluster } = one;
+        const { activation, byCluster } = updatedNode;
         const failed = await revertFiles(node.at.who, node.at.node, {
           files: node.files,
           paths: node.all,
@@ -310,9 +364,9 @@ async function undone(
       }
     }),
   );
-  const problems = left.flat();
-  const Failure = problems.length > 0 ? HalfAppliedError : PacemakerError;
-  return new Failure(
+  const problems = problemsByNode.flat();
+  const ErrorClass = problems.length > 0 ? HalfAppliedError : PacemakerError;
+  return new ErrorClass(
     cause.kind,
     `${cause.message}\n` +
       (problems.length === 0
@@ -325,17 +379,18 @@ async function undone(
 /** A failed rollout that has left new files on a node, because the old ones could not be restored. */
 export class HalfAppliedError extends PacemakerError {}
 
+/** Formats failed commands for an error message, each with its exit code and output. */
 export function inWords(failed: readonly Failed[]): string {
   return failed
     .map(
-      ({ argv, code, words }) =>
-        `"${nameOf(argv)}" ended with exit code ${code}:\n${indent(words.trim() || "no output")}`,
+      ({ argv, code, words: output }) =>
+        `"${formatCommandName(argv)}" ended with exit code ${code}:\n${indent(output.trim() || "no output")}`,
     )
     .join("\n");
 }
 
-/** A script of ours is known by its name, which stands behind it. */
-function nameOf(argv: readonly string[]): string {
+/** Returns the name of a command for messages. An inline `sh -c` script is named by its `$0` argument. */
+function formatCommandName(argv: readonly string[]): string {
   const [program, option, , name] = argv;
   return program === "/bin/sh" && option === "-c" && name !== undefined
     ? name

@@ -1,3 +1,7 @@
+/**
+ * Runs node.py, which inspects and changes files on a node. The request and response types mirror the JSON that it
+ * exchanges.
+ */
 import { PacemakerError } from "../../common/errors";
 import type { FileBuild, ObservedFile, DesiredFile } from "../../model/files";
 import { findPython, pythonCommand } from "../../common/python";
@@ -6,44 +10,49 @@ import type { Host } from "../../ssh";
 import { refuseOldPacemaker } from "../nodes/version";
 import { indent } from "../../common/reporter";
 
-/** What a command on a node said, and how it ended. */
+/** The exit code and output of a command that ran on a node. */
 export interface Report {
   readonly code: number;
+  /** The combined standard output and standard error. */
   readonly words: string;
 }
 
-/** A command that failed. */
+/** A command that exited with a nonzero code. */
 export interface Failed extends Report {
   readonly argv: readonly string[];
 }
 
-/** What a trial of the service has found. */
+/** A problem that a trial of the service has detected. */
 export interface Finding {
   readonly kind: string;
-  /** The part of the service that it is about, or empty. */
+  /** The part of the service that the finding concerns, or an empty string. */
   readonly subject: string;
-  /** Quoted replies and log lines, without the words of files that only some may read. */
+  /** Quoted replies and log lines. Words from files that are not world-readable are masked. */
   readonly lines: readonly string[];
 }
 
+/** The result of probing the running service. */
 export interface Probed {
   readonly findings: readonly Finding[];
+  /** A record of the service's responses, which a later probe compares against. */
   readonly state?: unknown;
 }
 
-/** Why a file cannot be what it shall be on a node. */
+/** A reason why a file cannot be managed as declared on a node. `problemFormatters` lists the kinds. */
 export interface Problem {
   readonly kind: string;
   readonly path: string;
   readonly detail: string;
 }
 
+/** The result of inspecting the files on one node. */
 export interface Looked {
+  /** The output of `crm_node --name`, or an empty string if that failed. */
   readonly node: string;
   readonly hostName: string;
-  /** What crm_mon printed; empty where Pacemaker did not answer. */
+  /** The XML output of crm_mon, or an empty string if Pacemaker did not answer. */
   readonly status: string;
-  /** What `crm_mon --version` printed. */
+  /** The output of `crm_mon --version`. */
   readonly version?: string;
   readonly files: Readonly<Record<string, ObservedFile>>;
   readonly problems: readonly Problem[];
@@ -52,28 +61,30 @@ export interface Looked {
 
 export interface LookRequest {
   readonly paths: readonly string[];
-  /** Folders that staging will create: a file in one that is missing counts as absent. */
+  /**
+   * Folders that staging will create. If such a folder is missing, its files count as absent, which is not an error.
+   */
   readonly folders?: readonly string[] | undefined;
-  /** Those of the paths whose text is to come along. */
+  /** The paths whose content is returned as well. */
   readonly texts: readonly string[];
-  /** Whose owners and groups have to be known there. */
+  /** The files whose owner and group must exist on the node. */
   readonly owners: readonly Pick<DesiredFile, "path" | "owner" | "group">[];
-  /** Commands whose words are to come along. */
+  /** Commands to run on the node, whose output is returned. */
   readonly reports: readonly (readonly string[])[];
 }
 
 export interface StageRequest {
   readonly files: readonly DesiredFile[];
-  /** What is to be put beside the files that it will replace. */
+  /** The paths to replace. Each new file is written next to the existing one, under a temporary name. */
   readonly paths: readonly string[];
   /** Folders that are created if they are missing. */
   readonly folders?: readonly string[] | undefined;
   readonly builds: readonly FileBuild[];
   readonly checks: readonly (readonly string[])[];
   readonly reports: readonly (readonly string[])[];
-  /** The command that tries out the copy once the checks have passed. */
+  /** The command that tests the service on the temporary copy, after the checks have passed. */
   readonly trial?: readonly string[] | undefined;
-  /** Only checks: nothing is left beside any file. */
+  /** Whether to run only the checks, without leaving staged files on the node. */
   readonly isTrial: boolean;
 }
 
@@ -84,172 +95,216 @@ export interface Staged {
 }
 
 export interface ActivateRequest {
-  /** What only some may read of these is hidden in the words of a command that fails. */
+  /** The declared files. Words from those that are not world-readable are masked in the output of a failed command. */
   readonly files: readonly DesiredFile[];
   readonly paths: readonly string[];
   readonly activate: readonly (readonly string[])[];
 }
 
 export interface CommitRequest extends ActivateRequest {
-  /** By path: the digest that the look told, or null where there was no file. One that has changed since is refused. */
+  /**
+   * By path: the digest at inspection, or null if the file did not exist. The commit is refused if a file has changed
+   * since.
+   */
   readonly seen: Readonly<Record<string, string | null>>;
-  /** The paths beside which remains lie of a rollout that had come to its end: they count no more. */
+  /**
+   * The paths whose backups belong to a completed rollout. Those backups are deleted first, so that a rollback does not
+   * restore them.
+   */
   readonly ended: readonly string[];
 }
 
-/** How long a command that activates may take, in seconds. */
+/** The timeout of each activation command, in seconds. */
 const activateSeconds = 120;
 
-/** Prints the interpreter for sudo. Existing sudoers rules name /usr/bin/python3, so that one comes first. */
+/**
+ * A shell script that prints the path of the Python interpreter to run with sudo. Existing sudoers rules name
+ * /usr/bin/python3, so that path is preferred.
+ */
 const findPythonForSudo = `PATH=/usr/sbin:/usr/bin:/sbin:/bin
 command -v /usr/bin/python3 && exit
 ${findPython}
 `;
 
-/** The text that is given to Python on a node: what is asked comes first, so that it stands in no arguments. */
+/**
+ * Returns node.py with the request embedded at the top. The text is sent on standard input, so that file contents never
+ * appear in a process's arguments.
+ */
 export function scriptFor(request: object): string {
   const script = readNodeScript(__dirname, "node.py");
-  const text = Buffer.from(JSON.stringify(request), "utf8").toString("base64");
-  return `import base64, json\nrequest = json.loads(base64.b64decode("${text}"))\n${script}`;
+  const encodedRequest = Buffer.from(JSON.stringify(request), "utf8").toString(
+    "base64",
+  );
+  return `import base64, json\nrequest = json.loads(base64.b64decode("${encodedRequest}"))\n${script}`;
 }
 
-/** A node, and on whose behalf it is worked on. */
+/** The host on which node.py runs, and the resource whose files it works on. */
 export interface Who {
   readonly host: Host;
-  /** The login user: of root, nobody has to ask what it may do. */
+  /** The login user. Any user other than root needs sudo. */
   readonly user: string;
-  /** The id in the names beside a file. */
+  /** The id of the resource. It is part of the names of the staged and backup files. */
   readonly resource: string;
-  /** The interpreter that sudo runs, once the node has named it. */
+  /** The path of the interpreter that sudo runs. It is looked up on first use. */
   python?: string;
 }
 
-export async function lookAt(who: Who, request: LookRequest): Promise<Looked> {
-  const found = await run<Partial<Looked> & Refusal>(
-    who,
+/**
+ * Returns the state of the files on a node, together with the node's name and its view of the cluster. Changes nothing.
+ */
+export async function lookAt(
+  target: Who,
+  request: LookRequest,
+): Promise<Looked> {
+  const response = await runFileScript<Partial<Looked> & ProblemResponse>(
+    target,
     { do: "look", ...request },
     ...([true, 60] as const),
   );
-  // What the node could not even begin has no answer but that.
-  if (found.hostName === undefined)
-    refuseProblems(who.resource, [
-      { node: who.host.label, problems: found.problems ?? [] },
+  // If the script failed before it could inspect anything, the response contains only `problems`.
+  if (response.hostName === undefined)
+    refuseProblems(target.resource, [
+      { node: target.host.label, problems: response.problems ?? [] },
     ]);
-  const looked = found as Looked;
-  refuseOldPacemaker(who.host, looked);
-  return looked;
+  const inspection = response as Looked;
+  refuseOldPacemaker(target.host, inspection);
+  return inspection;
 }
 
+/**
+ * Builds and checks the files in a temporary copy on a node. If the checks pass and this is not a trial, stages the new
+ * files next to the existing ones.
+ */
 export async function stageFiles(
-  who: Who,
+  target: Who,
   node: string,
   request: StageRequest,
 ): Promise<Staged> {
-  const answer = await run<Staged & Refusal>(
-    who,
+  const response = await runFileScript<Staged & ProblemResponse>(
+    target,
     { do: "stage", ...request },
     request.isTrial,
     180,
   );
-  refuseProblems(who.resource, [{ node, problems: answer.problems ?? [] }]);
-  return answer;
+  refuseProblems(target.resource, [
+    { node, problems: response.problems ?? [] },
+  ]);
+  return response;
 }
 
-/** Runs the command of a trial that asks the running service. */
+/** Runs the trial command that probes the running service. */
 export async function probeService(
-  who: Who,
+  target: Who,
   node: string,
   request: Pick<ActivateRequest, "files"> & { argv: readonly string[] },
 ): Promise<Probed> {
-  const answer = await run<Partial<Probed> & Refusal>(
-    who,
+  const response = await runFileScript<Partial<Probed> & ProblemResponse>(
+    target,
     { do: "probe", ...request },
     true,
     90,
   );
-  refuseProblems(who.resource, [{ node, problems: answer.problems ?? [] }]);
-  return { findings: answer.findings ?? [], state: answer.state };
+  refuseProblems(target.resource, [
+    { node, problems: response.problems ?? [] },
+  ]);
+  return { findings: response.findings ?? [], state: response.state };
 }
 
+/**
+ * Moves the staged files into place, keeps the old ones as backups, and runs the activation commands. Returns the
+ * command that failed, if any.
+ */
 export async function commitFiles(
-  who: Who,
+  target: Who,
   node: string,
   request: CommitRequest,
 ): Promise<readonly Failed[]> {
-  return activated(who, node, { do: "commit", ...request });
+  return runAndActivate(target, node, { do: "commit", ...request });
 }
 
+/**
+ * Restores the backups, and runs the activation commands if a file was restored. Returns the command that failed, if
+ * any.
+ */
 export async function revertFiles(
-  who: Who,
+  target: Who,
   node: string,
   request: ActivateRequest,
 ): Promise<readonly Failed[]> {
-  return activated(who, node, { do: "revert", ...request });
+  return runAndActivate(target, node, { do: "revert", ...request });
 }
 
-/** Deletes files and then those of the folders that are empty. The commands run only if a file was deleted. */
+/** Deletes the files, and then the folders that are empty. The activation commands run only if a file was deleted. */
 export async function deleteFiles(
-  who: Who,
+  target: Who,
   node: string,
   request: ActivateRequest & { readonly folders: readonly string[] },
 ): Promise<readonly Failed[]> {
-  return activated(who, node, { do: "delete", ...request });
+  return runAndActivate(target, node, { do: "delete", ...request });
 }
 
-/** Takes away what was staged and is not to be used. */
+/** Removes the staged copies of the files. */
 export async function unstageFiles(
-  who: Who,
+  target: Who,
   paths: readonly string[],
 ): Promise<void> {
-  await run(who, { do: "unstage", paths }, true, 60);
+  await runFileScript(target, { do: "unstage", paths }, true, 60);
 }
 
-/** Takes away what a rollout has left beside the files. */
+/** Removes the backups and staged copies that a rollout has left next to the files. */
 export async function finishFiles(
-  who: Who,
+  target: Who,
   paths: readonly string[],
 ): Promise<void> {
-  await run(who, { do: "finish", paths }, true, 60);
+  await runFileScript(target, { do: "finish", paths }, true, 60);
 }
 
-interface Refusal {
+interface ProblemResponse {
   readonly problems?: readonly Problem[];
 }
 
-async function activated(
-  who: Who,
+async function runAndActivate(
+  target: Who,
   node: string,
   request: ActivateRequest & { do: string },
 ): Promise<readonly Failed[]> {
-  const { failed, problems } = await run<
-    { failed: readonly Failed[] } & Refusal
-  >(who, { ...request, activateSeconds }, false, activateSeconds + 60);
-  refuseProblems(who.resource, [{ node, problems: problems ?? [] }]);
+  const { failed, problems } = await runFileScript<
+    { failed: readonly Failed[] } & ProblemResponse
+  >(target, { ...request, activateSeconds }, false, activateSeconds + 60);
+  refuseProblems(target.resource, [{ node, problems: problems ?? [] }]);
   return failed;
 }
 
-/** A sudoers rule names the interpreter itself, so a user other than root has to ask for its path first. */
-async function commandFor(who: Who): Promise<string[]> {
-  if (who.user === "root") return pythonCommand("-");
-  if (who.python === undefined) {
-    const { stdout } = await who.host.exec(["/bin/sh", "-s"], {
+/**
+ * Returns the command that runs Python on the node. A sudoers rule names the interpreter itself, so its path is looked
+ * up first for a user other than root.
+ */
+async function resolvePythonCommand(target: Who): Promise<string[]> {
+  if (target.user === "root") return pythonCommand("-");
+  if (target.python === undefined) {
+    const { stdout } = await target.host.exec(["/bin/sh", "-s"], {
       stdin: findPythonForSudo,
       reads: true,
     });
-    // Without an answer, the attempt to run the usual interpreter reports what is wrong.
-    who.python = /^\/\S+$/.exec(stdout.trim())?.[0] ?? "/usr/bin/python3";
+    // If no interpreter was found, use the usual path. Running it then reports what is wrong.
+    target.python = /^\/\S+$/.exec(stdout.trim())?.[0] ?? "/usr/bin/python3";
   }
-  return [who.python, "-I", "-"];
+  return [target.python, "-I", "-"];
 }
 
-async function run<Answer>(
-  who: Who,
+/**
+ * Runs node.py with a request, and returns the JSON response from the last line of its output.
+ *
+ * @param reads whether the request is safe to repeat after a lost connection
+ */
+async function runFileScript<Response>(
+  target: Who,
   request: object,
   reads: boolean,
   timeoutSeconds: number,
-): Promise<Answer> {
-  const { host, user, resource } = who;
-  const result = await host.exec(await commandFor(who), {
+): Promise<Response> {
+  const { host, user, resource } = target;
+  const result = await host.exec(await resolvePythonCommand(target), {
     stdin: scriptFor({ ...request, id: resource }),
     rights: user === "root" ? "none" : "root",
     reads,
@@ -263,20 +318,22 @@ async function run<Answer>(
     );
   try {
     const line = result.stdout.trim().split("\n").at(-1) ?? "";
-    if (result.code === 0) return JSON.parse(line) as Answer;
+    if (result.code === 0) return JSON.parse(line) as Response;
   } catch {
-    // told below
+    // Output that is not JSON is reported by the error below.
   }
   throw new PacemakerError(
     "cluster",
     `${resource}: the files on ${host.label} could not be worked on: Python ended with exit code ${result.code}:\n` +
-      // The last line of a traceback names the error, and quotes nothing of the files.
+      // Show only the last line of the traceback. It names the error, and quotes no file contents.
       `${indent(result.stderr.trim().split("\n").at(-1) ?? "")}\nRun this again; see whether that node has room on its disk.`,
     host.address,
   );
 }
 
-const whys: Readonly<Record<string, (problem: Problem) => string>> = {
+const problemFormatters: Readonly<
+  Record<string, (problem: Problem) => string>
+> = {
   "no-folder": ({ detail }) =>
     `the folder ${detail} is not there: make it on each node, or correct the path`,
   "link-on-the-way": ({ detail }) =>
@@ -296,20 +353,18 @@ const whys: Readonly<Record<string, (problem: Problem) => string>> = {
   system: ({ detail }) => `${detail}: see to it on that node`,
 };
 
-/**
- * @throws PacemakerError where there is any problem.
- */
+/** Throws a PacemakerError (conflict) that lists the file problems of all nodes, if there are any. */
 export function refuseProblems(
   resource: string,
-  found: readonly {
+  problemsByNode: readonly {
     readonly node: string;
     readonly problems: readonly Problem[];
   }[],
 ): void {
-  const lines = found.flatMap(({ node, problems }) =>
+  const lines = problemsByNode.flatMap(({ node, problems }) =>
     problems.map(
       (problem) =>
-        `- ${problem.path} on ${node}: ${whys[problem.kind]?.(problem) ?? problem.kind}`,
+        `- ${problem.path} on ${node}: ${problemFormatters[problem.kind]?.(problem) ?? problem.kind}`,
     ),
   );
   if (lines.length === 0) return;

@@ -1,3 +1,4 @@
+/** Tests the service that reads the files during a rollout, and turns the findings into errors or warnings. */
 import { PacemakerError } from "../../common/errors";
 import { indent, type Warn } from "../../common/reporter";
 import type { NodeRollout } from "./rollout";
@@ -6,66 +7,75 @@ import { probeService, type Finding } from "./script";
 export type { Finding };
 
 /**
- * Tries out the service that reads the files. The last line that each command prints is JSON of the form
- * `{ findings: Finding[], state: unknown }`. A command that prints something else yields the finding "incomplete".
+ * The commands that test the service that reads the files. The last line that each command prints is JSON of the form
+ * `{ findings: TrialFinding[], state: unknown }`. Any other output yields a finding of kind "incomplete".
  */
 export interface Trial {
-  /** Runs on the private copy, after the checks have passed. */
+  /** The command that runs on the temporary copy of the files, after the checks have passed. */
   readonly staged: readonly string[];
-  /** Asks the running service: before the files are replaced, and afterwards with its first state as a further argument. */
+  /**
+   * The command that probes the running service. It runs before the files are replaced, and again afterwards with the
+   * first run's `state` as an extra argument.
+   */
   readonly live: readonly string[];
-  /** The kinds of findings that refuse a change. The others are warnings. */
+  /** The kinds of findings that make the change fail. Other kinds are warnings. */
   readonly refusing: readonly string[];
-  /** What a finding counts as in a preview, where other resources have not brought their files yet. */
+  /** Adjusts a finding for a preview, in which other resources have not written their files yet. */
   readonly inPreview: (finding: Finding) => Finding;
   readonly describe: (finding: Finding) => string;
-  /** The sentence that ends a refusal. */
+  /** The last sentence of an error, which tells the user how to turn the trial off. */
   readonly howToSkip: string;
   readonly warn: Warn;
 }
 
-const inWords = (trial: Trial, finding: Finding): string =>
+const formatFinding = (trial: Trial, finding: Finding): string =>
   `${trial.describe(finding)}:\n${indent(finding.lines.join("\n") || "no output")}`;
 
-/** The text of each finding that refuses the change. */
+/** Returns the message of each finding that makes the change fail. */
 export function refusalsIn(
   trial: Trial,
   findings: readonly Finding[],
 ): string[] {
   return findings
     .filter(({ kind }) => trial.refusing.includes(kind))
-    .map((finding) => inWords(trial, finding));
+    .map((finding) => formatFinding(trial, finding));
 }
 
-/** Warns of the findings that refuse nothing, once for all nodes that have the same. */
+/** Logs the findings that do not fail the change as warnings. A finding that several nodes share is logged once. */
 export function warnOfFindings(
   resource: string,
   trial: Trial,
   byNode: ReadonlyMap<string, readonly Finding[]>,
 ): void {
-  const nodesOf = new Map<string, Set<string>>();
+  const nodesByMessage = new Map<string, Set<string>>();
   for (const [node, findings] of byNode)
     for (const finding of findings) {
       if (trial.refusing.includes(finding.kind)) continue;
-      const text = inWords(trial, finding);
-      nodesOf.set(text, (nodesOf.get(text) ?? new Set<string>()).add(node));
+      const text = formatFinding(trial, finding);
+      nodesByMessage.set(
+        text,
+        (nodesByMessage.get(text) ?? new Set<string>()).add(node),
+      );
     }
-  for (const [text, nodes] of nodesOf)
+  for (const [text, nodes] of nodesByMessage)
     trial.warn(resource, `on ${[...nodes].sort().join(", ")}, ${text}`);
 }
 
 /**
- * Records how the running service answers on a node.
+ * Probes the running service on a node before its files are replaced.
  *
- * @returns a function that asks again, and throws a PacemakerError if the service has got worse
+ * @returns a function that probes the service again, and throws a PacemakerError if it responds worse than before
  */
 export async function recordService(
   resource: string,
   trial: Trial,
   { at, files }: NodeRollout,
 ): Promise<() => Promise<void>> {
-  const probe = (...more: string[]) =>
-    probeService(at.who, at.node, { argv: [...trial.live, ...more], files });
+  const probe = (...extraArgs: string[]) =>
+    probeService(at.who, at.node, {
+      argv: [...trial.live, ...extraArgs],
+      files,
+    });
   const before = await probe();
   return async () => {
     const { findings } = before.state

@@ -1,3 +1,4 @@
+/** Warns if Postfix is configured differently on the nodes of the cluster. */
 import { PacemakerError } from "../../common/errors";
 import type { ClusterStatus } from "../../model/status";
 import {
@@ -10,12 +11,12 @@ import { indent } from "../../common/reporter";
 import { asPacemakerError, memberOn, parse } from "../../cluster/nodes/nodeSet";
 import type { ClusterSession } from "../../session/clusterSession";
 
-/** How long a node may take to say what its Postfix works with, in seconds. */
-const lookSeconds = 30;
+/** The timeout of the script that reads the Postfix configuration of one node. */
+const readTimeoutSeconds = 30;
 
 /**
- * Compares what Postfix works with on the nodes that are online, by one command on each, and tells what differs. It throws
- * nothing.
+ * Compares the effective Postfix configuration of the online nodes, with one command per node, and warns about
+ * differences. Never throws: a node that cannot be read causes a warning too.
  */
 export async function warnOfDifferences(
   session: ClusterSession,
@@ -25,31 +26,31 @@ export async function warnOfDifferences(
 ): Promise<void> {
   const online = nodes.filter((node) => node.online && !node.pending);
   const setups = new Map<string, PostfixSetup>();
-  const unseen: string[] = [];
+  const readErrors: string[] = [];
   await Promise.all(
     online.map(async ({ name }) => {
       try {
-        setups.set(name, await setupOn(session, name, instance));
+        setups.set(name, await readPostfixSetup(session, name, instance));
       } catch (error) {
-        unseen.push(`${name}: ${asPacemakerError(error).message}`);
+        readErrors.push(`${name}: ${asPacemakerError(error).message}`);
       }
     }),
   );
-  if (unseen.length > 0)
+  if (readErrors.length > 0)
     session.reporter.warn(
       resource,
-      `whether Postfix is set up alike everywhere could not be checked on every node:\n${indent(unseen.sort().join("\n"))}`,
+      `whether Postfix is set up alike everywhere could not be checked on every node:\n${indent(readErrors.sort().join("\n"))}`,
     );
-  const found = describeSetupDifferences(setups);
-  if (found.length > 0)
+  const differences = describeSetupDifferences(setups);
+  if (differences.length > 0)
     session.reporter.warn(
       resource,
-      `Postfix is not set up alike on the nodes, so that a failover changes it:\n${indent(found.join("\n"))}\n` +
+      `Postfix is not set up alike on the nodes, so that a failover changes it:\n${indent(differences.join("\n"))}\n` +
         `Make it the same by hand, or declare it ("postfix").`,
     );
 }
 
-async function setupOn(
+async function readPostfixSetup(
   session: ClusterSession,
   node: string,
   instance: string,
@@ -60,7 +61,7 @@ async function setupOn(
   const { code, stdout, stderr } = await member.host.exec(pythonCommand("-"), {
     reads: true,
     stdin: postfixSetupScript(instance),
-    timeoutSeconds: lookSeconds,
+    timeoutSeconds: readTimeoutSeconds,
   });
   if (code === 0)
     return parse(

@@ -1,3 +1,4 @@
+/** An SMTP client that tests a mail service from the machine that runs Pulumi. */
 import { hostname } from "node:os";
 import { connect as connectTcp, type Socket } from "node:net";
 import { connect as connectTls, type TLSSocket } from "node:tls";
@@ -11,152 +12,168 @@ import {
   type SmtpExpectations,
 } from "../dialogue";
 
-/** How long this machine tries to reach the address, in milliseconds: it may have no way there. */
-const reachSeconds = 3;
+/** The TCP connect timeout. It is short, because this machine may have no route to the address. */
+const connectTimeoutSeconds = 3;
 
-type Found = { -readonly [Name in keyof Dialogue]: Dialogue[Name] } & {
+/** A `Dialogue` that is filled in while the SMTP session proceeds. */
+type DialogueRecord = { -readonly [Name in keyof Dialogue]: Dialogue[Name] } & {
   wire: string[];
 };
 
-/** A dialogue with the service from this machine. It throws nothing. */
+/**
+ * Runs an SMTP session with the service from this machine, and returns its record. Never throws: a failure is stored in
+ * the `error` field.
+ */
 export async function talkFromHere(
   address: string,
   expected: SmtpExpectations,
 ): Promise<Dialogue> {
-  const found: Found = {
+  const record: DialogueRecord = {
     ...{ isConnected: false, isEncrypted: false },
     ...{ wire: [], greeting: [], ehlo: [] },
   };
   let socket: Socket | undefined;
   try {
-    socket = await reach(address, expected.port);
-    found.isConnected = true;
-    await talk(socket, expected, found);
+    socket = await connectWithTimeout(address, expected.port);
+    record.isConnected = true;
+    await exchangeCommands(socket, expected, record);
   } catch (error) {
-    found.error = (error as Error).message;
+    record.error = (error as Error).message;
   } finally {
     socket?.destroy();
   }
-  return found;
+  return record;
 }
 
-async function talk(
-  plain: Socket,
+/**
+ * Reads the greeting, sends EHLO, switches to TLS if that is expected, and sends QUIT. Stores the replies in `record`.
+ */
+async function exchangeCommands(
+  tcpSocket: Socket,
   expected: SmtpExpectations,
-  found: Found,
+  record: DialogueRecord,
 ): Promise<void> {
-  let socket: Socket = plain;
-  let answers = repliesOf(socket, found);
-  const encrypt = async (): Promise<void> => {
-    const wrapped = await encrypted(socket, tlsServerName(expected));
-    found.isEncrypted = true;
-    found.certificate = wrapped.getPeerCertificate().raw?.toString("base64");
-    socket = wrapped;
-    answers = repliesOf(socket, found);
+  let socket: Socket = tcpSocket;
+  let replies = createReplyReader(socket, record);
+  const upgradeToTls = async (): Promise<void> => {
+    const tlsSocket = await startTls(socket, tlsServerName(expected));
+    record.isEncrypted = true;
+    record.certificate = tlsSocket.getPeerCertificate().raw?.toString("base64");
+    socket = tlsSocket;
+    replies = createReplyReader(socket, record);
   };
-  const ask = (text: string): Promise<string[]> => {
-    found.wire.push(`> ${text}`);
-    socket.write(`${text}\r\n`);
-    return answers.next();
+  const sendCommand = (command: string): Promise<string[]> => {
+    record.wire.push(`> ${command}`);
+    socket.write(`${command}\r\n`);
+    return replies.next();
   };
   if (usesImplicitTls(expected.port)) {
-    answers.leave();
-    await encrypt();
+    replies.leave();
+    await upgradeToTls();
   }
-  found.greeting = await answers.next();
-  if (!found.greeting.at(-1)!.startsWith("220")) return;
-  const hello = `EHLO ${hostname() || "localhost"}`;
-  found.ehlo = await ask(hello);
-  const offered = found.ehlo
+  record.greeting = await replies.next();
+  if (!record.greeting.at(-1)!.startsWith("220")) return;
+  const ehloCommand = `EHLO ${hostname() || "localhost"}`;
+  record.ehlo = await sendCommand(ehloCommand);
+  const extensions = record.ehlo
     .slice(1)
     .map((line) => line.slice(4).split(" ")[0]!.toUpperCase());
   if (
     wantsTls(expected) &&
     !usesImplicitTls(expected.port) &&
-    offered.includes("STARTTLS")
+    extensions.includes("STARTTLS")
   ) {
-    const answer = await ask("STARTTLS");
-    if (!answer.at(-1)!.startsWith("220")) throw new Error(answer.at(-1));
-    answers.leave();
-    await encrypt();
-    found.ehlo = await ask(hello);
+    const reply = await sendCommand("STARTTLS");
+    if (!reply.at(-1)!.startsWith("220")) throw new Error(reply.at(-1));
+    replies.leave();
+    await upgradeToTls();
+    record.ehlo = await sendCommand(ehloCommand);
   }
-  await ask("QUIT").catch(() => undefined);
+  await sendCommand("QUIT").catch(() => undefined);
 }
 
-function reach(address: string, port: number): Promise<Socket> {
+function connectWithTimeout(address: string, port: number): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const socket = connectTcp({ host: address, port });
-    const late = setTimeout(() => {
+    const timer = setTimeout(() => {
       socket.destroy();
-      reject(new Error(`no connection within ${reachSeconds} s`));
-    }, reachSeconds * 1000);
+      reject(new Error(`no connection within ${connectTimeoutSeconds} s`));
+    }, connectTimeoutSeconds * 1000);
     socket.once("connect", () => {
-      clearTimeout(late);
+      clearTimeout(timer);
       resolve(socket);
     });
     socket.once("error", (error) => {
-      clearTimeout(late);
+      clearTimeout(timer);
       reject(error);
     });
   });
 }
 
-/** The certificate is judged by what the program expects of it, not by this machine's authorities. */
-function encrypted(socket: Socket, servername = ""): Promise<TLSSocket> {
+/**
+ * Starts TLS on the socket without verifying the certificate. The caller checks it against the program's expectations,
+ * not against this machine's certificate authorities.
+ */
+function startTls(socket: Socket, servername = ""): Promise<TLSSocket> {
   return new Promise((resolve, reject) => {
     const options = { socket, servername, rejectUnauthorized: false };
-    const wrapped = connectTls(options, () => {
-      resolve(wrapped);
+    const tlsSocket = connectTls(options, () => {
+      resolve(tlsSocket);
     });
-    wrapped.setTimeout(answerSeconds * 1000, () =>
-      wrapped.destroy(new Error("timed out")),
+    tlsSocket.setTimeout(answerSeconds * 1000, () =>
+      tlsSocket.destroy(new Error("timed out")),
     );
-    wrapped.once("error", reject);
+    tlsSocket.once("error", reject);
   });
 }
 
-interface Replies {
-  /** The lines of the next answer. */
+interface ReplyReader {
+  /** Returns the lines of the next SMTP reply. */
   readonly next: () => Promise<string[]>;
-  /** Stops reading: what comes next on this socket is TLS. */
+  /** Stops reading from the socket, so that TLS can take it over. */
   readonly leave: () => void;
 }
 
-function repliesOf(socket: Socket, { wire }: Found): Replies {
-  let text = "";
-  let ended: Error | undefined;
+/** Returns a reader that splits the socket's data into SMTP replies, and appends each line to the transcript. */
+function createReplyReader(
+  socket: Socket,
+  { wire }: DialogueRecord,
+): ReplyReader {
+  let buffered = "";
+  let socketError: Error | undefined;
   let wake: (() => void) | undefined;
   const onData = (data: Buffer): void => {
-    text += data.toString();
+    buffered += data.toString();
     wake?.();
   };
-  const end = (error: Error): void => {
-    ended ??= error;
+  const recordError = (error: Error): void => {
+    socketError ??= error;
     wake?.();
   };
   socket.on("data", onData);
-  socket.on("error", end);
-  socket.on("close", () => end(new Error("the connection was closed")));
-  socket.setTimeout(answerSeconds * 1000, () => end(new Error("timed out")));
-  const line = async (): Promise<string> => {
+  socket.on("error", recordError);
+  socket.on("close", () => recordError(new Error("the connection was closed")));
+  socket.setTimeout(answerSeconds * 1000, () =>
+    recordError(new Error("timed out")),
+  );
+  const readLine = async (): Promise<string> => {
     for (;;) {
-      const [, found] = /^([^\n]*)\n/.exec(text) ?? [];
-      if (found !== undefined) {
-        text = text.slice(found.length + 1);
-        return found.replace(/\r$/, "");
+      const [, rawLine] = /^([^\n]*)\n/.exec(buffered) ?? [];
+      if (rawLine !== undefined) {
+        buffered = buffered.slice(rawLine.length + 1);
+        return rawLine.replace(/\r$/, "");
       }
-      if (ended) throw ended;
+      if (socketError) throw socketError;
       await new Promise<void>((resolve) => (wake = resolve));
     }
   };
   return {
     async next() {
-      const answer: string[] = [];
-      while (answer.length < mostLines) {
-        answer.push(await line());
-        wire.push(`< ${answer.at(-1)}`);
-        if (answer.at(-1)![3] !== "-") return answer;
+      const reply: string[] = [];
+      while (reply.length < mostLines) {
+        reply.push(await readLine());
+        wire.push(`< ${reply.at(-1)}`);
+        if (reply.at(-1)![3] !== "-") return reply;
       }
       throw new Error("an answer without an end");
     },

@@ -1,3 +1,4 @@
+/** Delivers the queued mail of a node on which Postfix is stopped, by running Postfix there temporarily. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { PacemakerError } from "../../common/errors";
 import {
@@ -17,33 +18,37 @@ import type { ClusterSession } from "../../session/clusterSession";
 
 export interface Drained extends DrainCount {
   readonly node: string;
-  /** Of that Postfix's configuration. */
+  /** The configuration directory of the Postfix instance. */
   readonly folder: string;
   readonly before: Queue;
   readonly after: Queue;
-  /** Why it ended before all was tried, if it did. */
+  /**
+   * Why the drain ended before every message was tried, if it did: it timed out, its Postfix stopped, or the user
+   * interrupted it.
+   */
   readonly endedBy?: "time" | "postfix" | "person";
 }
 
 export interface DrainOptions {
   readonly instance: string;
-  /** How long it may take, in seconds. */
+  /** The time limit of the drain, in seconds. */
   readonly seconds: number;
-  /** Told how things stand, about once a second. */
+  /** Called with the current queue counts, about once a second. */
   readonly tell: (queue: Queue) => void;
-  /** Ends it early: what was changed is put back. */
+  /** Ends the drain early. The temporary changes on the node are still undone. */
   readonly signal: AbortSignal;
 }
 
-/** What the node allows beyond our own bound, in seconds, before systemd ends it there. */
-const grace = 30;
+/** How long after the drain's time limit systemd stops the drain on the node, in case this process does not. */
+const systemdGraceSeconds = 30;
 
 /**
- * Delivers what lies in the queue of a node where Postfix does not run: tries each message once, for a bounded time. Postfix
- * listens nowhere meanwhile, and makes room at once where Pacemaker starts it. Nothing is deleted or copied; what cannot be
- * delivered, or is on hold, stays.
+ * Tries once to deliver each queued message on a node where Postfix is stopped, within a time limit. The temporary
+ * Postfix listens on no port, and stops at once if Pacemaker starts Postfix on that node. No message is deleted or
+ * copied: mail that is undeliverable or on hold stays in the queue.
  *
- * @throws PacemakerError (conflict) where Postfix or another drain runs there; the transport's where it cannot be reached.
+ * @throws PacemakerError (conflict) if Postfix or another drain is running on the node, or an SSH error if the node
+ *   cannot be reached.
  */
 export async function drain(
   session: ClusterSession,
@@ -52,72 +57,75 @@ export async function drain(
 ): Promise<Drained> {
   const member = await findNode(session, node);
   const before = await readQueue(session, member, instance);
-  const runs = runsThere(node, instance, before);
-  if (before.runs) throw runs;
-  const since = Math.floor(Date.now() / 1000);
-  const began = await script(
+  const alreadyRunningError = postfixRunningError(node, instance, before);
+  if (before.runs) throw alreadyRunningError;
+  const startedAtSeconds = Math.floor(Date.now() / 1000);
+  const startOutput = await runDrainScript(
     member,
     "start",
-    startDrainScript(instance, seconds + grace),
+    startDrainScript(instance, seconds + systemdGraceSeconds),
   );
-  const first = parseDrainOutput(began);
-  if (first.words.has("runs")) throw runs;
-  if (first.words.has("busy"))
+  const startReport = parseDrainOutput(startOutput);
+  if (startReport.words.has("runs")) throw alreadyRunningError;
+  if (startReport.words.has("busy"))
     throw new PacemakerError(
       "conflict",
       `${node}: another drain is under way there. It ends by itself; "systemctl status ${drainUnit(instance)}" there shows it.`,
       member.host.address,
     );
   let endedBy: Drained["endedBy"];
-  let lost: unknown;
+  let waitError: unknown;
   try {
-    endedBy = await untilTried(session, member, {
+    endedBy = await waitForDeliveryAttempts(session, member, {
       instance,
       seconds,
       tell,
       signal,
     });
   } catch (error) {
-    lost = error;
+    waitError = error;
   }
-  const ended = await script(
+  const endOutput = await runDrainScript(
     member,
     "end",
-    endDrainScript(instance, since - 60),
+    endDrainScript(instance, startedAtSeconds - 60),
   );
-  if (lost) throw lost;
-  const last = parseDrainOutput(ended);
+  if (waitError) throw waitError;
+  const endReport = parseDrainOutput(endOutput);
   return {
     ...{ node, folder: before.folder },
-    ...countDrained(first, last),
+    ...countDrained(startReport, endReport),
     before: toQueueCounts(before),
     after: toQueueCounts(await readQueue(session, member, instance)),
-    ...(last.words.has("ended")
+    ...(endReport.words.has("ended")
       ? { endedBy: "postfix" }
       : endedBy && { endedBy }),
   };
 }
 
-/** Waits until Postfix has tried each message: then none is active or arriving, twice in a row. */
-async function untilTried(
+/**
+ * Waits until Postfix has tried every message, which means that the active and incoming queues are empty in two
+ * consecutive polls. Returns the reason if the wait ends before that.
+ */
+async function waitForDeliveryAttempts(
   session: ClusterSession,
   member: Member,
   { instance, seconds, tell, signal }: DrainOptions,
 ): Promise<Drained["endedBy"]> {
-  const until = Date.now() + seconds * 1000;
-  for (let quiet = 0; quiet < 2;) {
+  const deadline = Date.now() + seconds * 1000;
+  for (let emptyPolls = 0; emptyPolls < 2;) {
     if (signal.aborted) return "person";
-    if (Date.now() > until) return "time";
+    if (Date.now() > deadline) return "time";
     await sleep(1000, undefined, { signal }).catch(() => undefined);
-    const look = await readQueue(session, member, instance);
-    if (!look.runs) return "postfix";
-    tell(look);
-    quiet = look.active + look.incoming === 0 ? quiet + 1 : 0;
+    const queue = await readQueue(session, member, instance);
+    if (!queue.runs) return "postfix";
+    tell(queue);
+    emptyPolls = queue.active + queue.incoming === 0 ? emptyPolls + 1 : 0;
   }
   return undefined;
 }
 
-function runsThere(
+function postfixRunningError(
   node: string,
   instance: string,
   { folder }: QueueStatus,
@@ -129,9 +137,14 @@ function runsThere(
   );
 }
 
-async function script(
+/**
+ * Runs a drain script as root, and returns its output.
+ *
+ * @param step the verb for the error message: "start" or "end"
+ */
+async function runDrainScript(
   member: Member,
-  what: string,
+  step: string,
   stdin: string,
 ): Promise<string> {
   const result = await member.host.exec(["/bin/sh", "-s"], {
@@ -142,7 +155,7 @@ async function script(
   if (result.code === 0) return result.stdout;
   throw new PacemakerError(
     "cluster",
-    `the drain on ${member.node} (${member.host.label}) did not ${what}, exit code ${result.code}:\n` +
+    `the drain on ${member.node} (${member.host.label}) did not ${step}, exit code ${result.code}:\n` +
       `${indent(result.stderr || result.stdout || "no output")}\n` +
       `"journalctl -u 'pulumi-pacemaker-drain*'" there says more. Nothing of the queue was deleted; what it needed is taken ` +
       `away by itself, at the latest by the next drain there.`,

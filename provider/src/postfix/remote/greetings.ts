@@ -1,4 +1,4 @@
-/** Connects to the address of each running Postfix stack, from a node. */
+/** Tests the SMTP greeting at the address of each running Postfix stack, by connecting from a cluster node. */
 import { withTimeoutFallback } from "../../common/deferred";
 import { managedIpAddress, isInNetworkNamespace } from "../../model/addresses";
 import type { Primitive } from "../../model/cib";
@@ -21,50 +21,59 @@ import {
 import type { ClusterInspection } from "../../diagnosis/inspectCluster";
 import type { ClusterSession } from "../../session/clusterSession";
 
-/** An address at which Pacemaker says that Postfix runs. */
+/** An address at which Postfix is running, according to Pacemaker. */
 export interface SmtpTarget extends Omit<GreetingRequest, "isLocal"> {
-  /** The ids of the two resources. */
+  /** The id of the Postfix resource. */
   readonly service: string;
+  /** The id of the IP address resource. */
   readonly addressId: string;
-  /** The node that runs both. */
+  /** The node that runs both resources. */
   readonly node: string;
 }
 
 export type SmtpProbe = Omit<SmtpTarget, "port" | "instance"> & {
-  /** The node that connected. */
+  /** The node from which the connection was made. */
   readonly from: string;
 } & Greeting;
 
 const smtpPort = 25;
 
-/** How long the node with the address may take to let us in before another node connects instead, in milliseconds. */
-const loginPatience = 5000;
+/** How long the SSH login to the node with the address may take before the test runs from another node instead. */
+const loginTimeoutMs = 5000;
 
-/** A stack that has failed or is moving is left out: Pacemaker already says what there is to say of it. */
+/**
+ * Returns the addresses to test. Stacks that have failed or are moving are left out, because the cluster status already
+ * reports them.
+ */
 export function smtpTargetsIn({
   cib,
   status,
 }: ClusterInspection): SmtpTarget[] {
-  const online = status.nodes.filter((one) => one.online);
-  const settledOn = ({ id }: Primitive): readonly string[] => {
-    const found = status.resources.get(id);
-    return (found?.instances ?? (found ? [found] : []))
+  const online = status.nodes.filter((node) => node.online);
+  const stableNodesOf = ({ id }: Primitive): readonly string[] => {
+    const resource = status.resources.get(id);
+    return (resource?.instances ?? (resource ? [resource] : []))
       .filter(
-        (one) => one.active && !one.failed && !hasOperationInProgress(one),
+        (instance) =>
+          instance.active &&
+          !instance.failed &&
+          !hasOperationInProgress(instance),
       )
       .flatMap(({ nodes }) => nodes);
   };
   return findPostfixStacks(cib).flatMap(({ service, instance, addresses }) =>
     addresses.flatMap((address) => {
       const node = online.find(({ name }) =>
-        [address, service].every((one) => settledOn(one).includes(name)),
+        [address, service].every((primitive) =>
+          stableNodesOf(primitive).includes(name),
+        ),
       )?.name;
       if (node === undefined || isInNetworkNamespace(address)) return [];
       const port = healthCheckOf(cib, service.id)?.options.port;
       return {
         service: service.id,
         addressId: address.id,
-        address: withZone(address),
+        address: ipWithZone(address),
         node,
         instance,
         port: Number(port ?? smtpPort),
@@ -73,42 +82,49 @@ export function smtpTargetsIn({
   );
 }
 
-/** A link-local address can be reached only through its interface. */
-function withZone(address: Primitive): string {
+/**
+ * Returns the resource's IP address. A link-local IPv6 address gets its interface as a zone, because it is unreachable
+ * without one.
+ */
+function ipWithZone(address: Primitive): string {
   const ip = managedIpAddress(address)!;
   const nic = address.options.nic?.split(":")[0];
   return isLinkLocal(ip) && ip.includes(":") && nic ? `${ip}%${nic}` : ip;
 }
 
-/** Runs one command for each target, all at once. It throws nothing: a test that could not be made has the outcome "unknown". */
+/**
+ * Tests the greeting of all targets in parallel, with one command each. Never throws: a test that could not run has the
+ * outcome "unknown".
+ */
 export function probeSmtp(
   session: ClusterSession,
-  situation: ClusterInspection,
+  inspection: ClusterInspection,
   targets: readonly SmtpTarget[],
 ): Promise<SmtpProbe[]> {
-  const reach = (node: string): Promise<Member | undefined> =>
+  const connectTo = (node: string): Promise<Member | undefined> =>
     session.nodes.member?.node === node
       ? Promise.resolve(session.nodes.member)
       : withTimeoutFallback(
-          loginPatience,
+          loginTimeoutMs,
           memberOn(session, node),
           () => undefined,
         );
   return Promise.all(
     targets.map(async ({ port, instance, ...target }): Promise<SmtpProbe> => {
       const { address, node } = target;
-      const member = (await reach(node)) ?? (await reach(situation.from));
-      const from = member?.node ?? situation.from;
+      const member =
+        (await connectTo(node)) ?? (await connectTo(inspection.from));
+      const from = member?.node ?? inspection.from;
       const request = { address, instance, port, isLocal: from === node };
       const greeting: Greeting = member
-        ? await greetingFrom(member, request)
+        ? await readGreeting(member, request)
         : { outcome: "unknown", error: `${from} does not answer over ssh` };
       return { ...target, from, ...greeting };
     }),
   );
 }
 
-async function greetingFrom(
+async function readGreeting(
   member: Member,
   request: GreetingRequest,
 ): Promise<Greeting> {

@@ -1,3 +1,4 @@
+/** Preflight checks that query the Postfix instance on the nodes. */
 import { PacemakerError } from "../../common/errors";
 import { withLaterGroupMembers, type Cib } from "../../model/cib";
 import type { ClusterStatus } from "../../model/status";
@@ -31,10 +32,10 @@ import { onlineMembers } from "../../cluster/nodes/online";
 import type { ClusterSession } from "../../session/clusterSession";
 
 /**
- * Debian's unit is there for any name: whether there is such an instance of Postfix is asked on every node that can be reached.
- * Of the usual one, and of other services, nothing is asked.
+ * Verifies that the unit's Postfix instance exists on every reachable node. Debian's template unit accepts any instance
+ * name, so the existence of the unit proves nothing. Does nothing for the default instance, or for other services.
  *
- * @throws PacemakerError (conflict) with the nodes that have none.
+ * @throws PacemakerError (conflict) that names the nodes without the instance.
  */
 export async function refuseMissingInstance(
   session: ClusterSession,
@@ -60,7 +61,7 @@ export async function refuseMissingInstance(
   if (nodes.length > 0) throw noInstance(resource, instance, nodes);
 }
 
-/** Whoever needs an instance of Postfix that is not there. */
+/** Returns the error for a resource that needs a Postfix instance that does not exist on some nodes. */
 export function noInstance(
   resource: string,
   instance: string,
@@ -75,10 +76,10 @@ export function noInstance(
 }
 
 /**
- * Asks Postfix on every node that can be reached whether it can run where the addresses are not, and answer once they come.
- * Of other services nothing is asked.
+ * Verifies on every reachable node that Postfix can run in hot standby: it must start without the addresses, and accept
+ * connections once they move to the node. Does nothing for other services.
  *
- * @throws PacemakerError (conflict) that says what to set where.
+ * @throws PacemakerError (conflict) that says which settings to change on which nodes.
  */
 export async function checkStandsHot(
   session: ClusterSession,
@@ -95,7 +96,7 @@ export async function checkStandsHot(
     resource,
     ignoreWarning,
   );
-  const found = await Promise.all(
+  const problemsByNode = await Promise.all(
     members.map(async (member) => {
       const settings = await settingsOn(member, instance, hotStandbyParameters);
       return {
@@ -106,17 +107,18 @@ export async function checkStandsHot(
       };
     }),
   );
-  const nodes = new Map<string, string[]>();
-  for (const { node, reasons } of found)
+  const nodesByReason = new Map<string, string[]>();
+  for (const { node, reasons } of problemsByNode)
     for (const reason of reasons)
-      nodes.set(reason, [...(nodes.get(reason) ?? []), node]);
-  if (nodes.size > 0) throw hotStandbyError(resource, nodes);
+      nodesByReason.set(reason, [...(nodesByReason.get(reason) ?? []), node]);
+  if (nodesByReason.size > 0) throw hotStandbyError(resource, nodesByReason);
 }
 
 /**
- * Pacemaker restarts what comes after an address that changes. Asks the Postfix among that whether it would start without the old one.
+ * Verifies that no Postfix after an address in its group is configured to bind to the old IP. Pacemaker restarts the
+ * later members when the address changes, and such a Postfix would not start again.
  *
- * @throws PacemakerError (conflict) that says what names the address, and how to change it.
+ * @throws PacemakerError (conflict) that lists the settings that contain the IP, and says how to change the address.
  */
 export async function refuseNamedAddress(
   session: ClusterSession,
@@ -134,7 +136,7 @@ export async function refuseNamedAddress(
     const settings = await settingsOn(member, instance, [
       "inet_interfaces",
     ]).catch((error: unknown) => {
-      // Who logs in may not be allowed to read main.cf.
+      // The login user may not be allowed to read main.cf.
       const { message } = asPacemakerError(error);
       session.reporter.warn(
         resource,
@@ -142,53 +144,68 @@ export async function refuseNamedAddress(
       );
       return undefined;
     });
-    const names = settings ? findSettingsBoundTo(settings, ip) : [];
-    if (names.length > 0)
+    const boundSettings = settings ? findSettingsBoundTo(settings, ip) : [];
+    if (boundSettings.length > 0)
       throw new PacemakerError(
         "conflict",
-        `${resource}: ${id} would not start again without ${ip}, which its Postfix names on ${node} (${names.join(", ")}). ${addressChangeAdvice}`,
+        `${resource}: ${id} would not start again without ${ip}, which its Postfix names on ${node} (${boundSettings.join(", ")}). ${addressChangeAdvice}`,
       );
   }
 }
 
-/** `ask.sh NAME WORD...`: has postconf say something of an instance. */
-const askInstance = `export PATH=/usr/sbin:/usr/bin:/sbin:/bin
+/**
+ * A shell script that runs postconf for an instance. Its arguments are the instance name, followed by the arguments for
+ * postconf.
+ */
+const instancePostconfScript = `export PATH=/usr/sbin:/usr/bin:/sbin:/bin
 ${instanceShellFunctions}
 config=$(configOf "$1") && shift && exec postconf -c "$config" "$@"`;
 
-/** @throws PacemakerError (cluster) where Postfix there does not say. */
+/**
+ * Reads the named main.cf parameters and the master.cf services of a Postfix instance on a node, with variables
+ * expanded.
+ *
+ * @throws PacemakerError (cluster) if postconf fails.
+ */
 export async function settingsOn(
   member: Member,
   instance: string,
   names: readonly string[],
 ): Promise<PostfixSettings> {
-  const ask = async (...words: string[]): Promise<string> => {
+  const runPostconf = async (...args: string[]): Promise<string> => {
     const argv =
       instance === defaultPostfixInstance
-        ? ["/usr/sbin/postconf", ...words]
-        : ["/bin/sh", "-c", askInstance, "postconf", instance, ...words];
+        ? ["/usr/sbin/postconf", ...args]
+        : [
+            "/bin/sh",
+            "-c",
+            instancePostconfScript,
+            "postconf",
+            instance,
+            ...args,
+          ];
     const { code, stdout, stderr } = await member.host.exec(argv, {
       reads: true,
     });
     if (code === 0) return stdout;
     throw new PacemakerError(
       "cluster",
-      `"${formatPostfixCommand(instance, postfixConfigFolder(instance), ["/usr/sbin/postconf", ...words].join(" "))}" on ${member.node} ended with exit code ${code}: ${(stderr || stdout).trim()}. What Postfix ` +
+      `"${formatPostfixCommand(instance, postfixConfigFolder(instance), ["/usr/sbin/postconf", ...args].join(" "))}" on ${member.node} ended with exit code ${code}: ${(stderr || stdout).trim()}. What Postfix ` +
         `works with there is not known without it. Fix it ("${formatPostfixCommand(instance, postfixConfigFolder(instance), "postfix check")}" there). Nothing was changed.`,
       member.host.address,
     );
   };
-  const [parameters, master] = await Promise.all([
-    ask("-x", emptyMynetworksOption, ...names),
-    ask("-M", "-x", emptyMynetworksOption),
+  const [parameters, masterCf] = await Promise.all([
+    runPostconf("-x", emptyMynetworksOption, ...names),
+    runPostconf("-M", "-x", emptyMynetworksOption),
   ]);
-  const services = master.split("\n").filter((line) => line.trim() !== "");
+  const services = masterCf.split("\n").filter((line) => line.trim() !== "");
   const expandedNames = await Promise.all(
     services
       .map((line) => line.split(/\s/)[0]!)
       .filter((name) => name.includes("$"))
       .map(async (name) => {
-        const expanded = await ask(
+        const expanded = await runPostconf(
           emptyMynetworksOption,
           ...expansionArguments(name),
         );

@@ -1,3 +1,4 @@
+/** Warns before a change that moves Postfix to a node where it would not listen, or would send another greeting. */
 import type { Cib } from "../../model/cib";
 import { findHotStandby } from "../../model/hotStandby";
 import {
@@ -12,17 +13,19 @@ import { unitIn } from "./strandedMail";
 import type { Foresight } from "../../preview/transitionDiff";
 import type { ClusterSession } from "../../session/clusterSession";
 
-/** Postfix, or the address before it, goes to another node. */
+/** A move of Postfix, or of its address, to another node. */
 export interface Move {
   readonly service: string;
   readonly instance: string;
-  /** The addresses that it answers at. */
+  /** The IP addresses at which the service accepts connections. */
   readonly addresses: readonly string[];
   readonly from: string;
   readonly to: string;
 }
 
-/** The moves of Postfix among what a change makes the cluster do, but for those that it would make anyhow. */
+/**
+ * Returns the moves of Postfix that a change causes. Moves that the cluster would make without the change are left out.
+ */
 export function movesOf(cib: Cib, { before, after }: Foresight): Move[] {
   return [...cib.primitives.values()].flatMap(({ id, group }) => {
     const instance = postfixInstanceOfUnit(unitIn(cib, id) ?? "");
@@ -30,71 +33,80 @@ export function movesOf(cib: Cib, { before, after }: Foresight): Move[] {
     const members = cib.groups.get(group ?? "")?.members ??
       findHotStandby(cib, id)?.addresses ?? [id];
     const addresses = members.flatMap((member) => {
-      const found = cib.primitives.get(member);
-      return found?.agent === "ocf:heartbeat:IPaddr2"
-        ? (found.options.ip ?? [])
+      const primitive = cib.primitives.get(member);
+      return primitive?.agent === "ocf:heartbeat:IPaddr2"
+        ? (primitive.options.ip ?? [])
         : [];
     });
-    const isMove = (one: (typeof after)[number]): boolean =>
-      members.includes(one.resource) && one.action === "move";
-    const expected = before.find(isMove);
+    const isMove = (scheduled: (typeof after)[number]): boolean =>
+      members.includes(scheduled.resource) && scheduled.action === "move";
+    const moveWithoutChange = before.find(isMove);
     const { source: from, target: to } = after.find(isMove) ?? {};
     if (from === undefined || to === undefined || from === to) return [];
-    if (expected?.target === to) return [];
+    if (moveWithoutChange?.target === to) return [];
     return [{ service: id, instance, addresses, from, to }];
   });
 }
 
 /**
- * Compares, for each of these moves, what Postfix works with on the two nodes: where it would not listen at the address, or
- * greets as somebody else, that is told before. It throws nothing.
+ * Compares the Postfix settings of the source and target node of each move that the change causes. Reports if Postfix
+ * would not listen at its address on the target, or would send another SMTP banner. Never throws.
  */
 export async function tellOfMoves(
   session: ClusterSession,
   cib: Cib,
-  foresight: Foresight,
+  transitionDiff: Foresight,
 ): Promise<void> {
   await Promise.all(
-    movesOf(cib, foresight).map(async (move) => {
+    movesOf(cib, transitionDiff).map(async (move) => {
       try {
-        await tellOf(session, move);
+        await warnOfMove(session, move);
       } catch (error) {
-        tellUnseen(session, move, asPacemakerError(error).message);
+        warnMoveUnchecked(session, move, asPacemakerError(error).message);
       }
     }),
   );
 }
 
-async function tellOf(session: ClusterSession, move: Move): Promise<void> {
+async function warnOfMove(session: ClusterSession, move: Move): Promise<void> {
   const { service, instance, addresses, from, to } = move;
-  const settings = async (node: string) => {
+  const readSettings = async (node: string) => {
     const member = await memberOn(session, node);
     return member && settingsOn(member, instance, greetingParameters);
   };
-  const [here, there] = await Promise.all([settings(from), settings(to)]);
-  if (!there) return tellUnseen(session, move, "no answer by ssh");
-  const reasons = addresses.flatMap((ip) => findListeningProblems(there, ip));
+  const [sourceSettings, targetSettings] = await Promise.all([
+    readSettings(from),
+    readSettings(to),
+  ]);
+  if (!targetSettings)
+    return warnMoveUnchecked(session, move, "no answer by ssh");
+  const reasons = addresses.flatMap((ip) =>
+    findListeningProblems(targetSettings, ip),
+  );
   if (reasons.length > 0)
     session.reporter.warn(
       service,
       `goes to ${to} with this change, and would not answer there: ${reasons.join("; ")}. Fix that there first, or declare it ` +
         `("postfix").`,
     );
-  const [now, then] = [here && smtpBannerOf(here), smtpBannerOf(there)];
-  if (now !== undefined && now !== then)
+  const [sourceBanner, targetBanner] = [
+    sourceSettings && smtpBannerOf(sourceSettings),
+    smtpBannerOf(targetSettings),
+  ];
+  if (sourceBanner !== undefined && sourceBanner !== targetBanner)
     session.reporter.preview(
       service,
-      `on ${to} Postfix greets with "${then}", on ${from} with "${now}".`,
+      `on ${to} Postfix greets with "${targetBanner}", on ${from} with "${sourceBanner}".`,
     );
 }
 
-function tellUnseen(
+function warnMoveUnchecked(
   session: ClusterSession,
   { service, from, to }: Move,
-  why: string,
+  reason: string,
 ): void {
   session.reporter.warn(
     service,
-    `goes to ${to} with this change; whether Postfix would answer there as on ${from} could not be checked: ${why}`,
+    `goes to ${to} with this change; whether Postfix would answer there as on ${from} could not be checked: ${reason}`,
   );
 }

@@ -1,3 +1,4 @@
+/** Implements the `verify` input, which tests a mail service over SMTP from outside the node that runs it. */
 import { PacemakerError } from "../../common/errors";
 import type { ClusterStatus } from "../../model/status";
 import {
@@ -13,34 +14,36 @@ import { indent } from "../../common/reporter";
 import { talkFromHere } from "./dialogue";
 import type { ClusterSession } from "../../session/clusterSession";
 
-/** From where a service is looked at: another node than the one that runs it, the machine that runs Pulumi. */
+/** Where an SMTP check connects from: a node that does not run the service, or the machine that runs Pulumi. */
 export type Viewpoint = "passive" | "pulumi";
 
-/** What a mail service must show at its addresses, and to whom. */
+/** The expected SMTP responses of a mail service, and where to check them from. */
 export interface Verification extends SmtpExpectations {
   readonly from?: readonly Viewpoint[];
 }
 
-/** A service to be looked at. */
+/** The running mail service to check. */
 export interface Service {
   readonly resource: string;
-  /** The node that runs it. */
+  /** The node that runs the service. */
   readonly node: string;
   readonly addresses: readonly string[];
 }
 
-/** What was found at one address from one place. */
-interface View {
+/** The result of checking one address from one machine. */
+interface CheckResult {
   readonly from: string;
   readonly address: string;
   readonly problems: readonly string[];
+  /** The transcript of the SMTP session. */
   readonly wire: readonly string[];
 }
 
 /**
- * Has a passive node, and this machine where it can reach the address, talk with the service at each of its addresses.
+ * Runs an SMTP session with each address of the service. By default it connects from a passive node, and from this
+ * machine if that can reach the address.
  *
- * @throws PacemakerError (cluster) with what is not as expected, and what was said on the wire.
+ * @throws PacemakerError (cluster) with the unmet expectations and the SMTP transcript.
  */
 export async function checkFromOutside(
   session: ClusterSession,
@@ -48,19 +51,24 @@ export async function checkFromOutside(
   service: Service,
   verification: Verification,
 ): Promise<void> {
-  const wrong = await wrongViews(session, status, service, verification);
-  if (wrong.length === 0) return;
+  const failedChecks = await findFailedChecks(
+    session,
+    status,
+    service,
+    verification,
+  );
+  if (failedChecks.length === 0) return;
   throw new PacemakerError(
     "cluster",
     `${service.resource} is Started on ${service.node}, but seen from outside it does not answer as "verify" says:\n` +
-      `${inWords(wrong, verification)}\nFix the service's configuration, or correct "verify", and run this again.`,
+      `${formatFailedChecks(failedChecks, verification)}\nFix the service's configuration, or correct "verify", and run this again.`,
   );
 }
 
 /**
- * The same for a refresh: what is not as expected is told.
+ * Runs the same check as `checkFromOutside` for a refresh, and logs unmet expectations as a warning.
  *
- * @returns whether all is as expected
+ * @returns whether the service responds as expected
  */
 export async function isStillSeen(
   session: ClusterSession,
@@ -68,18 +76,26 @@ export async function isStillSeen(
   service: Service,
   verification: Verification,
 ): Promise<boolean> {
-  const wrong = await wrongViews(session, status, service, verification);
-  if (wrong.length === 0) return true;
+  const failedChecks = await findFailedChecks(
+    session,
+    status,
+    service,
+    verification,
+  );
+  if (failedChecks.length === 0) return true;
   session.reporter.warn(
     service.resource,
     `is Started on ${service.node}, but seen from outside it does not answer as "verify" says:\n` +
-      `${inWords(wrong, verification)}\nFix the service's configuration; the next "pulumi up" looks again.`,
+      `${formatFailedChecks(failedChecks, verification)}\nFix the service's configuration; the next "pulumi up" looks again.`,
   );
   return false;
 }
 
-function inWords(wrong: readonly View[], { port }: Verification): string {
-  return wrong
+function formatFailedChecks(
+  failedChecks: readonly CheckResult[],
+  { port }: Verification,
+): string {
+  return failedChecks
     .map(
       ({ from, address, problems, wire }) =>
         `- ${address}, port ${port}, seen from ${from}: ${problems.join("; ")}` +
@@ -88,51 +104,62 @@ function inWords(wrong: readonly View[], { port }: Verification): string {
     .join("\n");
 }
 
-async function wrongViews(
+/** Checks every address from every viewpoint in parallel, and returns the results that have problems. */
+async function findFailedChecks(
   session: ClusterSession,
   status: ClusterStatus,
   { resource, node, addresses }: Service,
   verification: Verification,
-): Promise<View[]> {
+): Promise<CheckResult[]> {
   const from = verification.from ?? ["passive", "pulumi"];
   const now = new Date();
   const member = from.includes("passive")
-    ? await lookout(session, status, resource, node)
+    ? await chooseClientNode(session, status, resource, node)
     : undefined;
-  const views = addresses.flatMap((address) => {
-    const seen = async (
-      place: string,
-      talk: Promise<Dialogue>,
-      mayBeCutOff: boolean,
-    ): Promise<View[]> => {
-      const dialogue = await talk;
-      if (mayBeCutOff && !dialogue.isConnected) return [];
+  const results = addresses.flatMap((address) => {
+    const evaluateDialogue = async (
+      origin: string,
+      pendingDialogue: Promise<Dialogue>,
+      ignoreIfUnreachable: boolean,
+    ): Promise<CheckResult[]> => {
+      const dialogue = await pendingDialogue;
+      if (ignoreIfUnreachable && !dialogue.isConnected) return [];
       const problems = findDialogueProblems(dialogue, verification, now);
-      return [{ from: place, address, problems, wire: dialogue.wire }];
+      return [{ from: origin, address, problems, wire: dialogue.wire }];
     };
     return [
       ...(member
-        ? [seen(member.node, talkFrom(member, address, verification), false)]
+        ? [
+            evaluateDialogue(
+              member.node,
+              runSmtpDialogueOnNode(member, address, verification),
+              false,
+            ),
+          ]
         : []),
       ...(from.includes("pulumi")
         ? [
-            seen(
+            evaluateDialogue(
               "the machine that runs Pulumi",
               talkFromHere(address, verification),
-              // Unless it was asked for, no way from here is no fault of the service.
+              // This machine may have no route to the address. That is an error only if `from` explicitly lists
+              // "pulumi".
               verification.from === undefined,
             ),
           ]
         : []),
     ];
   });
-  return (await Promise.all(views))
+  return (await Promise.all(results))
     .flat()
     .filter(({ problems }) => problems.length > 0);
 }
 
-/** The node to look from: a passive one that can be reached; where there is none, the active one itself. */
-async function lookout(
+/**
+ * Returns the node to connect from: a reachable passive node, or else the active node. Warns and returns undefined if
+ * none is reachable.
+ */
+async function chooseClientNode(
   session: ClusterSession,
   { nodes }: ClusterStatus,
   resource: string,
@@ -154,20 +181,21 @@ async function lookout(
   return undefined;
 }
 
-/** How long a whole dialogue may take, in seconds: each of its answers has 15. */
-const dialogueSeconds = 100;
+/** The timeout of a whole SMTP session. Each single reply has a timeout of 15 s. */
+const dialogueTimeoutSeconds = 100;
 
-async function talkFrom(
+/** Runs the SMTP session from a node, with a Python script, and returns its record. */
+async function runSmtpDialogueOnNode(
   { host, node }: Member,
   address: string,
   expected: SmtpExpectations,
 ): Promise<Dialogue> {
   const { port } = expected;
-  const given = dialogueRequest(address, expected);
-  const argv = pythonCommand("-", given);
+  const request = dialogueRequest(address, expected);
+  const argv = pythonCommand("-", request);
   const { code, stdout, stderr } = await host.exec(argv, {
     ...{ reads: true, stdin: smtpDialogueScript() },
-    timeoutSeconds: dialogueSeconds,
+    timeoutSeconds: dialogueTimeoutSeconds,
   });
   if (code === 0) return JSON.parse(stdout) as Dialogue;
   throw new PacemakerError(

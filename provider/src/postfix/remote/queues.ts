@@ -1,3 +1,4 @@
+/** Reads the Postfix mail queues of the nodes. */
 import { once } from "node:events";
 import { PacemakerError } from "../../common/errors";
 import {
@@ -17,59 +18,64 @@ import {
 } from "../../cluster/nodes/nodeSet";
 import type { ClusterSession } from "../../session/clusterSession";
 
-/** A host of which the queue could not be read. */
+/** A host whose mail queue could not be read. */
 export interface UnknownQueue {
   readonly address: string;
-  /** Where the host answered. */
+  /** The name of the node, if the host answered. */
   readonly node?: string;
   readonly error: PacemakerError;
 }
 
-/** The queues by node, and the hosts where they could not be read. */
+/** The mail queues by node name, and the hosts whose queue could not be read. */
 export interface Queues {
   readonly instance: string;
   readonly found: ReadonlyMap<string, QueueStatus>;
   readonly unknown: readonly UnknownQueue[];
 }
 
-/** How long a host may take to answer, in milliseconds: one that is down is not waited for longer. */
-const patience = 5000;
+/** How long to wait for a host to answer before treating it as down. */
+const hostTimeoutMs = 5000;
 
-/** How long the others may still take once those that are known to be there have answered, in milliseconds. */
-const grace = 300;
+/** How long to wait for the remaining hosts after every online node has answered. */
+const remainingHostsGraceMs = 300;
 
 /**
- * Reads the mail queue on every node that answers within 5 s, by one command on each, also where Postfix does not run. It
- * throws nothing: a queue that could not be read is unknown, and not empty.
+ * Reads the mail queue on every node that answers within 5 s, with one command per node, whether or not Postfix runs
+ * there. Never throws: a queue that could not be read is listed as unknown, not as empty.
  *
- * @param online the nodes that are known to be online: once these have answered, the others are hardly waited for
+ * @param online the nodes that are known to be online. After they have answered, the other hosts get only a short grace
+ *   period.
  */
 export async function readQueues(
   session: ClusterSession,
   instance: string,
   online?: readonly string[],
 ): Promise<Queues> {
-  const enough = new AbortController();
-  const late = once(enough.signal, "abort");
-  const timer = setTimeout(() => enough.abort(), patience);
+  const stopWaiting = new AbortController();
+  const waitEnded = once(stopWaiting.signal, "abort");
+  const timer = setTimeout(() => stopWaiting.abort(), hostTimeoutMs);
   const { hosts } = session.connection;
   const found = new Map<string, QueueStatus>();
   const unknown: UnknownQueue[] = [];
-  const heard = new Set<string>();
+  const answeredNodes = new Set<string>();
   await Promise.all(
-    reachEach(session).map(async (reaching, index) => {
+    reachEach(session).map(async (connecting, index) => {
       const address = hosts[index]!;
-      const reach = await Promise.race([reaching, late.then(() => undefined)]);
-      const member = reach && (await memberOf(reach));
+      const reach = await Promise.race([
+        connecting,
+        waitEnded.then(() => undefined),
+      ]);
+      const member = reach && (await toQueueNode(reach));
       if (!member) {
-        const error = reach && "error" in reach ? reach.error : silent(address);
+        const error =
+          reach && "error" in reach ? reach.error : hostTimeoutError(address);
         unknown.push({ address, error });
         return;
       }
       const { node } = member;
-      heard.add(node);
-      if (online?.every((one) => heard.has(one)))
-        setTimeout(() => enough.abort(), grace).unref();
+      answeredNodes.add(node);
+      if (online?.every((onlineNode) => answeredNodes.has(onlineNode)))
+        setTimeout(() => stopWaiting.abort(), remainingHostsGraceMs).unref();
       try {
         found.set(node, await readQueue(session, member, instance));
       } catch (error) {
@@ -81,7 +87,7 @@ export async function readQueues(
   return { instance, found, unknown };
 }
 
-/** The same, of members that have answered. */
+/** Reads the mail queues of nodes that are already connected. Like `readQueues`, it never throws. */
 export async function readQueuesOf(
   session: ClusterSession,
   members: readonly Member[],
@@ -103,12 +109,17 @@ export async function readQueuesOf(
   return { instance, found, unknown };
 }
 
-/** Whether two names are of one host, with or without its domain. */
-export const isSameHost = (one: string, other: string): boolean =>
-  one === other || one.startsWith(`${other}.`) || other.startsWith(`${one}.`);
+/** Whether two names refer to the same host, with or without its domain. */
+export const isSameHost = (left: string, right: string): boolean =>
+  left === right ||
+  left.startsWith(`${right}.`) ||
+  right.startsWith(`${left}.`);
 
-/** The host as a member; where only its Pacemaker is down, by its own name: mail lies there too. */
-async function memberOf(reach: Reach): Promise<Member | undefined> {
+/**
+ * Returns the node behind a connection attempt, or undefined if it failed. A host that answers but has no working
+ * Pacemaker is returned under its host name, because it may have queued mail too.
+ */
+async function toQueueNode(reach: Reach): Promise<Member | undefined> {
   if ("member" in reach) return reach.member;
   if (!reach.host || reach.error.kind !== "quorum") return undefined;
   try {
@@ -123,49 +134,53 @@ async function memberOf(reach: Reach): Promise<Member | undefined> {
 }
 
 /**
- * The node with that name, or behind that address of the connection; its Pacemaker may be down.
+ * Returns the node that has the given name or address in `connection.hosts`. Pacemaker does not need to run on it.
  *
- * @throws PacemakerError where there is none that answers.
+ * @throws PacemakerError if no host that answers is that node.
  */
 export async function findNode(
   session: ClusterSession,
   name: string,
 ): Promise<Member> {
-  const reached = await Promise.all(
-    reachEach(session).map(async (reaching) => {
-      const reach = await reaching;
-      return { reach, member: await memberOf(reach) };
+  const attempts = await Promise.all(
+    reachEach(session).map(async (connecting) => {
+      const reach = await connecting;
+      return { reach, member: await toQueueNode(reach) };
     }),
   );
-  const alike = reached.filter(
+  const sameHost = attempts.filter(
     ({ member }) => member && isSameHost(member.node, name),
   );
-  const found =
-    reached.find(
+  const match =
+    attempts.find(
       ({ member, reach }) =>
         member && (member.node === name || reach.address === name),
-    ) ?? (alike.length === 1 ? alike[0] : undefined);
-  if (found?.member) return found.member;
-  const problems = reached.flatMap(({ reach }) =>
+    ) ?? (sameHost.length === 1 ? sameHost[0] : undefined);
+  if (match?.member) return match.member;
+  const problems = attempts.flatMap(({ reach }) =>
     "error" in reach ? [`- ${reach.error.message}`] : [],
   );
   throw new PacemakerError(
     "connect",
     `${name}: none of connection.hosts that answers is that node. These are: ` +
-      `${reached.flatMap(({ member }) => member?.node ?? []).join(", ")}` +
+      `${attempts.flatMap(({ member }) => member?.node ?? []).join(", ")}` +
       `${problems.length > 0 ? `. These do not answer:\n${problems.join("\n")}` : "."}`,
   );
 }
 
-function silent(address: string): PacemakerError {
+function hostTimeoutError(address: string): PacemakerError {
   return new PacemakerError(
     "timeout",
-    `${address} has not answered within ${patience / 1000} s.`,
+    `${address} has not answered within ${hostTimeoutMs / 1000} s.`,
     address,
   );
 }
 
-/** Reads the mail queue on a node. @throws PacemakerError where it cannot be read. */
+/**
+ * Reads the mail queue on a node.
+ *
+ * @throws PacemakerError (rights) if the login user may not read the queue, or (cluster) if the command fails.
+ */
 export async function readQueue(
   session: ClusterSession,
   member: Member,

@@ -1,4 +1,7 @@
-/** Mail that no Postfix delivers, or would deliver after a change. */
+/**
+ * Detects stranded mail: messages that are queued on a node where Postfix does not run, or would not run after a
+ * change.
+ */
 import { PacemakerError } from "../../common/errors";
 import type { Cib } from "../../model/cib";
 import { shortUnitName } from "../../model/unit";
@@ -17,27 +20,33 @@ import {
 import { readQueues, type Queues } from "./queues";
 import type { ClusterSession } from "../../session/clusterSession";
 
-/** What becomes of mail that a change would leave in a queue without a Postfix: refused unless told to leave it. */
+/** The `strandedMail` input. A change that would strand queued mail is refused unless it is "leave". */
 export type StrandedMail = "leave";
 
-/** Names the nodes where mail lies and Postfix does not run, each once as long as this process lives. */
+/**
+ * Warns about each node that has queued mail while its Postfix is stopped. Each node and instance is reported only
+ * once.
+ */
 export function warnOfStranded(
   session: ClusterSession,
   resource: string,
   { instance, found }: Queues,
 ): void {
-  for (const [node, look] of found) {
-    if (look.runs || countQueuedMessages(look) === 0) continue;
+  for (const [node, queue] of found) {
+    if (queue.runs || countQueuedMessages(queue) === 0) continue;
     if (!session.reporter.isFirst("stranded mail", node, instance)) continue;
     session.reporter.warn(
       resource,
-      `mail lies on ${node}, where Postfix does not run: ${describeQueue(look)}. It stays there until Postfix runs there ` +
-        `again; "${drainOf(node, instance)}" delivers it.`,
+      `mail lies on ${node}, where Postfix does not run: ${describeQueue(queue)}. It stays there until Postfix runs there ` +
+        `again; "${formatDrainCommand(node, instance)}" delivers it.`,
     );
   }
 }
 
-/** Names the nodes whose queue is left without a Postfix. */
+/**
+ * Reads the queues after a resource has stopped running Postfix, and warns about each node where mail is left
+ * undelivered.
+ */
 export async function warnOfLeft(
   session: ClusterSession,
   resource: string,
@@ -46,28 +55,29 @@ export async function warnOfLeft(
   const instance = postfixInstanceOfUnit(unit);
   if (instance === undefined) return;
   const { found } = await readQueues(session, instance);
-  for (const [node, look] of found)
-    if (!look.runs && countQueuedMessages(look) > 0)
+  for (const [node, queue] of found)
+    if (!queue.runs && countQueuedMessages(queue) > 0)
       session.reporter.warn(
         resource,
-        `leaves mail on ${node}, which no Postfix delivers now: ${describeQueue(look)}. ` +
-          `"${drainOf(node, instance)}" delivers it.`,
+        `leaves mail on ${node}, which no Postfix delivers now: ${describeQueue(queue)}. ` +
+          `"${formatDrainCommand(node, instance)}" delivers it.`,
       );
 }
 
 /**
- * Refuses a change after which Postfix would not run where mail lies.
+ * Refuses a change that would stop Postfix from running on a node that has queued mail.
  *
- * @param unit the unit that is to run no more; one that is not Postfix's has no mail
- * @param nodes where it will not run any more; all, unless told
- * @throws PacemakerError (conflict) that names the nodes, what lies there and what to do; (rights) where it may not look.
+ * @param unit the systemd unit that will no longer run. Units other than Postfix are not checked.
+ * @param isAffected selects the nodes on which the unit will no longer run. Defaults to all nodes.
+ * @throws PacemakerError (conflict) with the nodes, their queues and the remedy, or (rights) if the login user may not
+ *   read a queue.
  */
 export async function refuseToStrand(
   session: ClusterSession,
   resource: string,
   unit: string,
   strandedMail: StrandedMail | undefined,
-  nodes: (node: string) => boolean = () => true,
+  isAffected: (node: string) => boolean = () => true,
 ): Promise<void> {
   const instance = postfixInstanceOfUnit(unit);
   if (instance === undefined || strandedMail === "leave") return;
@@ -81,20 +91,20 @@ export async function refuseToStrand(
       forbidden.address,
     );
   const stranded = [...found].filter(
-    ([node, look]) => nodes(node) && countQueuedMessages(look) > 0,
+    ([node, queue]) => isAffected(node) && countQueuedMessages(queue) > 0,
   );
   if (stranded.length > 0)
     throw new PacemakerError(
       "conflict",
       `${resource}: mail would lie where no Postfix delivers it: ` +
         stranded
-          .map(([node, look]) => `on ${node} ${describeQueue(look)}`)
+          .map(([node, queue]) => `on ${node} ${describeQueue(queue)}`)
           .join("; ") +
-        `. ${wayOut(instance, stranded)} Or, to leave it in the queue, set strandedMail to "leave" and run "pulumi up" first. ` +
+        `. ${formatDeliveryRemedy(instance, stranded)} Or, to leave it in the queue, set strandedMail to "leave" and run "pulumi up" first. ` +
         `Nothing was changed.`,
     );
   const unread = unknown.filter(
-    ({ node }) => node === undefined || nodes(node),
+    ({ node }) => node === undefined || isAffected(node),
   );
   if (unread.length > 0)
     session.reporter.warn(
@@ -104,42 +114,43 @@ export async function refuseToStrand(
     );
 }
 
-/** The command that delivers what lies on a node. */
-const drainOf = (node: string, instance: string): string =>
+/** Returns the CLI command that delivers the queued mail of a node. */
+const formatDrainCommand = (node: string, instance: string): string =>
   `npx pulumi-pacemaker queues --drain ${node}${instanceOption(instance)}`;
 
-function wayOut(
+/** Returns the sentences that tell the user how to deliver the stranded mail before the change. */
+function formatDeliveryRemedy(
   instance: string,
   stranded: readonly (readonly [string, QueueStatus])[],
 ): string {
-  const typed = (folder: string, command: string): string =>
+  const formatCommand = (folder: string, command: string): string =>
     formatPostfixCommand(instance, folder, command);
-  const words = stranded.map(([node, { runs, folder }]) =>
+  const steps = stranded.map(([node, { runs, folder }]) =>
     runs
-      ? `run "${typed(folder, "postqueue -f")}" on ${node} and wait until "${typed(folder, "postqueue -p")}" shows nothing there`
-      : `run "${drainOf(node, instance)}"`,
+      ? `run "${formatCommand(folder, "postqueue -f")}" on ${node} and wait until "${formatCommand(folder, "postqueue -p")}" shows nothing there`
+      : `run "${formatDrainCommand(node, instance)}"`,
   );
-  const [, held] = stranded.find(([, { hold }]) => hold > 0) ?? [];
+  const [, queueWithHeldMail] = stranded.find(([, { hold }]) => hold > 0) ?? [];
   return (
-    `To deliver it first, ${words.join("; ")}.` +
-    (held
-      ? ` What is on hold waits until "${typed(held.folder, "postsuper -H ALL")}".`
+    `To deliver it first, ${steps.join("; ")}.` +
+    (queueWithHeldMail
+      ? ` What is on hold waits until "${formatCommand(queueWithHeldMail.folder, "postsuper -H ALL")}".`
       : "")
   );
 }
 
-/** The unit of a systemd resource in the configuration. */
+/** Returns the short name of a resource's systemd unit, or undefined if it is not a systemd resource in the CIB. */
 export function unitIn(cib: Cib, id: string): string | undefined {
   const [, unit] =
     /^systemd:(.+)$/.exec(cib.primitives.get(id)?.agent ?? "") ?? [];
   return unit === undefined ? undefined : shortUnitName(unit);
 }
 
-/** The queues as an output: a node whose queue could not be read is not in it. */
+/** Converts the queues to a resource output, sorted by node. Nodes whose queue could not be read are left out. */
 export function queuesOutput({ found }: Queues): Record<string, Queue> {
   return Object.fromEntries(
     [...found]
-      .sort(([one], [other]) => (one < other ? -1 : 1))
-      .map(([node, look]) => [node, toQueueCounts(look)]),
+      .sort(([left], [right]) => (left < right ? -1 : 1))
+      .map(([node, queue]) => [node, toQueueCounts(queue)]),
   );
 }
