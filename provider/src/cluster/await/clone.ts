@@ -108,7 +108,7 @@ export async function cloneSettles(
         (primitiveId) => !current.resources.get(primitiveId)?.failed,
       );
       return instances.nodes.length > 0 && noneFailed
-        ? { found: instances, now: current }
+        ? { instances, current }
         : undefined;
     },
     untilSettled: true,
@@ -116,13 +116,13 @@ export async function cloneSettles(
   }).catch(async (error: unknown) => {
     const current = await waitsForOperator(session, id, primitiveIds, error);
     if (current)
-      return { found: instancesOf(current, primitiveIds), now: current };
+      return { instances: instancesOf(current, primitiveIds), current };
     if (await reportIfKeptStopped(session, primitiveIds, error))
       return undefined;
     throw error;
   });
   if (!started) return { nodes: [], promotedNodes: [] };
-  const { found: instances, now: current } = started;
+  const { instances, current } = started;
   const failedNodes = new Set(
     newStartFailures(statusBefore ?? status, current)
       .filter(

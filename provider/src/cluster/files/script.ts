@@ -297,12 +297,12 @@ async function resolvePythonCommand(target: Who): Promise<string[]> {
  *
  * @param reads whether the request is safe to repeat after a lost connection
  */
-async function runFileScript<Response>(
+async function runFileScript<Result>(
   target: Who,
   request: object,
   reads: boolean,
   timeoutSeconds: number,
-): Promise<Response> {
+): Promise<Result> {
   const { host, user, resource } = target;
   const result = await host.exec(await resolvePythonCommand(target), {
     stdin: scriptFor({ ...request, id: resource }),
@@ -318,7 +318,7 @@ async function runFileScript<Response>(
     );
   try {
     const line = result.stdout.trim().split("\n").at(-1) ?? "";
-    if (result.code === 0) return JSON.parse(line) as Response;
+    if (result.code === 0) return JSON.parse(line) as Result;
   } catch {
     // Output that is not JSON is reported by the error below.
   }
