@@ -1,6 +1,7 @@
 /**
- * An abandoned group or clone is one that Pulumi has deleted and that stays in the CIB, because a resource in it may stay. Removing it
- * would stop that resource. It carries a mark, and it is removed together with its last resource.
+ * Abandoned groups and clones. Pulumi has deleted them, but they stay in the CIB because removing them would stop a
+ * resource that may have to keep running. They carry the `pulumi-deleted` mark, and are removed together with their
+ * last resource.
  */
 import type { Cib, Clone, Group } from "../model/cib";
 import { holdsIn, removeHolds } from "../model/holds";
@@ -15,56 +16,71 @@ import { stopResources } from "./stop";
 import { untilItsTurn } from "./deleteOrder";
 import type { ClusterSession } from "../session/clusterSession";
 
-/** The value is a comma-separated list: the id of the deleted resource, and then its uncertain members (see `Survivors`). */
+/**
+ * The meta attribute that marks an abandoned group or clone. Its value is a comma-separated list: the id of the deleted
+ * Pulumi resource, and then its uncertain members (see `Survivors`).
+ */
 export const abandonedMark = "pulumi-deleted";
 
-/** The members of a group or clone that Pulumi is deleting, if this run does not or may not delete them too. */
+/** The members of a deleted group or clone that may outlive this run. */
 export interface Survivors {
-  /** Those that this run does not delete. */
+  /** The members that this run does not delete. */
   readonly staying: readonly string[];
-  /** Those that this run may or may not delete. Pulumi does not tell a provider. */
+  /** The members that this run may or may not delete. Pulumi does not tell a provider which deletes will follow. */
   readonly uncertain: readonly string[];
 }
 
 type Container = Group | Clone;
 
-export const isAbandoned = (found: Container | undefined): found is Container =>
-  found !== undefined && abandonedMark in found.meta;
+export const isAbandoned = (
+  container: Container | undefined,
+): container is Container =>
+  container !== undefined && abandonedMark in container.meta;
 
-const containerIn = (cib: Cib, id: string): Container | undefined =>
+const findContainer = (cib: Cib, id: string): Container | undefined =>
   cib.groups.get(id) ?? cib.clones.get(id);
 
-async function setMark(
+/** Sets the `pulumi-deleted` mark of a group or clone. An empty value removes the mark. */
+async function setAbandonedMark(
   session: ClusterSession,
-  what: string,
-  container: string,
+  description: string,
+  containerId: string,
   value: string,
 ): Promise<void> {
-  await transact(session, what, ({ cib }) => {
-    const found = containerIn(cib, container);
-    if (!found || (found.meta[abandonedMark] ?? "") === value) return [];
-    return setAttributes(cib, found, "meta_attributes", {
+  await transact(session, description, ({ cib }) => {
+    const container = findContainer(cib, containerId);
+    if (!container || (container.meta[abandonedMark] ?? "") === value)
+      return [];
+    return setAttributes(cib, container, "meta_attributes", {
       [abandonedMark]: value,
     });
   });
 }
 
 /**
- * Marks a group or a clone instead of removing it. Nothing stops.
+ * Marks a group or clone as abandoned instead of removing it, and logs a warning. No resource is stopped.
  *
- * @param id the id of the deleted resource
- * @param container its object in the CIB, which for a hot standby is the clone of the service
+ * @param id the id of the deleted Pulumi resource
+ * @param containerId the id of its group in the CIB, or for a hot standby the id of the service's clone
  */
 export async function abandon(
   session: ClusterSession,
   id: string,
-  container: string,
+  containerId: string,
   { staying, uncertain }: Survivors,
 ): Promise<void> {
-  await setMark(session, `delete ${id}`, container, [id, ...uncertain].join());
-  // A hold would outlast the run. The constraints whose removal was deferred stay in force for the resources that remain.
+  await setAbandonedMark(
+    session,
+    `delete ${id}`,
+    containerId,
+    [id, ...uncertain].join(),
+  );
+  // Remove the container's holds, which must not outlast the run. Constraints whose removal was deferred stay in force
+  // for the remaining resources.
   await transact(session, `delete ${id}`, ({ cib }) =>
-    removeHolds(holdsIn(cib).filter(({ resource }) => resource === container)),
+    removeHolds(
+      holdsIn(cib).filter(({ resource }) => resource === containerId),
+    ),
   );
   session.reporter.warn(
     id,
@@ -73,56 +89,63 @@ export async function abandon(
   );
 }
 
-/** Removes the mark from a group or a clone that a program declares again. */
+/** Removes the `pulumi-deleted` mark from an abandoned group or clone that the program declares again. */
 export async function reclaim(
   session: ClusterSession,
-  found: Container | undefined,
+  container: Container | undefined,
 ): Promise<void> {
-  if (isAbandoned(found)) await setMark(session, found.id, found.id, "");
+  if (isAbandoned(container))
+    await setAbandonedMark(session, container.id, container.id, "");
 }
 
-/** Takes a member that is now declared to stand alone out of an abandoned group. No update of that group follows that would do it. */
+/**
+ * Moves a member that is now declared as standalone out of an abandoned group, and starts it. The group's update would
+ * normally do this, but Pulumi no longer manages the group.
+ */
 export async function leaveAbandonedGroup(
   session: ClusterSession,
   id: string,
 ): Promise<void> {
   const { cib } = await observeRecent(session);
-  const found = cib.primitives.get(id);
-  const group = cib.groups.get(found?.group ?? "");
-  if (!isAbandoned(group) || found?.meta[movingMark] !== id) return;
+  const primitive = cib.primitives.get(id);
+  const group = cib.groups.get(primitive?.group ?? "");
+  if (!isAbandoned(group) || primitive?.meta[movingMark] !== id) return;
   await leaveGroup(session, group.id, [id]);
   await startAlone(session, [id]);
 }
 
 /**
- * Removes a primitive as `removePrimitive` does, also from an abandoned group or clone. There, the members that depend on it start
- * again only if one of them is known to stay, because the others may be deleted next.
+ * Removes a primitive like `removePrimitive`, but also accepts one that is in an abandoned group or clone. In that case
+ * its dependents are started again only if at least one of them is known to stay. Otherwise Pulumi may delete them
+ * next.
  */
 export async function removeMember(
   session: ClusterSession,
   id: string,
   ownGroup: string | undefined,
   ownClone: string | undefined,
-  comesAgain: boolean,
+  isBeingReplaced: boolean,
 ): Promise<void> {
   const { cib } = await observeRecent(session);
-  const found = cib.primitives.get(id);
-  const inGroup = cib.groups.get(found?.group ?? "");
-  const inClone = cib.clones.get(found?.parent?.id ?? "");
-  const group = isAbandoned(inGroup) ? inGroup.id : ownGroup;
-  const clone = isAbandoned(inClone) ? inClone.id : ownClone;
-  const held = comesAgain ? [] : uncertainDependents(cib, id);
-  if (held.length === 0)
-    return removePrimitive(session, id, group, clone, comesAgain);
+  const primitive = cib.primitives.get(id);
+  const parentGroup = cib.groups.get(primitive?.group ?? "");
+  const parentClone = cib.clones.get(primitive?.parent?.id ?? "");
+  const group = isAbandoned(parentGroup) ? parentGroup.id : ownGroup;
+  const clone = isAbandoned(parentClone) ? parentClone.id : ownClone;
+  const dependents = isBeingReplaced ? [] : findUncertainDependents(cib, id);
+  if (dependents.length === 0)
+    return removePrimitive(session, id, group, clone, isBeingReplaced);
   await untilItsTurn(session, id);
-  await stopResources(session, id, () => [id, ...held], group);
+  await stopResources(session, id, () => [id, ...dependents], group);
   // As during a replacement, the dependents are not started again.
   await removePrimitive(session, id, group, clone, true);
-  const { cib: after } = await observeRecent(session);
-  const stopped = held.filter((one) => {
-    const left = after.primitives.get(one);
+  const { cib: cibAfter } = await observeRecent(session);
+  const stopped = dependents.filter((dependent) => {
+    const primitive = cibAfter.primitives.get(dependent);
     return (
-      left && hasStagedMark(left) && !session.journal.removed.deleting.has(one)
+      primitive &&
+      hasStagedMark(primitive) &&
+      !session.journal.removed.deleting.has(dependent)
     );
   });
   if (stopped.length > 0)
@@ -133,14 +156,20 @@ export async function removeMember(
     );
 }
 
-/** The members of an abandoned group or hot standby that stop with a member, or none if one of them is known to stay. */
-function uncertainDependents(cib: Cib, id: string): readonly string[] {
-  const { container, dependents } = dependentsOf(cib, id);
+/**
+ * Returns the members of an abandoned group or hot standby that stop together with the given member. Returns an empty
+ * list if any of them is known to stay.
+ */
+function findUncertainDependents(cib: Cib, id: string): readonly string[] {
+  const { container, dependents } = findContainerAndDependents(cib, id);
   const [, ...uncertain] = container?.meta[abandonedMark]?.split(",") ?? [];
-  return dependents.every((one) => uncertain.includes(one)) ? dependents : [];
+  return dependents.every((dependent) => uncertain.includes(dependent))
+    ? dependents
+    : [];
 }
 
-function dependentsOf(
+/** Returns the group or hot-standby clone that a primitive belongs to, and the members that cannot run without it. */
+function findContainerAndDependents(
   cib: Cib,
   id: string,
 ): { container?: Container | undefined; dependents: readonly string[] } {
@@ -154,11 +183,11 @@ function dependentsOf(
   if (!standby) return { dependents: [] };
   // The addresses depend on the service, and the further addresses on the first one.
   const chain = [standby.service, ...standby.addresses];
-  const at = chain.indexOf(id);
+  const index = chain.indexOf(id);
   return {
     container: cib.clones.get(
       cib.primitives.get(standby.service)?.parent?.id ?? "",
     ),
-    dependents: at === 0 || at === 1 ? chain.slice(at + 1) : [],
+    dependents: index === 0 || index === 1 ? chain.slice(index + 1) : [],
   };
 }

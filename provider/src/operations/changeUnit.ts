@@ -1,3 +1,4 @@
+/** Hands a systemd unit over to Pacemaker, and changes the unit of an existing systemd resource. */
 import { withLaterGroupMembers, type Cib, type Primitive } from "../model/cib";
 import {
   releaseHeldStoppedCommands,
@@ -22,17 +23,19 @@ import type { Plan } from "../cluster/transaction/changes";
 import { sayingWhatStays, stopResources } from "./stop";
 import type { ClusterSession } from "../session/clusterSession";
 
-/** A service that is, or is to be, a resource of the cluster. */
+/** A systemd resource that is in the cluster or is about to be created. */
 interface Service {
   readonly resourceId: string;
   readonly group?: string;
 }
 
 /**
- * Why Pacemaker would not start the service, where that keeps it down: its unit runs on nodes where it would be stopped first.
+ * Checks whether stopping a unit that runs outside Pacemaker's control would leave the service down, because Pacemaker
+ * would not start it afterwards.
  *
- * @returns undefined where nothing goes down that does not come up again
- * @throws PacemakerError (conflict) with the reasons, for a resource that is not in the cluster yet.
+ * @returns the reason why Pacemaker would not start an existing resource, or undefined if it would start it or if no
+ *   unit has to be stopped
+ * @throws PacemakerError (conflict) with the reasons, if the resource is new and Pacemaker would not start it.
  */
 export async function whyDown(
   observation: Observation,
@@ -40,30 +43,31 @@ export async function whyDown(
   units: UnitOnNodes,
 ): Promise<string | undefined> {
   const { cib, status } = observation;
-  const found = status.resources.get(id);
-  const isKnown = cib.primitives.has(id);
-  const strays = straysOf(units, new Set(found?.nodes ?? []));
-  if (strays.size === 0) return undefined;
-  const held = isKnown && findOperatorHold(status, cib, [id]);
-  if (held) return held.why;
+  const resourceStatus = status.resources.get(id);
+  const isInCib = cib.primitives.has(id);
+  const strayUnits = straysOf(units, new Set(resourceStatus?.nodes ?? []));
+  if (strayUnits.size === 0) return undefined;
+  const operatorHold = isInCib && findOperatorHold(status, cib, [id]);
+  if (operatorHold) return operatorHold.why;
   const { unit } = units;
-  const why = await explainNoEligibleNode(observation, { id, unit, group });
-  if (why.length === 0) return undefined;
-  if (isKnown) return why[0];
+  const reasons = await explainNoEligibleNode(observation, { id, unit, group });
+  if (reasons.length === 0) return undefined;
+  if (isInCib) return reasons[0];
   throw new PacemakerError(
     "conflict",
     `${id}: Pacemaker would not start it as things stand, and the service would be down: it runs by itself (` +
-      [...strays]
+      [...strayUnits]
         .map(([name, nodes]) => `${name} on ${nodes.join(", ")}`)
         .join("; ") +
-      `), and is stopped there first.\n${why.map((line) => `- ${line}`).join("\n")}\n` +
+      `), and is stopped there first.\n${reasons.map((line) => `- ${line}`).join("\n")}\n` +
       `Fix that, or stop the service there yourself, and run this again. Nothing was changed.`,
   );
 }
 
 /**
- * What a unit needs before Pacemaker alone is to start it: it is stopped and disabled on every node, but for where Pacemaker
- * runs it already.
+ * Returns the pre-commit step that gives Pacemaker sole control of a unit. It stops and disables the unit on every
+ * node, but does not stop an instance that Pacemaker already runs. Its `undo` restores the units, unless a resource in
+ * the CIB manages the unit by then.
  */
 export function unitOff(
   session: ClusterSession,
@@ -71,101 +75,116 @@ export function unitOff(
   units: UnitOnNodes,
 ): Preparation {
   const { resourceId: id } = service;
-  const touched: Touched[] = [];
+  const changedUnits: Touched[] = [];
   let running: Promise<void> | undefined;
   const run = async (): Promise<void> => {
     const before = await observeRecent(session);
-    const isKnown = before.cib.primitives.has(id);
-    // Where the cluster may have moved it since, what it runs is not to be stopped.
-    const now = isKnown ? await observe(session) : before;
-    const runsOn = new Set(now.status.resources.get(id)?.nodes ?? []);
-    const held = await whyDown(now, service, units);
-    await disableUnit(session, id, units, runsOn, held, touched);
+    const isInCib = before.cib.primitives.has(id);
+    // Read the status again for an existing resource. Pacemaker may have moved it, and its instance must not be
+    // stopped.
+    const current = isInCib ? await observe(session) : before;
+    const activeNodes = new Set(current.status.resources.get(id)?.nodes ?? []);
+    const downReason = await whyDown(current, service, units);
+    await disableUnit(
+      session,
+      id,
+      units,
+      activeNodes,
+      downReason,
+      changedUnits,
+    );
   };
   return {
     run: () => (running ??= run()),
     async undo() {
-      if (touched.length === 0) return "";
+      if (changedUnits.length === 0) return "";
       const { cib } = await observe(session);
-      const manager = managerOf(cib, units.unit);
+      const manager = findUnitManager(cib, units.unit);
       if (manager)
         return (
-          `Stopped or disabled meanwhile, and left so, because ${manager.id} is to run it: ${namesOf(touched)}. ` +
-          `To bring it back all the same: ${wayBack(touched)}.`
+          `Stopped or disabled meanwhile, and left so, because ${manager.id} is to run it: ${namesOf(changedUnits)}. ` +
+          `To bring it back all the same: ${wayBack(changedUnits)}.`
         );
-      const failed = await restoreUnits(touched);
+      const failed = await restoreUnits(changedUnits);
       return failed.length === 0
-        ? `What was stopped or disabled for it is as it was before: ${namesOf(touched)}.`
+        ? `What was stopped or disabled for it is as it was before: ${namesOf(changedUnits)}.`
         : `What was stopped or disabled for it could not be brought back everywhere. Run ${wayBack(failed)}.`;
     },
     describe: () =>
-      touched.length === 0
+      changedUnits.length === 0
         ? ""
-        : `Stopped or disabled for it: ${namesOf(touched)}. Where Pacemaker is not to run it after all: ${wayBack(touched)}.`,
+        : `Stopped or disabled for it: ${namesOf(changedUnits)}. Where Pacemaker is not to run it after all: ${wayBack(changedUnits)}.`,
   };
 }
 
-function managerOf(cib: Cib, unit: string): Primitive | undefined {
+/** Returns the primitive that manages the systemd unit, if there is one. */
+function findUnitManager(cib: Cib, unit: string): Primitive | undefined {
   return [...cib.primitives.values()].find(
     ({ agent }) => /^systemd:(.+?)(\.service)?$/.exec(agent)?.[1] === unit,
   );
 }
 
 /**
- * Gives a systemd resource another unit where it stands: Pacemaker stops it and the members after it in order, and starts
- * them in order with the new one. What waits to be started by somebody else goes on waiting.
+ * Changes the unit of a systemd resource in place. Pacemaker stops the resource and the later members of its group, and
+ * then starts them in order with the new unit. Resources that were already held stopped for another object stay
+ * stopped.
  *
- * @param then what else is to be done, given the configuration with the new unit
- * @param preparation what the new unit needs; it begins when the old one has stopped
- * @throws PacemakerError when one does not stop, and says what is left stopped; or when the change is refused: then what was
- *   stopped runs again as before.
+ * @param followUp the caller's next change, which is only validated here, against the CIB with the new unit
+ * @param preparation prepares the new unit. It runs after the old unit has stopped.
+ * @throws PacemakerError if a resource does not stop, with a list of the resources left stopped. Also throws if the
+ *   change is rejected, in which case the stopped resources are started again with the old unit.
  */
 export async function changeUnit(
   session: ClusterSession,
   id: string,
   unit: string,
-  then: Plan,
+  followUp: Plan,
   preparation: Preparation,
 ): Promise<void> {
-  const what = `${id} to systemd:${unit}`;
+  const description = `${id} to systemd:${unit}`;
   const change: Plan = ({ cib }) => {
-    const found = cib.primitives.get(id);
-    if (!found || found.agent === `systemd:${unit}`) return [];
+    const primitive = cib.primitives.get(id);
+    if (!primitive || primitive.agent === `systemd:${unit}`) return [];
     return [
       changeAgentType(id, "systemd", unit),
       ...releaseHeldStoppedCommands(idsWaitingOnlyFor(cib, id)),
     ];
   };
-  // Whatever is refused must be known before anything stops.
-  await rehearse(session, (observation, coming) => [
-    ...change(observation, coming),
-    ...then(
+  // Validate both changes on a copy of the CIB first, so that nothing is stopped for a change that would be rejected.
+  await rehearse(session, (observation, createdInBatch) => [
+    ...change(observation, createdInBatch),
+    ...followUp(
       { ...observation, cib: withUnit(observation.cib, id, unit) },
-      coming,
+      createdInBatch,
     ),
   ]);
-  const { cib: seen } = await observeRecent(session);
-  await sayingWhatStays(session, withLaterGroupMembers(seen, id), async () => {
-    await stopResources(
-      session,
-      id,
-      (cib) => withLaterGroupMembers(cib, id),
-      id,
-    );
-    try {
-      await transact(session, what, change, { preparation });
-    } catch (error) {
-      await transact(session, `start ${id} again`, ({ cib }) =>
-        releaseHeldStoppedCommands(idsWaitingOnlyFor(cib, id)),
-      ).catch(() => undefined);
-      throw error;
-    }
-  });
+  const { cib: cibBefore } = await observeRecent(session);
+  await sayingWhatStays(
+    session,
+    withLaterGroupMembers(cibBefore, id),
+    async () => {
+      await stopResources(
+        session,
+        id,
+        (cib) => withLaterGroupMembers(cib, id),
+        id,
+      );
+      try {
+        await transact(session, description, change, { preparation });
+      } catch (error) {
+        await transact(session, `start ${id} again`, ({ cib }) =>
+          releaseHeldStoppedCommands(idsWaitingOnlyFor(cib, id)),
+        ).catch(() => undefined);
+        throw error;
+      }
+    },
+  );
 }
 
+/** Returns a copy of the parsed CIB in which the primitive manages the given unit. */
 function withUnit(cib: Cib, id: string, unit: string): Cib {
-  const found = cib.primitives.get(id);
-  if (!found) return cib;
-  const changed = { ...found, agent: `systemd:${unit}` };
+  const primitive = cib.primitives.get(id);
+  if (!primitive) return cib;
+  const changed = { ...primitive, agent: `systemd:${unit}` };
   return { ...cib, primitives: new Map(cib.primitives).set(id, changed) };
 }

@@ -1,3 +1,4 @@
+/** Stops a primitive and removes it from the CIB. */
 import { PacemakerError } from "../common/errors";
 import { withLaterGroupMembers, type Cib, type Primitive } from "../model/cib";
 import {
@@ -45,92 +46,110 @@ import { waitFor } from "../cluster/await/wait";
 import type { ClusterSession } from "../session/clusterSession";
 
 /**
- * Takes a primitive out of the cluster once it has stopped. Where it is still a member of its own group, the members
- * after it stop first, and start again once it has gone. Where it comes again, they stay staged until then, so that none runs
- * without it.
+ * Stops a primitive and removes it from the CIB. If it is in its declared group, the later members stop first and start
+ * again after the removal. During a replacement they stay stopped instead, so that they never run without it.
  *
- * @param ownGroup the group that the program declared for it
- * @param ownClone the clone in which it may stand by
- * @param comesAgain whether it, or something in its place, is made next
- * @throws PacemakerError (conflict) when it is a member of any other group, (cluster) when it does not stop.
+ * @param ownGroup the group that the program declared for the primitive
+ * @param ownClone the hot-standby clone that the primitive may be in
+ * @param isBeingReplaced whether the primitive, or a replacement for it, is created next
+ * @throws PacemakerError (conflict) if the primitive is in any other group, or (cluster) if it does not stop.
  */
 export async function removePrimitive(
   session: ClusterSession,
   id: string,
   ownGroup: string | undefined,
   ownClone?: string,
-  comesAgain = false,
+  isBeingReplaced = false,
 ): Promise<void> {
-  const leaving = session.journal.removed.deleting.add(id);
-  let hadFollowers: boolean;
+  const deleting = session.journal.removed.deleting.add(id);
+  let hadLaterMembers: boolean;
   try {
     await untilItsTurn(session, id);
-    hadFollowers = await takeOut(session, id, ownGroup, ownClone, comesAgain);
+    hadLaterMembers = await stopAndRemove(
+      session,
+      id,
+      ownGroup,
+      ownClone,
+      isBeingReplaced,
+    );
   } finally {
-    leaving.delete(id);
+    deleting.delete(id);
   }
-  if (ownGroup !== undefined && hadFollowers && !comesAgain)
-    await startFollowers(session, id, ownGroup, leaving);
+  if (ownGroup !== undefined && hadLaterMembers && !isBeingReplaced)
+    await startLaterMembers(session, id, ownGroup, deleting);
 }
 
-/** What had to stop for a member that has gone for good starts again, unless it stands on another one that is still to go. */
-async function startFollowers(
+/**
+ * Starts the group members that were stopped for the removal of an earlier member. Members that come after another
+ * member that is still being deleted stay stopped.
+ */
+async function startLaterMembers(
   session: ClusterSession,
   id: string,
   group: string,
-  leaving: ReadonlySet<string>,
+  deleting: ReadonlySet<string>,
 ): Promise<void> {
   await transact(session, `start what was after ${id}`, ({ cib }) => {
     const members = cib.groups.get(group)?.members ?? [];
-    const isWaiting = (one: string) =>
-      cib.primitives.get(one)?.meta[stagedMark] === group;
-    const end = members.findIndex((one) => leaving.has(one));
+    const isWaiting = (member: string) =>
+      cib.primitives.get(member)?.meta[stagedMark] === group;
+    const firstDeletingIndex = members.findIndex((member) =>
+      deleting.has(member),
+    );
     return releaseHeldStoppedCommands(
-      members.slice(0, end < 0 ? members.length : end).filter(isWaiting),
+      members
+        .slice(0, firstDeletingIndex < 0 ? members.length : firstDeletingIndex)
+        .filter(isWaiting),
     );
   });
 }
 
-/** @returns whether others stood after it in its group; of one that an earlier run took out, whether some still wait */
-async function takeOut(
+/**
+ * Stops a primitive and its dependents, removes it from the CIB, and waits until the cluster status no longer lists it.
+ *
+ * @returns whether its group had later members. If an earlier run removed the primitive: whether any members are still
+ *   held stopped for the group.
+ */
+async function stopAndRemove(
   session: ClusterSession,
   id: string,
   ownGroup: string | undefined,
   ownClone: string | undefined,
-  comesAgain: boolean,
+  isBeingReplaced: boolean,
 ): Promise<boolean> {
-  const { cib, status: before } = await observeRecent(session);
+  const { cib, status: statusBefore } = await observeRecent(session);
   if (!cib.primitives.has(id))
     return (
       ownGroup !== undefined && idsWaitingOnlyFor(cib, ownGroup).length > 0
     );
-  refuseForeign(cib, id, ownGroup, ownClone);
+  assertRemovable(cib, id, ownGroup, ownClone);
   warnOfReferences(session, cib, id);
   warnOfEmptied(session, cib, [id]);
-  warnOfFollowers(session, before, cib, id);
-  const stopping = (now: Cib) => dependentsOf(now, id, comesAgain);
-  await sayingWhatStays(session, stopping(cib), async () => {
+  warnAboutLaterMembers(session, statusBefore, cib, id);
+  const resourcesToStop = (current: Cib) =>
+    listResourcesToStop(current, id, isBeingReplaced);
+  await sayingWhatStays(session, resourcesToStop(cib), async () => {
     await stopResources(
       session,
       id,
       (current) => {
-        refuseForeign(current, id, ownGroup, ownClone);
+        assertRemovable(current, id, ownGroup, ownClone);
         refuseEmptied(current, [id]);
-        return stopping(current);
+        return resourcesToStop(current);
       },
       ownGroup,
     );
-    const end = Date.now() + stopSeconds * 1000;
-    const takeStopped = () =>
-      takeOutStopped(session, id, Date.now() < end, ownGroup, ownClone);
-    while ((await takeStopped()) === "runs")
+    const deadline = Date.now() + stopSeconds * 1000;
+    const tryRemove = () =>
+      removeStopped(session, id, Date.now() < deadline, ownGroup, ownClone);
+    while ((await tryRemove()) === "retry")
       await waitStopped(session, cib, [id]);
     await waitFor(session, {
       what: `${id} to be gone`,
       resources: [id],
       timeoutSeconds: stopSeconds,
       reached: (status) => (status.resources.has(id) ? undefined : true),
-      // Each node then forgets what it remembers of it, a moment later.
+      // The nodes clear the resource's operation history a moment after its removal, so wait for that too.
       untilSettled: true,
       explain: (status) => diagnoseNotStopped(status, cib, [id]),
     });
@@ -139,81 +158,101 @@ async function takeOut(
 }
 
 /**
- * Takes what has stopped out of the configuration.
+ * Removes a stopped primitive from the CIB. Returns "retry" if the caller must wait and call again.
  *
- * @param mayWait whether to answer that it runs, where it is to stop: a node whose daemons come up again does not know at
- *   once what runs there, so that it has been seen stopped before it was
+ * @param mayRetry whether to return "retry" instead of throwing if the primitive is still stopping. A node whose
+ *   daemons have just restarted does not know yet what it runs, so the primitive may have been reported as stopped too
+ *   early.
  */
-async function takeOutStopped(
+async function removeStopped(
   session: ClusterSession,
   id: string,
-  mayWait: boolean,
+  mayRetry: boolean,
   ownGroup: string | undefined,
   ownClone: string | undefined,
-): Promise<"gone" | "runs"> {
-  let runs = false;
-  await transact(session, `delete ${id}`, (observation, coming) => {
+): Promise<"removed" | "retry"> {
+  let mustRetry = false;
+  await transact(session, `delete ${id}`, (observation, createdInBatch) => {
     const { cib, status } = observation;
-    runs = false;
-    refuseForeign(cib, id, ownGroup, ownClone);
-    const found = cib.primitives.get(id);
-    if (!found) return [];
+    mustRetry = false;
+    assertRemovable(cib, id, ownGroup, ownClone);
+    const primitive = cib.primitives.get(id);
+    if (!primitive) return [];
     if (!hasStopped(status, cib, id)) {
-      runs = mayWait && isTargetRoleStopped(found);
-      if (runs) return [];
+      mustRetry = mayRetry && isTargetRoleStopped(primitive);
+      if (mustRetry) return [];
       throw new PacemakerError(
         "conflict",
         `${id} was started again by somebody else while it was being deleted. It is left in the configuration. ` +
           `Agree with whoever did, and run this again.`,
       );
     }
-    // With its last member a group goes, and would take along what has come back to it by the same transaction.
-    runs = mayWait && isJoined(session, cib, found, coming);
-    if (runs) return [];
+    // Removing the last member also removes the group, including any member that this transaction puts back into it.
+    // Leave the removal to a later transaction in that case.
+    mustRetry =
+      mayRetry && isGroupGainingMember(session, cib, primitive, createdInBatch);
+    if (mustRetry) return [];
     notePlace(session, cib, id, ownGroup);
     markDependentsDirty(session, cib, id);
     const emptied = emptiedGroup(cib, [id]);
     return [
-      ...holdDependents(session, observation, id, coming),
+      ...holdDependents(session, observation, id, createdInBatch),
       ...removeFromTagsCommands(cib, ...(emptied ? [emptied.id] : []), id),
       ...(cib.hasTemplates
         ? deletePrimitiveByXPathCommands(cib, id)
         : [deletePrimitiveCommand(cib, id)]),
     ];
   });
-  return runs ? "runs" : "gone";
+  return mustRetry ? "retry" : "removed";
 }
 
-/** Whether it is the last one in its group, to which another one returns. */
-function isJoined(
+/**
+ * Whether the primitive is the only member of its group, and the same transaction creates another member for that
+ * group.
+ */
+function isGroupGainingMember(
   session: ClusterSession,
   cib: Cib,
   { group }: Primitive,
-  coming: ReadonlySet<string>,
+  createdInBatch: ReadonlySet<string>,
 ): boolean {
   return (
     group !== undefined &&
     cib.groups.get(group)?.members.length === 1 &&
-    comingTo(session, group, coming).some((one) => !cib.primitives.has(one))
+    comingTo(session, group, createdInBatch).some(
+      (member) => !cib.primitives.has(member),
+    )
   );
 }
 
-/** What stops with it, and must not start again before it is back: the members after it, or the addresses that follow it. */
-function dependentsOf(
+/**
+ * Returns the resources to hold stopped for the removal of a primitive: the primitive and the later members of its
+ * group, or the service and addresses of a hot standby whose service is being replaced.
+ */
+function listResourcesToStop(
   cib: Cib,
   id: string,
-  comesAgain: boolean,
+  isBeingReplaced: boolean,
 ): readonly string[] {
-  // Where it goes for good, Pacemaker stops the addresses with it: nobody would start them again.
+  // If the service is not replaced, its addresses are not held: Pacemaker stops them anyway, and no later step would
+  // release them.
   const standby =
-    comesAgain && cib.primitives.get(id)?.parent && findHotStandby(cib, id);
-  // Others' addresses stop by their own constraint: nobody here may be left to start them.
+    isBeingReplaced &&
+    cib.primitives.get(id)?.parent &&
+    findHotStandby(cib, id);
+  // Addresses of other groups are not held, because this run might never release them. Their own constraints stop them.
   return standby
-    ? standbyLeft(cib, standby).members.filter((one) => cib.primitives.has(one))
+    ? standbyLeft(cib, standby).members.filter((member) =>
+        cib.primitives.has(member),
+      )
     : withLaterGroupMembers(cib, id);
 }
 
-function refuseForeign(
+/**
+ * Throws if the primitive is in a group, clone or bundle that was not declared for it, or shares parts with other
+ * objects.
+ */
+function assertRemovable(
   cib: Cib,
   id: string,
   ownGroup: string | undefined,
@@ -233,8 +272,8 @@ function refuseForeign(
     );
 }
 
-/** The members after it stop before it does, and start again only when the group is brought to its members. */
-function warnOfFollowers(
+/** Warns that the running members after the primitive in its group must stop for its removal. */
+function warnAboutLaterMembers(
   session: ClusterSession,
   status: ClusterStatus,
   cib: Cib,

@@ -1,15 +1,16 @@
 /**
- * Which of the resources that are deleted at once stops first. Pulumi deletes an order before the resources that it is about, and then
- * those together: nothing in the cluster says any more that an address stays until its service has stopped.
+ * Orders the stops of resources that are deleted in parallel. Pulumi deletes an order constraint first, and then its
+ * resources concurrently. By then the CIB no longer says, for example, that an address must stay up until its service
+ * has stopped.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { PacemakerError } from "../common/errors";
 import type { ClusterSession } from "../session/clusterSession";
 
-/** What starts first and stops last, and what runs only while that does. */
-type Order = readonly [first: string, then: string];
+/** A start order: `first` starts first and stops last, and `then` runs only while `first` runs. */
+type StartOrder = readonly [first: string, then: string];
 
-/** Deletes a resource, for which others may wait from the first moment on. */
+/** Runs a delete handler and records its promise in the journal, so that other deletes can wait for it. */
 export async function whileDeleted(
   session: ClusterSession,
   id: string,
@@ -19,18 +20,19 @@ export async function whileDeleted(
   const deletion = work();
   deletions.set(id, deletion);
   await deletion;
-  // One that has failed stays known, however soon it did: it may still run.
+  // A failed delete stays in the journal, even if it failed at once, because its resource may still be running.
   deletions.delete(id);
 }
 
-/** Pulumi begins deletions together, and its calls arrive within so many milliseconds. */
-const together = 200;
+/** How long to wait for the other delete calls that Pulumi has started at the same time. */
+const concurrentDeleteWindowMs = 200;
 
 /**
- * Waits until the deletions have ended of what must stop before this resource. Each of them has bounds of its own, and says what it waits
- * for.
+ * Waits for the deletes of all resources that must stop before this one. It has no timeout, because each of those
+ * deletes has its own and reports its own progress.
  *
- * @throws PacemakerError (conflict) where one of them has failed: what may still run needs this one
+ * @throws PacemakerError (conflict) if one of those deletes failed, because its resource may still run and need this
+ *   one.
  */
 export async function untilItsTurn(
   session: ClusterSession,
@@ -38,30 +40,37 @@ export async function untilItsTurn(
 ): Promise<void> {
   const { startOrders: orders, deleteCalls: deletions } =
     session.journal.removed;
-  // What is undone or rehearsed is no deletion of Pulumi's, and has none beside it.
+  // A rollback or a dry run is not a delete call from Pulumi, so it has no concurrent deletes to wait for.
   if (!deletions.has(id) || !orders.some(([first]) => first === id)) return;
-  await sleep(together);
-  // In a circle, each would wait for the next one. Who comes last sees all the orders by which the others wait.
-  const before = orders.flatMap(([first, then]) =>
-    first === id && !following(orders, then).has(id) ? [then] : [],
+  await sleep(concurrentDeleteWindowMs);
+  // Skip orders that form a cycle, which would deadlock. The last delete to arrive sees all orders that the others wait
+  // on.
+  const dependents = orders.flatMap(([first, then]) =>
+    first === id && !collectOrderedAfter(orders, then).has(id) ? [then] : [],
   );
-  const ended = await Promise.allSettled(
-    before.map((then) => deletions.get(then)),
+  const results = await Promise.allSettled(
+    dependents.map((then) => deletions.get(then)),
   );
-  const staying = before.filter((_, at) => ended[at]!.status === "rejected");
-  if (staying.length > 0)
+  const failed = dependents.filter(
+    (_, index) => results[index]!.status === "rejected",
+  );
+  if (failed.length > 0)
     throw new PacemakerError(
       "conflict",
-      `${id} stays, because ${staying.join(", ")}, which must stop before it, could not be deleted. Mend what is said ` +
+      `${id} stays, because ${failed.join(", ")}, which must stop before it, could not be deleted. Mend what is said ` +
         `of that first: the next run knows no more of their order, and deletes both at once.`,
     );
 }
 
-/** The resource, and all that comes after it, perhaps by way of others. */
-function following(orders: readonly Order[], id: string): Set<string> {
-  const found = new Set([id]);
-  // What is added on the way is visited too.
-  for (const one of found)
-    for (const [first, then] of orders) if (first === one) found.add(then);
-  return found;
+/** Returns the resource and all resources that are ordered after it, directly or indirectly. */
+function collectOrderedAfter(
+  orders: readonly StartOrder[],
+  id: string,
+): Set<string> {
+  const reached = new Set([id]);
+  // Iterating over a Set also visits the elements that are added during the loop.
+  for (const current of reached)
+    for (const [first, then] of orders)
+      if (first === current) reached.add(then);
+  return reached;
 }

@@ -1,4 +1,7 @@
-/** What a program declares without Pulumi's knowing the order is created at the same time as what names it. */
+/**
+ * Waits for objects that a change refers to. If Pulumi does not know about a dependency, it creates both resources
+ * concurrently.
+ */
 import { setTimeout as sleep } from "node:timers/promises";
 import {
   observeRecent,
@@ -13,29 +16,30 @@ import type { Cib } from "../model/cib";
 import type { ClusterSession } from "../session/clusterSession";
 import { isDeclared } from "../manifest/queries";
 
-/** How long it is waited for, in seconds. */
+/** How long to wait for a missing object to appear in the CIB. */
 export const thereSeconds = 120;
 
 /**
- * Where this process is to make it, another one may have. All who wait look at the same moments, this far apart in milliseconds, so
- * that one look serves them all; and not before the second one that comes, for the first may be now.
+ * The polling interval while waiting for an object that this process will create. Our own push wakes the waiter, but
+ * another process might create the object instead. Polls fall on clock boundaries, so that all waiters share one CIB
+ * read. The next boundary is skipped because it may be immediate.
  */
-const moments = 15_000;
+const pollIntervalMs = 15_000;
 
 /**
- * Waits until the configuration holds what is named.
+ * Waits until the CIB has all required objects, and returns the last observation.
  *
- * @param missingIn the ids that it lacks; it throws where waiting is of no use
- * @param tooLate says so of those that are missing when the time is up
- * @param signal nobody waits any longer
- * @param isLookedFor whether it is to be looked for at the moment
- * @param look how to look at first
- * @throws PacemakerError when it is.
+ * @param findMissing returns the ids that the CIB lacks. It throws if waiting cannot help.
+ * @param timeoutError builds the error for the ids that are still missing at the deadline
+ * @param signal ends the wait early, without an error
+ * @param shouldPoll whether the CIB needs to be read at the moment
+ * @param firstRead performs the first read of the CIB
+ * @throws PacemakerError from `timeoutError` if the deadline passes.
  */
 export async function untilThere(
   session: ClusterSession,
-  missingIn: (cib: Cib) => readonly string[],
-  tooLate: (missing: string) => PacemakerError,
+  findMissing: (cib: Cib) => readonly string[],
+  timeoutError: (missing: string) => PacemakerError,
   {
     signal = new AbortController().signal,
     isLookedFor = () => true,
@@ -46,52 +50,56 @@ export async function untilThere(
     readonly look?: (session: ClusterSession) => Promise<Observation>;
   } = {},
 ): Promise<Observation> {
-  const end = Date.now() + thereSeconds * 1000;
-  let count = session.cibCache.pushCount;
+  const deadline = Date.now() + thereSeconds * 1000;
+  let pushCount = session.cibCache.pushCount;
   let observation = await look(session);
   for (;;) {
-    const missing = missingIn(observation.cib);
+    const missing = findMissing(observation.cib);
     if (missing.length === 0) return observation;
-    if (Date.now() > end) throw tooLate(missing.join(", "));
-    // A look that was under way while this process made something says nothing of that.
+    if (Date.now() > deadline) throw timeoutError(missing.join(", "));
+    // Recreate objects that another writer has overwritten. Skip this if we pushed during the read, which may then be
+    // stale.
     if (
-      count === session.cibCache.pushCount &&
+      pushCount === session.cibCache.pushCount &&
       (await madeAgain(session, missing))
     ) {
-      count = session.cibCache.pushCount;
+      pushCount = session.cibCache.pushCount;
       observation = await observeRecent(session);
       continue;
     }
-    // What this process itself is to make is not there before it has changed something.
-    const isOwn = missing.every(
+    // If this process is to create all missing objects, wait for its next push instead of polling often.
+    const isCreatedByThisRun = missing.every(
       (id) =>
         isDeclared(session.program, id) &&
         !(session.program.unchanged.get(id) === false),
     );
-    // And what nobody tries on a copy does not come there.
-    if (!isOwn && session.isShadow) throw tooLate(missing.join(", "));
+    // In a dry run, no other process can add an object to the shadow CIB, so waiting is pointless.
+    if (!isCreatedByThisRun && session.isShadow)
+      throw timeoutError(missing.join(", "));
     do {
-      const rest = isOwn ? 2 * moments - (Date.now() % moments) : 200;
-      await (isOwn
-        ? untilPushed(session, count, rest, signal)
-        : sleep(rest, undefined, { signal }).catch(() => undefined));
+      const delayMs = isCreatedByThisRun
+        ? 2 * pollIntervalMs - (Date.now() % pollIntervalMs)
+        : 200;
+      await (isCreatedByThisRun
+        ? untilPushed(session, pushCount, delayMs, signal)
+        : sleep(delayMs, undefined, { signal }).catch(() => undefined));
       if (signal.aborted) return observation;
-      count = session.cibCache.pushCount;
+      pushCount = session.cibCache.pushCount;
     } while (!isLookedFor());
     observation = await observeRecent(session);
   }
 }
 
 /**
- * Changes the cluster once what is named is there, or together with what makes it.
+ * Commits a change once the objects that it needs are in the CIB, or in the same transaction that creates them.
  *
- * @param tooLate says so of what is missing when the time is up
- * @returns what was observed before the change
- * @throws PacemakerError as `transact` does, and when it is.
+ * @param tooLate builds the error for the ids that are still missing at the deadline
+ * @returns the observation from before the change
+ * @throws PacemakerError if the transaction fails or the deadline passes.
  */
 export async function transactWhenThere(
   session: ClusterSession,
-  what: string,
+  description: string,
   plan: Plan,
   {
     tooLate,
@@ -103,18 +111,19 @@ export async function transactWhenThere(
 ): Promise<Observation> {
   const { made, isHeldBack, begin, giveUp } = transactWith(
     session,
-    what,
+    description,
     plan,
     options,
   );
-  const over = new AbortController();
-  const end = (): void => over.abort();
-  made.then(end, end);
+  const waiting = new AbortController();
+  const stopWaiting = (): void => waiting.abort();
+  made.then(stopWaiting, stopWaiting);
   untilThere(session, options.needs, tooLate, {
-    signal: over.signal,
-    // Where it is part of a transaction, that has looked.
+    signal: waiting.signal,
+    // Do not poll while the change is part of a transaction, which reads the CIB itself.
     isLookedFor: isHeldBack,
-    // What was seen before this process has changed anything is enough to begin with: the change itself looks anew.
+    // The shared read from before our first change is recent enough to start with, because the transaction reads the
+    // CIB again.
     look: observeShared,
   }).then(begin, giveUp);
   return made;

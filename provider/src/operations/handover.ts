@@ -1,4 +1,7 @@
-/** A unit or an address that one resource of a program gives up and another one takes, in whatever order Pulumi asks. */
+/**
+ * Hands a systemd unit or an IP address over from one resource of a program to another, in whichever order Pulumi
+ * updates them.
+ */
 import { setTimeout as sleep } from "node:timers/promises";
 import { PacemakerError } from "../common/errors";
 import type { Cib, Primitive } from "../model/cib";
@@ -16,74 +19,85 @@ import {
 } from "../cluster/cibReader";
 import type { ClusterSession } from "../session/clusterSession";
 
-/** How long a resource waits for another one to give up what it takes, in seconds. */
-const longest = 120;
+/** The base timeout for another resource to release a unit or address. Long stop timeouts extend it. */
+const handoverTimeoutSeconds = 120;
 
-/** A person is told after so many milliseconds, and each next time after twice as long. */
-const firstTold = 10_000;
+/** The time until the first progress message. It doubles for each further message. */
+const firstProgressMs = 10_000;
 
-/** What a resource is about to take. */
+/** The unit or IP address that a resource is about to take. */
 export interface Taking {
   readonly resourceId: string;
   readonly unit?: string;
   readonly ip?: string;
 }
 
-/** The configuration without the resources that hold what is taken, and that this program changes away from it. */
+/** Returns the CIB without the resources that currently have the unit or address, but will release it in this run. */
 export function withoutLeaving(
   session: ClusterSession,
   cib: Cib,
-  taking: Taking,
+  request: Taking,
 ): Cib {
-  const leaving = holdersLeaving(session, cib, taking);
-  return leaving.length === 0
+  const releasing = findReleasingHolders(session, cib, request);
+  return releasing.length === 0
     ? cib
     : {
         ...cib,
         primitives: new Map(
-          [...cib.primitives].filter(([id]) => !leaving.includes(id)),
+          [...cib.primitives].filter(([id]) => !releasing.includes(id)),
         ),
       };
 }
 
-/** Waits until they have changed, within bounds: after that, what is still held is refused. */
+/**
+ * Waits until the resources that release the unit or address in this run have done so, and returns a recent
+ * observation.
+ *
+ * @throws PacemakerError (conflict) if a resource still has the unit or address after the timeout.
+ */
 export async function awaitHandover(
   session: ClusterSession,
-  taking: Taking,
+  request: Taking,
 ): Promise<Observation> {
-  const started = Date.now();
-  let tellAfter = firstTold;
+  const startedAt = Date.now();
+  let nextProgressMs = firstProgressMs;
   const awaited = new Set<string>();
-  // Where nothing is taken, nobody has to give it up: what was seen before this process has changed anything is enough.
-  const takesNothing = taking.unit === undefined && taking.ip === undefined;
+  // Without a unit or address there is nothing to wait for, so the shared read from before our first change is recent
+  // enough.
+  const takesNothing = request.unit === undefined && request.ip === undefined;
   for (;;) {
     const observation = await (takesNothing ? observeShared : observeRecent)(
       session,
     );
-    const leaving = holdersLeaving(session, observation.cib, taking);
-    const elapsed = Date.now() - started;
-    if (leaving.length === 0 && awaited.size > 0) {
-      await settled(session, observation.cib, [...awaited]);
+    const releasing = findReleasingHolders(session, observation.cib, request);
+    const elapsedMs = Date.now() - startedAt;
+    if (releasing.length === 0 && awaited.size > 0) {
+      await waitUntilReleased(session, observation.cib, [...awaited]);
       return observeRecent(session);
     }
-    if (leaving.length === 0) return observation;
-    for (const id of leaving) awaited.add(id);
-    const { resourceId, unit, ip } = taking;
-    // Who gives up a unit stops first.
-    const bound = boundFor(observation.cib, leaving, longest, ["stop"]);
-    if (elapsed > bound * 1000)
+    if (releasing.length === 0) return observation;
+    for (const id of releasing) awaited.add(id);
+    const { resourceId, unit, ip } = request;
+    // A resource must stop to release its unit, so allow for its stop timeout.
+    const timeoutSeconds = boundFor(
+      observation.cib,
+      releasing,
+      handoverTimeoutSeconds,
+      ["stop"],
+    );
+    if (elapsedMs > timeoutSeconds * 1000)
       throw new PacemakerError(
         "conflict",
-        `${resourceId}: ${leaving.join(", ")} has not given up ${unit ?? ip} within ${bound} s. Where it depends on ` +
+        `${resourceId}: ${releasing.join(", ")} has not given up ${unit ?? ip} within ${timeoutSeconds} s. Where it depends on ` +
           `${resourceId} (dependsOn, with, after), or Pulumi runs with --parallel=1, each waits for the other: change ` +
-          `${leaving.join(", ")} first, in a run of its own. Nothing was changed.`,
+          `${releasing.join(", ")} first, in a run of its own. Nothing was changed.`,
       );
-    if (elapsed > tellAfter) {
-      tellAfter *= 2;
+    if (elapsedMs > nextProgressMs) {
+      nextProgressMs *= 2;
       session.reporter.progress(
-        `${leaving.join(", ")} to give up ${unit ?? ip}`,
-        elapsed / 1000,
-        bound,
+        `${releasing.join(", ")} to give up ${unit ?? ip}`,
+        elapsedMs / 1000,
+        timeoutSeconds,
         `${resourceId} takes it then`,
       );
     }
@@ -91,8 +105,11 @@ export async function awaitHandover(
   }
 }
 
-/** What was declared otherwise still runs as before, until Pacemaker has stopped it. */
-async function settled(
+/**
+ * Waits until the cluster has settled. A reconfigured resource keeps its old unit or address until Pacemaker has
+ * stopped it.
+ */
+async function waitUntilReleased(
   session: ClusterSession,
   cib: Cib,
   resources: readonly string[],
@@ -107,39 +124,46 @@ async function settled(
   });
 }
 
-function holdersLeaving(
+/**
+ * Returns the ids of the other resources that have the unit or address in the CIB, but that the program changes to a
+ * different one. Resources that in turn wait for the taking resource are left out.
+ */
+function findReleasingHolders(
   session: ClusterSession,
   cib: Cib,
-  taking: Taking,
+  request: Taking,
 ): string[] {
   const declared = session.program.exclusiveValues;
-  const { resourceId, unit, ip } = taking;
-  /** Whether what it is to have comes, perhaps by way of others, from the one that waits for it: nobody would begin. */
-  const isCircle = (id: string, seen: readonly string[]): boolean =>
+  const { resourceId, unit, ip } = request;
+  /**
+   * Whether the resource needs, directly or indirectly, a value that the taking resource has. Waiting for it would
+   * deadlock.
+   */
+  const formsCycle = (id: string, visited: readonly string[]): boolean =>
     (declared[id] ?? []).some((value) =>
-      holdersOf(cib, value).some(
+      findHolders(cib, value).some(
         (holder) =>
-          !seen.includes(holder.id) &&
+          !visited.includes(holder.id) &&
           (holder.id === resourceId ||
-            isCircle(holder.id, [...seen, holder.id])),
+            formsCycle(holder.id, [...visited, holder.id])),
       ),
     );
-  return holdersOf(cib, unit ?? ip ?? "")
+  return findHolders(cib, unit ?? ip ?? "")
     .filter((other) => {
-      const wanted = declared[other.id];
+      const declaredValues = declared[other.id];
       return (
         other.id !== resourceId &&
-        wanted !== undefined &&
+        declaredValues !== undefined &&
         !session.program.unchanged.has(other.id) &&
-        wanted.every((value) => !holds(other, value)) &&
-        !isCircle(other.id, [other.id])
+        declaredValues.every((value) => !hasUnitOrAddress(other, value)) &&
+        !formsCycle(other.id, [other.id])
       );
     })
     .map(({ id }) => id);
 }
 
-/** The resources for which `holds` is true, in the order of the configuration. */
-function holdersOf(cib: Cib, value: string): Primitive[] {
+/** Returns the primitives that have the address or manage the unit, in CIB order. */
+function findHolders(cib: Cib, value: string): Primitive[] {
   const unit = shortUnitName(value);
   const template = templateOf(unit);
   const keys = [
@@ -152,9 +176,10 @@ function holdersOf(cib: Cib, value: string): Primitive[] {
       indexHolders,
       cib.primitives,
     )(keys)
-    .filter((one) => holds(one, value));
+    .filter((primitive) => hasUnitOrAddress(primitive, value));
 }
 
+/** Indexes primitives by their IP address, or by their unit and its template. */
 function indexHolders(primitives: Cib["primitives"]): Lookup<Primitive> {
   return indexBy([...primitives.values()], ({ agent, options }) => {
     if (!agent.startsWith("systemd:"))
@@ -164,8 +189,14 @@ function indexHolders(primitives: Cib["primitives"]): Lookup<Primitive> {
   });
 }
 
-/** Whether a resource has the address, or manages the unit; a wrapper counts as each of its instances. */
-function holds({ agent, options }: Primitive, value: string): boolean {
+/**
+ * Whether a primitive has the address or manages the unit. A wrapper unit, such as `postfix`, matches each of its
+ * instances.
+ */
+function hasUnitOrAddress(
+  { agent, options }: Primitive,
+  value: string,
+): boolean {
   if (agent === "ocf:heartbeat:IPaddr2")
     return options.ip !== undefined && sameAddress(options.ip, value);
   if (!agent.startsWith("systemd:")) return false;
@@ -177,6 +208,7 @@ function holds({ agent, options }: Primitive, value: string): boolean {
     : templateOf(unit!) === templateOf(other!);
 }
 
+/** Returns the part of a unit name before "@". */
 function templateOf(unit: string): string {
   return unit.split("@")[0]!;
 }

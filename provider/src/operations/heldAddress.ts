@@ -1,6 +1,7 @@
 /**
- * The one change of options that cannot wait until Pacemaker manages a resource again: that of a running address. The next probe
- * or monitor would look for the new address and report the resource as stopped, and nothing would remove the old one.
+ * Rejects a change to a running IP address while Pacemaker does not manage it. Other option changes can wait until the
+ * resource is managed again. Here the next probe or monitor would look for the new address and report the resource as
+ * stopped, and nothing would remove the old address.
  */
 import { PacemakerError } from "../common/errors";
 import type { Primitive } from "../model/cib";
@@ -12,60 +13,67 @@ import type { Observation } from "../cluster/cibReader";
 
 type Values = Readonly<Record<string, string>>;
 
-/** The options by which the agent finds an address. */
-const identifying = ["ip", "cidr_netmask", "nic"];
+/** The IPaddr2 options that identify an address. */
+const addressOptions = ["ip", "cidr_netmask", "nic"];
 
-/** Whether the options name another address than the primitive has. An option that is not set, the agent works out itself. */
+/**
+ * Whether the options give an IPaddr2 primitive a different address. An option that is unset on either side is ignored,
+ * because the agent derives its value.
+ */
 export function changesAddress(
-  { agent, options: old }: Pick<Primitive, "agent" | "options">,
+  { agent, options: currentOptions }: Pick<Primitive, "agent" | "options">,
   options: Values,
 ): boolean {
   return (
     agent === "ocf:heartbeat:IPaddr2" &&
-    identifying.some((name) => {
+    addressOptions.some((name) => {
       const value = options[name];
       return (
-        old[name] !== undefined &&
+        currentOptions[name] !== undefined &&
         value !== undefined &&
-        !sameValue(name, old[name], value)
+        !sameValue(name, currentOptions[name], value)
       );
     })
   );
 }
 
 /**
- * @param previous what the program declared before
- * @throws PacemakerError (conflict) if a running address changes while Pacemaker does not manage it.
+ * Throws a conflict if the address of a running resource would change while the resource is unmanaged or in
+ * maintenance.
+ *
+ * @param previous the previous declaration, whose meta attributes the change replaces
  */
 export function refuseHeldAddress(
   { cib, status }: Pick<Observation, "cib" | "status">,
-  wanted: Pick<DeclaredPrimitive, "id" | "options" | "meta">,
+  desired: Pick<DeclaredPrimitive, "id" | "options" | "meta">,
   previous: Pick<DeclaredPrimitive, "meta"> | undefined,
 ): void {
-  const { id, options } = wanted;
-  const found = cib.primitives.get(id);
+  const { id, options } = desired;
+  const primitive = cib.primitives.get(id);
   const nodes = status.resources.get(id)?.nodes ?? [];
-  if (!found || nodes.length === 0 || !changesAddress(found, options)) return;
-  const held = findOperatorHold(status, cib, [id]);
-  if (!held) return;
-  const kept = Object.entries(found.meta).filter(
+  if (!primitive || nodes.length === 0 || !changesAddress(primitive, options))
+    return;
+  const operatorHold = findOperatorHold(status, cib, [id]);
+  if (!operatorHold) return;
+  const undeclaredMeta = Object.entries(primitive.meta).filter(
     ([name]) => previous?.meta?.[name] === undefined,
   );
-  const metaAfter = { ...Object.fromEntries(kept), ...wanted.meta };
-  // The same change may make it managed again.
+  const metaAfter = { ...Object.fromEntries(undeclaredMeta), ...desired.meta };
+  // Allow the change if it also makes the resource managed again.
   if (
     !findMaintenanceHold(status, [id]) &&
-    unmanages(found.meta) &&
-    !unmanages(metaAfter)
+    isUnmanagedByMeta(primitive.meta) &&
+    !isUnmanagedByMeta(metaAfter)
   )
     return;
   throw new PacemakerError(
     "conflict",
-    `${id}: its address cannot be changed, because ${held.why}: the old address would stay on ${nodes.join(", ")}. ` +
-      `Nothing was changed. "${held.remedy}" ends it; then run this again.`,
+    `${id}: its address cannot be changed, because ${operatorHold.why}: the old address would stay on ${nodes.join(", ")}. ` +
+      `Nothing was changed. "${operatorHold.remedy}" ends it; then run this again.`,
   );
 }
 
-function unmanages(meta: Values): boolean {
+/** Whether the meta attributes make a resource unmanaged or put it in maintenance. */
+function isUnmanagedByMeta(meta: Values): boolean {
   return isFalse(meta["is-managed"]) || isTrue(meta.maintenance);
 }

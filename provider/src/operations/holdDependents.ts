@@ -23,21 +23,22 @@ import type { ClusterSession } from "../session/clusterSession";
 interface Dependent {
   readonly resource: string;
   readonly role: "Promoted" | undefined;
-  /** The constraint that says so. */
+  /** The id of the constraint that creates the dependency. */
   readonly constraint: string;
 }
 
 /**
- * The holds to add in the transaction that removes a resource. Pacemaker has already stopped the dependents by then, so
- * the holds stop nothing. A dependent is held if it is about to be deleted too, or if the resource is being replaced.
+ * Returns the commands that hold the dependents of a resource, for the transaction that removes it. Pacemaker has
+ * already stopped the dependents by then, so the holds stop nothing. A dependent is held if it is about to be deleted
+ * too, or if the resource is being replaced.
  *
- * @param coming the ids of the objects that the same transaction writes
+ * @param createdInBatch the ids of the objects that the same transaction creates
  */
 export function holdDependents(
   session: ClusterSession,
   observation: Observation,
   id: string,
-  coming: ReadonlySet<string>,
+  createdInBatch: ReadonlySet<string>,
 ): PcsCommand[] {
   const { cib } = observation;
   const replacement = session.journal.replacements.plans.get(id);
@@ -48,13 +49,13 @@ export function holdDependents(
   );
   if (!replacement && deleting.size === 0) return [];
   const removed = removedWith(session, cib, id);
-  const holds = dependentsOf(observation, removed).flatMap(
+  const holds = findDependents(observation, removed).flatMap(
     ({ resource, role, constraint }): NewHold[] => {
       const hold = { resource, role, cause: id };
       if (deleting.has(resource))
         return [{ ...hold, purpose: "deleting", constraint }];
       return (replacement?.constraintsToAwait(cib, resource, constraint) ?? [])
-        .filter((awaited) => !coming.has(awaited))
+        .filter((awaited) => !createdInBatch.has(awaited))
         .map((awaited) => ({
           ...hold,
           purpose: "waiting",
@@ -62,11 +63,12 @@ export function holdDependents(
         }));
     },
   );
-  // Without its last member, the rest of a group would count as started.
+  // Also hold the group's dependents. Pacemaker would consider the group started without the member that is being
+  // replaced.
   const group = cib.primitives.get(id)?.group;
   if (replacement?.isInSameGroup && group && !removed.includes(group))
     holds.push(
-      ...dependentsOf(observation, [group], "by name").map(
+      ...findDependents(observation, [group], "by name").map(
         (dependent): NewHold => ({
           ...dependent,
           purpose: "waiting",
@@ -82,14 +84,14 @@ export function holdDependents(
 }
 
 /**
- * The dependents of the removed objects by mandatory colocations and orders.
+ * Returns the resources that depend on the removed objects through mandatory colocation or order constraints.
  *
- * @param how "by name" leaves out the constraints that reach an object through a tag
+ * @param matching "by name" leaves out the constraints that refer to an object only through a tag
  */
-function dependentsOf(
+function findDependents(
   { cib, status }: Observation,
   removed: readonly string[],
-  how: "by name" | "by name or tag" = "by name or tag",
+  matching: "by name" | "by name or tag" = "by name or tag",
 ): Dependent[] {
   const placement = parsePlacement(cib.text);
   const isRemoved = (id: string): boolean => removed.includes(id);
@@ -97,19 +99,19 @@ function dependentsOf(
     clonedPrimitives(cib, cib.clones.get(id)?.content ?? id).some(
       (primitive) => status.resources.get(primitive)?.active === true,
     );
-  return (["start", "promote"] as const).flatMap((aim) =>
+  return (["start", "promote"] as const).flatMap((action) =>
     [
-      ...listColocations(placement, aim).filter(
+      ...listColocations(placement, action).filter(
         ({ score }) => score >= infinityScore,
       ),
-      ...listMandatoryOrders(placement, aim).map(({ id, first, then }) => ({
+      ...listMandatoryOrders(placement, action).map(({ id, first, then }) => ({
         id,
         primary: first,
         dependent: then,
       })),
     ]
       .filter(({ primary }) =>
-        how === "by name"
+        matching === "by name"
           ? isRemoved(primary)
           : resolveResourceIds(placement, primary).some(isRemoved),
       )
@@ -123,7 +125,7 @@ function dependentsOf(
           .filter((resource) => !(mayKeepRunning && isActive(resource)))
           .map((resource): Dependent => ({
             resource,
-            role: aim === "promote" ? "Promoted" : undefined,
+            role: action === "promote" ? "Promoted" : undefined,
             constraint: id,
           }));
       }),

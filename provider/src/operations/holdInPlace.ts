@@ -9,8 +9,8 @@ import { instancesOf } from "../cluster/await/clone";
 import type { Observation } from "../cluster/cibReader";
 
 /**
- * A resource that runs prefers its current node, and one that does not run is banned from all nodes. The same applies
- * to the promoted role of a clone.
+ * Returns the commands that keep resources in their current state. A running resource gets a preference for its current
+ * node, and a stopped one is banned from all nodes. The same applies to the promoted role of a clone.
  *
  * @param constraint the id of the constraint that Pulumi deletes, or that no longer names the resources
  * @param isConstraintKept whether that constraint stays in the CIB. If not, a clone is also banned from the nodes that
@@ -31,12 +31,12 @@ export function holdInPlace(
         ? holdBanningAllExcept(cib, hold, nodes)
         : nodes.flatMap((node) => holdOnNode(cib, hold, node));
     const hold: NewHold = { purpose: "deleting", constraint, resource };
-    const active = primitives.flatMap(
+    const activeNodes = primitives.flatMap(
       (id) => status.resources.get(id)?.nodes ?? [],
     );
     const { promotedNodes } = instancesOf(status, primitives);
     return [
-      ...keepOn(hold, [...new Set(active)]),
+      ...keepOn(hold, [...new Set(activeNodes)]),
       ...(isTrue(clone?.meta.promotable)
         ? keepOn({ ...hold, role: "Promoted" }, promotedNodes)
         : []),
@@ -44,11 +44,16 @@ export function holdInPlace(
   });
 }
 
-/** The objects that a constraint on this id applies to: the resources of a tag, and the clone in place of its content. */
+/**
+ * Returns the objects that a constraint on this id applies to. A tag resolves to its resources, and a cloned resource
+ * to its clone.
+ */
 export function constrainedObjects(cib: Cib, id: string): string[] {
   const [tag] = cib.memo(indexById<Reference>, cib.references)([id]);
   if (tag?.kind === "tag")
-    return tag.resources.flatMap((one) => constrainedObjects(cib, one));
+    return tag.resources.flatMap((resource) =>
+      constrainedObjects(cib, resource),
+    );
   const { parent } = cib.primitives.get(id) ?? cib.groups.get(id) ?? {};
   const clone = cib.clones.get(parent?.id ?? "");
   return [clone?.content === id ? clone.id : id];

@@ -1,3 +1,4 @@
+/** Takes members out of a group, and starts those that become standalone resources. */
 import type { Cib, Group } from "../model/cib";
 import { removeMembersCommands } from "../model/removal";
 import { assertNotInCloneOrBundle } from "../model/unsupported";
@@ -21,17 +22,18 @@ import { transact } from "../cluster/transaction/transact";
 import type { ClusterSession } from "../session/clusterSession";
 
 /**
- * Takes members out of their group one by one, from last to first, each stopping where it is: none runs on without one
- * that it was ordered after, none wanders off to another node, and the members that stay are not restarted.
+ * Takes members out of their group one at a time, last to first, and waits for each to stop on its current node. This
+ * way no member keeps running without an earlier one, none moves to another node, and the remaining members are not
+ * restarted.
  *
- * @param to the group that takes them over; default: see `stopCommand`
+ * @param targetGroup the group that will start the members again. For the default, see `holdStoppedCommands`.
  * @param clone the program's own clone that the group may be in
  */
 export async function leaveGroup(
   session: ClusterSession,
   group: string,
   members: readonly string[],
-  to?: string,
+  targetGroup?: string,
   clone?: string,
 ): Promise<void> {
   if (members.length === 0) return;
@@ -42,80 +44,91 @@ export async function leaveGroup(
       `take ${id} out of ${group}`,
       (observation) => {
         const { cib: current } = observation;
-        const holder = current.groups.get(group);
-        if (!holder?.members.includes(id)) return [];
-        assertNotInCloneOrBundle(holder, clone === undefined ? [] : [clone]);
+        const currentGroup = current.groups.get(group);
+        if (!currentGroup?.members.includes(id)) return [];
+        assertNotInCloneOrBundle(
+          currentGroup,
+          clone === undefined ? [] : [clone],
+        );
         refuseWhereHeld(observation, group, [id]);
         refuseEmptied(current, [id]);
-        // Nobody has said yet where it goes: it may be declared to stand alone a moment later.
-        const isLeftOpen =
-          to === undefined && !current.primitives.get(id)?.meta[movingMark];
-        if (isLeftOpen && isDisabled(holder))
+        // The member has no destination yet. Its own update may declare it as standalone a moment later.
+        const hasNoDestination =
+          targetGroup === undefined &&
+          !current.primitives.get(id)?.meta[movingMark];
+        if (hasNoDestination && isDisabled(currentGroup))
           session.journal.removed.disabled.add(id);
         return [
           ...emptyGroup(current, [id]),
-          ...removeMembersCommands(current, holder, [id]),
-          ...holdStoppedCommands(current, id, to),
-          ...keepDisabled(current, holder, [id]),
+          ...removeMembersCommands(current, currentGroup, [id]),
+          ...holdStoppedCommands(current, id, targetGroup),
+          ...keepDisabled(current, currentGroup, [id]),
         ];
       },
     );
     try {
       await waitStopped(session, cib, [id]);
     } catch (error) {
-      const { cib: now } = await observe(session);
-      const found = now.primitives.get(id);
-      // Whoever was to start it has done so already.
-      const isTaken =
-        found && (found.group !== undefined || !hasStagedMark(found));
-      if (!isTaken) throw error;
+      const { cib: current } = await observe(session);
+      const primitive = current.primitives.get(id);
+      // Ignore the error if the member has already joined another group or been started again.
+      const isTakenOver =
+        primitive &&
+        (primitive.group !== undefined || !hasStagedMark(primitive));
+      if (!isTakenOver) throw error;
     }
   }
 }
 
-/** What the program puts on a resource that stands alone, such as constraints, and has yet to make: what comes last of it starts it. */
+/**
+ * Returns the ids of the declared objects, such as constraints, that must be created before a standalone resource may
+ * start. The last of them to be created starts the resource.
+ */
 export type AwaitedBy = (
   cib: Cib,
   id: string,
-  coming: ReadonlySet<string>,
+  createdInBatch: ReadonlySet<string>,
 ) => readonly string[];
 
-/** Of resources that are to start, those that wait on, each with the command that says what for. */
+/**
+ * Returns the held-stopped resources among `ids` that still have start blockers, each with the command that records
+ * those blockers in its `pulumi-staged` mark.
+ */
 export function waitingOnes(
   cib: Cib,
   ids: readonly string[],
-  awaitedBy: AwaitedBy,
-  coming: ReadonlySet<string>,
+  findBlockers: AwaitedBy,
+  createdInBatch: ReadonlySet<string>,
 ): Map<string, PcsCommand> {
   return new Map(
     ids.flatMap((id): [string, PcsCommand][] => {
-      const found = cib.primitives.get(id);
-      if (!found || !hasStagedMark(found)) return [];
-      const awaited = awaitedBy(cib, id, coming);
-      const mark = { [stagedMark]: formatWaitingMark(awaited) };
-      return awaited.length > 0 ? [[id, setMarks(cib, found, mark)]] : [];
+      const primitive = cib.primitives.get(id);
+      if (!primitive || !hasStagedMark(primitive)) return [];
+      const blockers = findBlockers(cib, id, createdInBatch);
+      const mark = { [stagedMark]: formatWaitingMark(blockers) };
+      return blockers.length > 0 ? [[id, setMarks(cib, primitive, mark)]] : [];
     }),
   );
 }
 
 /**
- * Starts those of the members that have left their group to stand alone, where they are out of it.
+ * Starts the former members that are now standalone, and waits until they run. Those with start blockers stay stopped.
  *
- * @throws PacemakerError when one does not start.
+ * @throws PacemakerError if a resource does not start.
  */
 export async function startAlone(
   session: ClusterSession,
   members: readonly string[],
-  awaitedBy: AwaitedBy = () => [],
+  findBlockers: AwaitedBy = () => [],
 ): Promise<void> {
   let waiting: ReadonlyMap<string, PcsCommand> = new Map();
   const { cib } = await transact(
     session,
     `start ${members.join(" and ")}`,
-    ({ cib: current }, coming) => {
-      const alone = standingAlone(current, members);
-      waiting = waitingOnes(current, alone, awaitedBy, coming);
-      const starting = alone.filter((id) => !waiting.has(id));
+    ({ cib: current }, createdInBatch) => {
+      const standalone = standingAlone(current, members);
+      waiting = waitingOnes(current, standalone, findBlockers, createdInBatch);
+      const starting = standalone.filter((id) => !waiting.has(id));
       return [...finishMoveCommands(current, starting), ...waiting.values()];
     },
   );
@@ -123,39 +136,48 @@ export async function startAlone(
     if (!waiting.has(id)) await startedOn(session, id, [id]);
 }
 
-/** Those that are in no group, and were declared to be in none. */
+/** Returns the members that have left their group and whose `pulumi-moves-to` mark declares them as standalone. */
 export function standingAlone(cib: Cib, members: readonly string[]): string[] {
   return members.filter((id) => {
-    const found = cib.primitives.get(id);
-    return found?.group === undefined && found?.meta[movingMark] === id;
+    const primitive = cib.primitives.get(id);
+    return primitive?.group === undefined && primitive?.meta[movingMark] === id;
   });
 }
 
-/** Members that are to stand alone stay stopped where an operator has disabled their group: the role becomes the operator's. */
+/**
+ * Returns the commands that keep members disabled when they become standalone, if an operator has disabled their group.
+ */
 export function keepDisabled(
   cib: Cib,
   group: Group,
   members: readonly string[],
 ): PcsCommand[] {
-  const isAlone = (id: string) => {
+  const inheritsDisabledRole = (id: string) => {
     const meta = cib.primitives.get(id)?.meta ?? {};
-    // A role of its own weighs more than the group's.
+    // A member's own target-role takes precedence over that of its group.
     const hasRole = "target-role" in meta && !hasStagedMark({ meta });
     return meta[movingMark] === id && !hasRole;
   };
-  return isDisabled(group) ? leaveDisabled(cib, members.filter(isAlone)) : [];
+  return isDisabled(group)
+    ? leaveDisabled(cib, members.filter(inheritsDisabledRole))
+    : [];
 }
 
-/** Of what we have stopped, the stop is the operator's from now on: our marks go, and the role stays. */
+/**
+ * Returns the commands that turn resources that we hold stopped into ordinary disabled resources. Our marks are
+ * removed, and target-role stays Stopped.
+ */
 export function leaveDisabled(cib: Cib, ids: readonly string[]): PcsCommand[] {
-  // Where our marks stand in a set of their own, the role goes with them.
-  const [apart, among] = [true, false].map((isApart) =>
-    ids.filter((id) => hasMarksSet(cib, cib.primitives.get(id)!) === isApart),
+  // If our marks are in a separate attribute set, target-role is removed with that set and must be set again.
+  const [withMarksSet, withoutMarksSet] = [true, false].map((hasSet) =>
+    ids.filter((id) => hasMarksSet(cib, cib.primitives.get(id)!) === hasSet),
   ) as [string[], string[]];
   return [
-    ...(among.length > 0 ? [clearMeta(among, [stagedMark, movingMark])] : []),
-    ...releaseHeldStoppedCommands(apart),
-    ...apart.flatMap((id) =>
+    ...(withoutMarksSet.length > 0
+      ? [clearMeta(withoutMarksSet, [stagedMark, movingMark])]
+      : []),
+    ...releaseHeldStoppedCommands(withMarksSet),
+    ...withMarksSet.flatMap((id) =>
       setAttributes(cib, cib.primitives.get(id)!, "meta_attributes", {
         "target-role": "Stopped",
       }),

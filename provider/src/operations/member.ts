@@ -1,3 +1,7 @@
+/**
+ * Steps before and after the create or update of a primitive: tracking its group membership, and cleaning up its
+ * failures.
+ */
 import type { Cib } from "../model/cib";
 import { hasStagedMark, movingMark } from "../model/staging";
 import { hasOperationInProgress, type ClusterStatus } from "../model/status";
@@ -8,85 +12,94 @@ import { noteFailed } from "../cluster/await/start";
 import { hasPlace } from "./restore";
 import type { ClusterSession } from "../session/clusterSession";
 
-/** Where a member belongs. */
-interface Place {
+/** A primitive and its declared group, if any. */
+interface Membership {
   readonly resourceId: string;
   readonly group?: string;
 }
 
-/** What comes before a change of a member, once nothing forbids it. */
+/**
+ * Runs after the checks and before a primitive is changed. It records the declared group and earlier failures in the
+ * journal, and completes an unfinished move out of a group.
+ */
 export async function prepareMember(
   session: ClusterSession,
-  member: Place,
-  previous: Place | undefined,
+  member: Membership,
+  previous: Membership | undefined,
 ): Promise<void> {
   session.journal.reconcile.declaredGroups.set(member.resourceId, member.group);
-  const isRepeated = previous !== undefined && "incomplete" in previous;
+  const isRetry = previous !== undefined && "incomplete" in previous;
   const observation = await (previous ? observeRecent : observeShared)(session);
-  noteFailed(session, observation, member.resourceId, isRepeated);
-  await leaveForeignGroup(session, member, previous);
+  noteFailed(session, observation, member.resourceId, isRetry);
+  await leaveFormerGroup(session, member, previous);
 }
 
 /**
- * What a change has made of a member, given the configuration before: a new one waits, staged, for its group.
+ * Returns whether a primitive existed before its change, and whether it is now held stopped for its group or its start
+ * blockers. A member that waits for its group is recorded in the journal.
+ *
+ * @param before the CIB before the change
  */
 export async function madeMember(
   session: ClusterSession,
   before: Cib,
-  member: Place,
+  member: Membership,
 ): Promise<{ existed: boolean; isStaged: boolean }> {
   const { resourceId, group } = member;
   const existed = before.primitives.has(resourceId);
   const hasStarted =
     hasPlace(session, member) &&
     !isStagedIn((await observeRecent(session)).cib, resourceId);
-  // An earlier run may have made it, and not have got to its group.
+  // An existing member also counts as new if an interrupted run created it and never added it to its group.
   const isNewMember =
     group !== undefined &&
     !hasStarted &&
-    (!existed || waits(before, resourceId));
+    (!existed || isStagedOutsideGroup(before, resourceId));
   if (isNewMember)
     session.journal.reconcile.stagedMembers.set(resourceId, group);
-  // What stands alone may wait for what the program puts on it.
+  // A standalone resource may be held stopped until its declared constraints or clone exist.
   const isStaged =
     isNewMember ||
     (group === undefined &&
       isStagedIn((await observeRecent(session)).cib, resourceId));
-  // Its group looks at the cluster next, so that look begins here. What goes wrong is the group's to meet.
+  // Prefetch the CIB for the group's handler, which runs next. That handler reports any read error itself.
   if (isStaged) observeRecent(session).catch(() => undefined);
   return { existed, isStaged };
 }
 
-/** Whether it is in no group, and waits: for whatever it was to wait, the group that is declared now starts it. */
-function waits(cib: Cib, id: string): boolean {
+/**
+ * Whether a primitive is held stopped outside any group. Its declared group will start it, whatever it was waiting for.
+ */
+function isStagedOutsideGroup(cib: Cib, id: string): boolean {
   return cib.primitives.get(id)?.group === undefined && isStagedIn(cib, id);
 }
 
 function isStagedIn(cib: Cib, id: string): boolean {
-  const found = cib.primitives.get(id);
-  return found !== undefined && hasStagedMark(found);
+  const primitive = cib.primitives.get(id);
+  return primitive !== undefined && hasStagedMark(primitive);
 }
 
 /**
- * Takes a member out of a group that should have let it go, and did not since the last change: nobody updates that group
- * any more. It stops, leaves and starts.
+ * Moves a standalone resource out of the group that it is still in, and starts it. The group should have released it
+ * after an earlier change, but Pulumi no longer updates that group.
  */
-async function leaveForeignGroup(
+async function leaveFormerGroup(
   session: ClusterSession,
-  { resourceId: id, group }: Place,
-  previous: Place | undefined,
+  { resourceId: id, group }: Membership,
+  previous: Membership | undefined,
 ): Promise<void> {
   if (!previous || previous.group !== undefined || group !== undefined) return;
   const { cib } = await observeRecent(session);
-  const found = cib.primitives.get(id);
-  if (found?.group === undefined || found.meta[movingMark] !== id) return;
-  await leaveGroup(session, found.group, [id]);
+  const primitive = cib.primitives.get(id);
+  if (primitive?.group === undefined || primitive.meta[movingMark] !== id)
+    return;
+  await leaveGroup(session, primitive.group, [id]);
   await startAlone(session, [id]);
 }
 
 /**
- * Forgets the failures of resources that do not run, so that the cluster tries them again: what made them fail may have
- * been mended since, and Pacemaker cannot know.
+ * Cleans up the failures of resources that are not running, so that Pacemaker tries to start them again. Pacemaker
+ * cannot know whether the cause has been fixed.
  */
 export async function cleanUpFailures(
   session: ClusterSession,
@@ -97,10 +110,11 @@ export async function cleanUpFailures(
 }
 
 /**
- * The same of a resource that has just been changed. Before the change it would be tried as it was, such as with a time-out that is too
- * short.
+ * Cleans up the failures of a resource that has just been changed. A cleanup before the change would retry it with the
+ * old configuration, such as a timeout that is too short.
  *
- * @param before as things stood before the change: what ran then is only being restarted, and its old failures keep it off their nodes
+ * @param before the status before the change. A resource that was running then is only restarting, so its old failures
+ *   are kept and still ban it from those nodes.
  */
 export async function tryAgain(
   session: ClusterSession,
@@ -113,44 +127,54 @@ export async function tryAgain(
   await cleanUpFailures(session, status, [id]);
 }
 
-/** The same of a clone's content that runs on some nodes, and has failed on others. */
+/** Cleans up the failures of cloned primitives that run on some nodes and have failed on others. */
 export async function tryEverywhere(
   session: ClusterSession,
   { resources, failures }: ClusterStatus,
-  content: readonly string[],
+  primitives: readonly string[],
 ): Promise<void> {
-  for (const id of content) {
+  for (const id of primitives) {
     const nodes = resources.get(id)?.nodes ?? [];
-    const isPartial = failures.some(
+    const hasFailedElsewhere = failures.some(
       ({ resource, node }) => resource === id && !nodes.includes(node),
     );
-    if (nodes.length > 0 && isPartial) await cleanUp(session, id);
+    if (nodes.length > 0 && hasFailedElsewhere) await cleanUp(session, id);
   }
 }
 
-/** Those of the resources whose failures are forgotten when they are changed. */
+/**
+ * Returns the resources that need a cleanup: they have failures, and are not running, blocked or in the middle of an
+ * operation.
+ */
 export function failedOf(
   status: ClusterStatus,
   resources: readonly string[],
 ): string[] {
   return resources.filter((id) => {
     const failed = status.failures.some((failure) => failure.resource === id);
-    const found = status.resources.get(id);
-    if (!failed || !found || found.blocked || hasOperationInProgress(found))
+    const resourceStatus = status.resources.get(id);
+    if (
+      !failed ||
+      !resourceStatus ||
+      resourceStatus.blocked ||
+      hasOperationInProgress(resourceStatus)
+    )
       return false;
-    return !isRunning(found.role);
+    return !isRunning(resourceStatus.role);
   });
 }
 
-/** What runs in a promotable clone is no "Started". */
+/**
+ * Whether a role means that the resource runs. Instances of a promotable clone are Promoted or Unpromoted, not Started.
+ */
 const isRunning = (role: string): boolean =>
   ["started", "promoted", "unpromoted"].includes(normalizeRole(role));
 
 /**
- * Gives back into Pacemaker's hands what it leaves alone since a stop of it failed, once it is no more to stop: before that, the
- * stop would be tried again.
+ * Cleans up resources that are blocked after a failed stop, so that Pacemaker manages them again. Call it only once
+ * they are no longer meant to stop, or Pacemaker would retry the stop.
  *
- * @param status as it was before the change
+ * @param status the cluster status before the change
  */
 export async function freeLeftAlone(
   session: ClusterSession,
@@ -160,12 +184,13 @@ export async function freeLeftAlone(
   for (const id of leftAloneOf(status, resources)) await cleanUp(session, id);
 }
 
+/** Returns the resources that are both failed and blocked, as they are after a failed stop. */
 export function leftAloneOf(
   status: ClusterStatus,
   resources: readonly string[],
 ): string[] {
   return resources.filter((id) => {
-    const found = status.resources.get(id);
-    return found?.blocked === true && found.failed;
+    const resourceStatus = status.resources.get(id);
+    return resourceStatus?.blocked === true && resourceStatus.failed;
   });
 }

@@ -1,3 +1,4 @@
+/** Handles orphans: resources that still run although they are no longer in the CIB. */
 import type { Cib } from "../model/cib";
 import type { PcsCommand } from "../pcs/commands";
 import { diagnoseNotStopped } from "../diagnosis/explain";
@@ -8,37 +9,46 @@ import { describeFailures, refuseWhereHeld, stopSeconds } from "./stop";
 import type { ClusterSession } from "../session/clusterSession";
 
 /**
- * Out of the configuration is not yet gone: a resource whose stop failed, or was lost with its node's daemons, runs on, and Pacemaker
- * does not try again. So it is put back, to be stopped and deleted like any other.
+ * Puts a running orphan back into the CIB, so that it can be stopped and deleted like any other resource. An orphan
+ * keeps running if its stop failed or was lost when its node's daemons died, because Pacemaker does not retry the stop.
  *
- * @param putBack makes it as it was, and stopped
+ * @param recreateCommands returns the commands that create the primitive as it was, but stopped
  */
 export async function takeUpLeftOver(
   session: ClusterSession,
   id: string,
-  putBack: (cib: Cib) => readonly PcsCommand[],
+  recreateCommands: (cib: Cib) => readonly PcsCommand[],
 ): Promise<void> {
   const { cib, status } = await observeRecent(session);
-  const found = status.resources.get(id);
-  if (cib.primitives.has(id) || !found || found.nodes.length === 0) return;
+  const resourceStatus = status.resources.get(id);
+  if (
+    cib.primitives.has(id) ||
+    !resourceStatus ||
+    resourceStatus.nodes.length === 0
+  )
+    return;
   session.reporter.warn(
     id,
-    `is no longer in the configuration, but still runs on ${found.nodes.join(", ")}. It is put back there, to be stopped ` +
+    `is no longer in the configuration, but still runs on ${resourceStatus.nodes.join(", ")}. It is put back there, to be stopped ` +
       `and deleted.\n${describeFailures(status, id)}`.trimEnd(),
   );
   await transact(session, `stop ${id}`, (observation) => {
     refuseWhereHeld(observation, id, [id]);
-    return observation.cib.primitives.has(id) ? [] : putBack(observation.cib);
+    return observation.cib.primitives.has(id)
+      ? []
+      : recreateCommands(observation.cib);
   });
-  // Until its failure is forgotten, Pacemaker does not stop it; right after that, it does not know where it runs.
+  // Pacemaker does not stop the resource until its failure is cleaned up. After that, wait for the probes to find it
+  // again.
   await cleanUp(session, id);
-  const { cib: back } = await observeRecent(session);
+  const { cib: restoredCib } = await observeRecent(session);
   await waitFor(session, {
     what: `${id} to be found`,
     resources: [id],
     timeoutSeconds: stopSeconds,
     reached: () => true,
     untilSettled: true,
-    explain: (seen) => diagnoseNotStopped(seen, back, [id]),
+    explain: (currentStatus) =>
+      diagnoseNotStopped(currentStatus, restoredCib, [id]),
   });
 }

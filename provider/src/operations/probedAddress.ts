@@ -17,21 +17,22 @@ import { sayingWhatStays, stopResources } from "./stop";
 import type { ClusterSession } from "../session/clusterSession";
 
 /**
- * Makes a change of a primitive. If it changes an address that was found by a probe, the address is stopped first.
+ * Commits a change to a primitive. If the change alters an address that its node knows only from a probe, the address
+ * is stopped first.
  *
  * @param plan the change, which also starts the primitive again
  * @param commit writes the change
  */
 export async function withProbedAddressStopped<Result>(
   session: ClusterSession,
-  seen: Observation,
-  wanted: DeclaredPrimitive,
+  observation: Observation,
+  desired: DeclaredPrimitive,
   plan: Plan,
   commit: () => Promise<Result>,
 ): Promise<Result> {
-  if (!changesProbedAddress(seen, wanted)) return commit();
-  const { id } = wanted;
-  // Nothing may stop for a change that pcs refuses.
+  if (!changesProbedAddress(observation, desired)) return commit();
+  const { id } = desired;
+  // Validate the change on a copy of the CIB first, so that nothing is stopped for a change that pcs would reject.
   await rehearse(session, plan);
   return sayingWhatStays(session, [id], async () => {
     await stopResources(session, id, () => [id], id);
@@ -46,12 +47,19 @@ export async function withProbedAddressStopped<Result>(
   });
 }
 
+/**
+ * Whether the change alters an address that runs on a node whose operation history has a successful probe but no start.
+ */
 function changesProbedAddress(
   { cib, status, whole }: Observation,
   { id, group, options }: DeclaredPrimitive,
 ): boolean {
-  const found = cib.primitives.get(id);
-  if (!found || found.group !== group || !changesAddress(found, options))
+  const primitive = cib.primitives.get(id);
+  if (
+    !primitive ||
+    primitive.group !== group ||
+    !changesAddress(primitive, options)
+  )
     return false;
   // An address that Pacemaker does not manage cannot be stopped.
   const { nodes = [], managed } = status.resources.get(id) ?? {};

@@ -1,4 +1,7 @@
-/** What goes with a resource: what names it, and the group that it leaves empty. */
+/**
+ * Finds the objects that are removed together with a resource: those that refer to it, and a group that it leaves
+ * empty.
+ */
 import { PacemakerError } from "../common/errors";
 import type { Cib, Constraint } from "../model/cib";
 import { isHold } from "../model/constraints";
@@ -9,18 +12,24 @@ import { removeFromTagsCommands, tagsEmptiedBy } from "../model/removal";
 import { isDisabled } from "../model/staging";
 import type { ClusterSession } from "../session/clusterSession";
 
-/** The constraints that pcs takes away with what they name; of one with sets, it takes that out of the set alone. */
+/**
+ * Returns the constraints that pcs deletes together with the resources. Constraints with resource sets are not
+ * included, because pcs only removes the resources from the sets.
+ */
 export const goingWith = (cib: Cib, ids: readonly string[]): Constraint[] =>
   cib.constraints.filter(({ element }) => {
     const hasSets = element.children.some(
       ({ name }) => name === "resource_set",
     );
     return (
-      !hasSets && directResourceIds(element).some((one) => ids.includes(one))
+      !hasSets && directResourceIds(element).some((id) => ids.includes(id))
     );
   });
 
-/** A test for the constraints that are meant to be removed with their resources: holds, and those that Pulumi has deleted. */
+/**
+ * Returns a predicate for the constraints that are meant to be removed with their resources: our holds, and constraints
+ * that Pulumi has deleted but whose removal was deferred.
+ */
 export function leftToResources(
   session: ClusterSession,
   cib: Cib,
@@ -33,34 +42,36 @@ export function leftToResources(
 }
 
 /**
- * Says which constraints, tags and ACL roles name a resource that is about to go. The configuration would be invalid with them, so
- * they go with it: pcs removes constraints, `leaveTags` the rest.
+ * Warns about the constraints, tags and ACL roles that refer to a resource that is about to be removed. Those
+ * references are removed with it, because the CIB would otherwise be invalid.
  */
 export function warnOfReferences(
   session: ClusterSession,
   cib: Cib,
   id: string,
 ): void {
-  const going = [id, ...tagsEmptiedBy(cib, id)];
-  const isLeft = leftToResources(session, cib);
-  const back = session.journal.replacements.sameId.has(id)
+  const removedIds = [id, ...tagsEmptiedBy(cib, id)];
+  const isExpectedRemoval = leftToResources(session, cib);
+  const restoredLater = session.journal.replacements.sameId.has(id)
     ? goingWith(cib, [id])
     : [];
-  const named = cib.references.filter(
-    (one) =>
-      one.resources.some((each) => going.includes(each)) &&
-      !isLeft(one.id) &&
-      !back.some((constraint) => constraint.id === one.id),
+  const references = cib.references.filter(
+    (reference) =>
+      reference.resources.some((resource) => removedIds.includes(resource)) &&
+      !isExpectedRemoval(reference.id) &&
+      !restoredLater.some((constraint) => constraint.id === reference.id),
   );
-  if (named.length > 0)
+  if (references.length > 0)
     session.reporter.warn(
       id,
-      `is named by ${named.map((one) => `the ${one.kind} ${one.id}`).join(", ")}: ` +
+      `is named by ${references.map((reference) => `the ${reference.kind} ${reference.id}`).join(", ")}: ` +
         `constraints on it and permissions for it are removed with it, and tags no longer name it.`,
     );
 }
 
-/** The group that loses its last member. pcs takes it away then, and all that was said about it. */
+/**
+ * Returns the group that becomes empty when the members leave, if any. pcs then deletes the group and its constraints.
+ */
 export function emptiedGroup(cib: Cib, leaving: readonly string[]) {
   const group = cib.groups.get(cib.primitives.get(leaving[0]!)?.group ?? "");
   return group?.members.every((member) => leaving.includes(member))
@@ -68,6 +79,9 @@ export function emptiedGroup(cib: Cib, leaving: readonly string[]) {
     : undefined;
 }
 
+/**
+ * Warns if a group is removed with its last member, and lists the references and meta attributes that are lost with it.
+ */
 export function warnOfEmptied(
   session: ClusterSession,
   cib: Cib,
@@ -86,7 +100,10 @@ export function warnOfEmptied(
   );
 }
 
-/** A new group of the same name would start what an operator has stopped. */
+/**
+ * Throws if a disabled group would be removed with its last member. A new group with the same id would start the
+ * resources that an operator has stopped.
+ */
 export function refuseEmptied(cib: Cib, leaving: readonly string[]): void {
   const group = emptiedGroup(cib, leaving);
   if (group && isDisabled(group))
@@ -98,6 +115,7 @@ export function refuseEmptied(cib: Cib, leaving: readonly string[]): void {
     );
 }
 
+/** Returns the commands that remove a group from its tags, if the leaving members are its last ones. */
 export function emptyGroup(cib: Cib, leaving: readonly string[]): PcsCommand[] {
   const group = emptiedGroup(cib, leaving);
   return group ? removeFromTagsCommands(cib, group.id) : [];

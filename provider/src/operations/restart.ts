@@ -1,3 +1,4 @@
+/** Restarts a resource through Pacemaker, and resumes a restart that was interrupted. */
 import { withLaterGroupMembers } from "../model/cib";
 import {
   releaseHeldStoppedCommands,
@@ -9,31 +10,34 @@ import { transact } from "../cluster/transaction/transact";
 import { sayingWhatStays, stopResources } from "./stop";
 import type { ClusterSession } from "../session/clusterSession";
 
-/** Starts what a restart of ours, which was broken off, has left stopped. What an operator has disabled stays. */
+/**
+ * Starts the resources that an interrupted restart has left stopped. Resources that an operator has disabled stay
+ * stopped.
+ */
 export async function startWaiting(
   session: ClusterSession,
   id: string,
 ): Promise<void> {
-  const { cib: seen } = await observeRecent(session);
-  if (idsWaitingOnlyFor(seen, id).length === 0) return;
+  const { cib: cibBefore } = await observeRecent(session);
+  if (idsWaitingOnlyFor(cibBefore, id).length === 0) return;
   await transact(session, `start ${id} again`, ({ cib }) =>
     releaseHeldStoppedCommands(idsWaitingOnlyFor(cib, id)),
   );
-  await startedOn(session, id, withLaterGroupMembers(seen, id));
+  await startedOn(session, id, withLaterGroupMembers(cibBefore, id));
 }
 
 /**
- * Has Pacemaker stop a resource with the members of its group that come after it, and start them again, on the same node:
- * what comes before them goes on.
+ * Has Pacemaker stop a resource and the later members of its group, and start them again on the same node. Earlier
+ * members keep running.
  *
- * @throws PacemakerError when one does not stop, or does not start again.
+ * @throws PacemakerError if a resource does not stop, or does not start again.
  */
 export async function restartByCluster(
   session: ClusterSession,
   id: string,
 ): Promise<void> {
-  const { cib: seen } = await observeRecent(session);
-  let stopped = withLaterGroupMembers(seen, id);
+  const { cib: cibBefore } = await observeRecent(session);
+  let stopped = withLaterGroupMembers(cibBefore, id);
   await sayingWhatStays(session, stopped, async () => {
     await stopResources(
       session,

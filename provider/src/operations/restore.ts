@@ -1,6 +1,7 @@
 /**
- * What this process knows of members, their groups and what names them, beyond the configuration. Pulumi replaces a resource by
- * delete and create, tells neither of the other, and asks nothing of a group whose inputs stay the same.
+ * Records in the journal what the CIB loses when a resource is deleted, and restores it for the replacement: the
+ * position in its group, its constraints and its disabled state. Pulumi replaces a resource with a delete and a create,
+ * tells neither call about the other, and does not update a group whose inputs are unchanged.
  */
 import type { Cib } from "../model/cib";
 import {
@@ -39,7 +40,7 @@ export interface ReplacementPlan {
   /** Whether the new resource is declared for the same group as the old one. */
   readonly isInSameGroup: boolean;
   /**
-   * The constraints that must be written before a dependent may start again.
+   * Returns the constraints that must be written before a dependent may start again.
    *
    * @param lost the constraint that ties the dependent to the replaced resource
    */
@@ -50,124 +51,139 @@ export interface ReplacementPlan {
   ) => readonly string[];
 }
 
-/** What stood by hot when the first of it was deleted. */
+/** A hot standby as it was before its first member was deleted. */
 export interface LeftStandby {
-  /** The addresses, and then the service. */
+  /** The ids of the addresses, followed by the id of the service. */
   readonly members: readonly string[];
-  /** Others' addresses that follow the service. */
+  /** Addresses that follow the same service but belong to other groups. */
   readonly beside: readonly string[];
-  /** The clone's. */
+  /** The meta attributes of the service's clone. */
   readonly meta: Readonly<Record<string, string>>;
 }
 
-/** The declared order of a group's members. A new member whose position is not known yet is assumed to come first. */
+/**
+ * Returns the declared order of a group's members. A new member whose position is not known yet is assumed to come
+ * first.
+ */
 function declaredOrder(
   session: ClusterSession,
-  place: GroupSnapshot,
+  snapshot: GroupSnapshot,
 ): string[] {
-  const { memberOrders: orders } = session.program;
-  const { declaredGroups: declared } = session.journal.reconcile;
-  const order = orders.get(place.id) ?? place.members;
-  const unplaced = [...declared.keys()].filter(
+  const { memberOrders } = session.program;
+  const { declaredGroups } = session.journal.reconcile;
+  const order = memberOrders.get(snapshot.id) ?? snapshot.members;
+  const unplaced = [...declaredGroups.keys()].filter(
     (id) =>
-      declared.get(id) === place.id &&
+      declaredGroups.get(id) === snapshot.id &&
       !order.includes(id) &&
-      !place.members.includes(id),
+      !snapshot.members.includes(id),
   );
   return [...unplaced, ...order];
 }
 
-/** What one transaction makes for a group, in its order. */
+/** Returns the members that the current transaction creates for a group, in the order of their creation. */
 export function comingTo(
   session: ClusterSession,
   group: string | undefined,
-  coming: ReadonlySet<string>,
+  createdInBatch: ReadonlySet<string>,
 ): string[] {
-  const { declaredGroups: declared } = session.journal.reconcile;
-  return [...coming].filter((id) => declared.get(id) === group);
+  const { declaredGroups } = session.journal.reconcile;
+  return [...createdInBatch].filter((id) => declaredGroups.get(id) === group);
 }
 
-/** A member is about to be deleted out of its group: where this is a replacement, it returns to its place. */
+/**
+ * Records a primitive's position in its group or hot standby, and whether it is disabled, before it is deleted. A
+ * replacement restores both.
+ */
 export function notePlace(
   session: ClusterSession,
   cib: Cib,
   id: string,
   ownGroup?: string,
 ): void {
-  const { groups: left, hotStandbys: standby } = session.journal.removed;
-  const gone = cib.primitives.get(id);
-  // A member of a group stands by cold, whatever clone it follows.
-  const found = gone?.group === undefined ? findHotStandby(cib, id) : undefined;
-  if (found && ownGroup !== undefined && !standby.has(ownGroup))
-    standby.set(ownGroup, standbyLeft(cib, found));
-  if (gone?.isAlone && isDisabled(gone))
+  const { groups, hotStandbys } = session.journal.removed;
+  const primitive = cib.primitives.get(id);
+  // A member of a group element is in cold standby, even if it is colocated with a clone.
+  const hotStandby =
+    primitive?.group === undefined ? findHotStandby(cib, id) : undefined;
+  if (hotStandby && ownGroup !== undefined && !hotStandbys.has(ownGroup))
+    hotStandbys.set(ownGroup, standbyLeft(cib, hotStandby));
+  if (primitive?.isAlone && isDisabled(primitive))
     session.journal.removed.disabled.add(id);
-  const group = gone?.group ?? "";
-  const place = snapshotGroup(cib, id, left.get(group));
-  if (place) left.set(group, place);
+  const group = primitive?.group ?? "";
+  const snapshot = snapshotGroup(cib, id, groups.get(group));
+  if (snapshot) groups.set(group, snapshot);
 }
 
-/** What stands by for one group, and whose addresses follow the service beside it. */
+/**
+ * Returns a snapshot of a hot standby, which separates the group's own addresses from others that follow the same
+ * service.
+ */
 export function standbyLeft(
   cib: Cib,
   { service, addresses }: NonNullable<ReturnType<typeof findHotStandby>>,
 ): LeftStandby {
   const clone = hotStandbyCloneId(service);
-  const isThere = (binding: StandbyConstraint): boolean =>
-    cib.constraints.some((one) => matchesStandbyConstraint(one, binding));
-  // Others' addresses may follow the service as well, each for itself.
-  const own = addresses.filter((one) =>
-    desiredStandbyConstraints([one], clone).every(isThere),
+  const isInCib = (expected: StandbyConstraint): boolean =>
+    cib.constraints.some((constraint) =>
+      matchesStandbyConstraint(constraint, expected),
+    );
+  // An address is the group's own if it has all of the standby constraints. Other addresses may follow the service too.
+  const ownAddresses = addresses.filter((address) =>
+    desiredStandbyConstraints([address], clone).every(isInCib),
   );
-  const [first = "", ...others] = own.length > 0 ? own : addresses;
-  const bound = others.filter((one) =>
-    isThere(desiredStandbyConstraints([first, one], clone).at(-1)!),
+  const [first = "", ...others] =
+    ownAddresses.length > 0 ? ownAddresses : addresses;
+  const boundToFirst = others.filter((address) =>
+    isInCib(desiredStandbyConstraints([first, address], clone).at(-1)!),
   );
-  const members = [first, ...bound];
+  const members = [first, ...boundToFirst];
   return {
     members: [...members, service],
-    beside: addresses.filter((one) => !members.includes(one)),
+    beside: addresses.filter((address) => !members.includes(address)),
     meta: cib.clones.get(clone)?.meta ?? {},
   };
 }
 
 /**
- * An operator's role on a group or a clone that is made in place of a disabled one.
+ * Returns the commands that give a new group or clone the disabled state and the lost constraints of the one it
+ * replaces. Returns none if the id is already in the CIB.
  *
- * @param replaced the id of that one
+ * @param replacedId the id of the replaced group or clone
  */
 export function keepRole(
   session: ClusterSession,
   cib: Cib,
   id: string,
-  replaced: string,
-  coming: ReadonlySet<string> = new Set(),
+  replacedId: string,
+  createdInBatch: ReadonlySet<string> = new Set(),
 ): PcsCommand[] {
   if (cib.ids.has(id)) return [];
   return [
-    ...(session.journal.removed.disabled.has(replaced)
+    ...(session.journal.removed.disabled.has(replacedId)
       ? [setMeta(id, { "target-role": "Stopped" })]
       : []),
-    ...returnConstraints(session, cib, [id], coming),
+    ...returnConstraints(session, cib, [id], createdInBatch),
   ];
 }
 
 /**
- * What a resource was bound by, such as an operator's ban, binds it again where it has been replaced.
+ * Returns the commands that restore the constraints that were deleted with replaced resources, such as an operator's
+ * ban.
  *
- * @param incomplete a group that still lacks members: its dependents stay held
+ * @param incompleteGroup a group that still lacks members. Its dependents stay held.
  */
 export function returnConstraints(
   session: ClusterSession,
   cib: Cib,
-  made: readonly string[],
-  coming: ReadonlySet<string>,
-  incomplete?: string,
+  created: readonly string[],
+  createdInBatch: ReadonlySet<string>,
+  incompleteGroup?: string,
 ): PcsCommand[] {
-  return returningWith(session, cib, made, coming).flatMap((id) => {
+  return returningWith(session, cib, created, createdInBatch).flatMap((id) => {
     const element = session.journal.removed.lostConstraints.get(id)!;
     const staysHeld = directResourceIds(element).some(
-      (one) => one === incomplete,
+      (resource) => resource === incompleteGroup,
     );
     return [
       addConstraint(renderXml(element)),
@@ -177,89 +193,112 @@ export function returnConstraints(
 }
 
 /**
- * The constraints that come back with what is made again, in the same transaction: nobody has to wait for them.
+ * Returns the ids of the lost constraints that are restored in the same transaction as the created resources. No
+ * resource has to wait for these.
  *
- * @param coming what the transaction makes, in its order
+ * @param createdInBatch all ids that the transaction creates, in order
  */
 export function returningWith(
   session: ClusterSession,
   { ids }: Cib,
-  made: readonly string[],
-  coming: ReadonlySet<string> = new Set(),
+  created: readonly string[],
+  createdInBatch: ReadonlySet<string> = new Set(),
 ): string[] {
   return [...session.journal.removed.lostConstraints].flatMap(
     ([id, element]) => {
-      const absent = directResourceIds(element).filter((one) => !ids.has(one));
-      const isMade = (one: string): boolean => made.includes(one);
-      // Of several that are made at once, the last one brings it.
-      const last = [...coming].findLast((one) => absent.includes(one));
-      const isBack =
-        absent.every((one) => isMade(one) || coming.has(one)) &&
-        absent.some(isMade) &&
-        (last === undefined || isMade(last));
-      return isBack && !ids.has(id) ? [id] : [];
+      const absent = directResourceIds(element).filter(
+        (resource) => !ids.has(resource),
+      );
+      const isCreated = (resource: string): boolean =>
+        created.includes(resource);
+      // If the transaction creates several of the constraint's resources, the last one restores the constraint.
+      const last = [...createdInBatch].findLast((resource) =>
+        absent.includes(resource),
+      );
+      const isRestorable =
+        absent.every(
+          (resource) => isCreated(resource) || createdInBatch.has(resource),
+        ) &&
+        absent.some(isCreated) &&
+        (last === undefined || isCreated(last));
+      return isRestorable && !ids.has(id) ? [id] : [];
     },
   );
 }
 
 /**
- * What puts a member that is created back into the group that it has left a moment ago, and an operator's role on what stood alone.
+ * Returns the commands that put a recreated primitive back as it was: at its position in its group, or disabled if it
+ * was a disabled standalone resource. They also restore its lost constraints.
  *
- * @param replaced the id of what it takes the place of
+ * @param replacedId the id of the resource that it replaces
  */
 export function returnToPlace(
   session: ClusterSession,
   cib: Cib,
   { resourceId, group }: { resourceId: string; group?: string },
-  coming: ReadonlySet<string>,
-  replaced: string,
+  createdInBatch: ReadonlySet<string>,
+  replacedId: string,
 ): PcsCommand[] {
-  const { groups: left, deleting: going } = session.journal.removed;
-  const place = left.get(group ?? "");
-  const returning = comingTo(session, group, coming);
-  const isInPlace = place?.members.includes(resourceId) === true;
-  // Of several that are made at once, the last one brings what is on their group.
-  const last = returning.findLast((one) => place?.members.includes(one));
-  const bringsGroup = isInPlace && (last === undefined || last === resourceId);
+  const { groups, deleting } = session.journal.removed;
+  const snapshot = groups.get(group ?? "");
+  const createdMembers = comingTo(session, group, createdInBatch);
+  const wasInGroup = snapshot?.members.includes(resourceId) === true;
+  // If the transaction recreates several members, the last one restores the constraints of the group.
+  const last = createdMembers.findLast((member) =>
+    snapshot?.members.includes(member),
+  );
+  const restoresGroupConstraints =
+    wasInGroup && (last === undefined || last === resourceId);
   const isComplete =
-    isInPlace &&
-    place.members.every(
-      (one) =>
-        one === resourceId ||
-        returning.includes(one) ||
-        cib.primitives.has(one),
+    wasInGroup &&
+    snapshot.members.every(
+      (member) =>
+        member === resourceId ||
+        createdMembers.includes(member) ||
+        cib.primitives.has(member),
     );
   return [
     ...(isComplete ? removeHolds(holdsWaitingForGroup(cib, group!)) : []),
-    ...(isInPlace
-      ? restoreGroupPosition(cib, resourceId, place, {
-          createdInBatch: returning,
-          deleting: going,
-          order: declaredOrder(session, place),
+    ...(wasInGroup
+      ? restoreGroupPosition(cib, resourceId, snapshot, {
+          createdInBatch: createdMembers,
+          deleting,
+          order: declaredOrder(session, snapshot),
         })
-      : returnDisabled(session, cib, { resourceId, group }, replaced)),
+      : restoreDisabledCommands(
+          session,
+          cib,
+          { resourceId, group },
+          replacedId,
+        )),
     ...returnConstraints(
       session,
       cib,
-      [resourceId, ...(bringsGroup && group !== undefined ? [group] : [])],
-      coming,
+      [
+        resourceId,
+        ...(restoresGroupConstraints && group !== undefined ? [group] : []),
+      ],
+      createdInBatch,
       isComplete ? undefined : group,
     ),
   ];
 }
 
-function returnDisabled(
+/**
+ * Returns the commands that disable a standalone resource if the resource that it replaces was disabled by an operator.
+ */
+function restoreDisabledCommands(
   session: ClusterSession,
   cib: Cib,
   { resourceId, group }: { resourceId: string; group: string | undefined },
-  replaced: string,
+  replacedId: string,
 ): PcsCommand[] {
-  if (group === undefined && session.journal.removed.disabled.has(replaced)) {
-    const found = cib.primitives.get(resourceId);
+  if (group === undefined && session.journal.removed.disabled.has(replacedId)) {
+    const primitive = cib.primitives.get(resourceId);
     const stopped = { "target-role": "Stopped" };
-    if (found)
-      return hasStagedMark(found)
-        ? setAttributes(cib, found, "meta_attributes", stopped)
+    if (primitive)
+      return hasStagedMark(primitive)
+        ? setAttributes(cib, primitive, "meta_attributes", stopped)
         : [];
     return [
       setMeta(resourceId, stopped),
@@ -269,50 +308,59 @@ function returnDisabled(
   return [];
 }
 
-/** What stood by hot in this group's name, and the member was part of. */
+/** Returns the snapshot of the hot standby that the member was deleted from in this run, if any. */
 export function leftStandby(
   session: ClusterSession,
   { resourceId, group }: { resourceId: string; group?: string },
 ): LeftStandby | undefined {
-  const found = session.journal.removed.hotStandbys.get(group ?? "");
-  return found?.members.includes(resourceId) ? found : undefined;
+  const snapshot = session.journal.removed.hotStandbys.get(group ?? "");
+  return snapshot?.members.includes(resourceId) ? snapshot : undefined;
 }
 
-/** Whether a member may have returned to its place, instead of waiting for its group. */
+/**
+ * Whether the journal has the member's former position. If so, it may have been restored there without waiting for its
+ * group.
+ */
 export function hasPlace(
   session: ClusterSession,
   { resourceId, group }: { resourceId: string; group?: string },
 ): boolean {
-  const { groups: left, hotStandbys: standby } = session.journal.removed;
-  return [left, standby].some((places) =>
-    places.get(group ?? "")?.members.includes(resourceId),
+  const { groups, hotStandbys } = session.journal.removed;
+  return [groups, hotStandbys].some((snapshots) =>
+    snapshots.get(group ?? "")?.members.includes(resourceId),
   );
 }
 
-/** A group was brought to its declared members. */
+/** Clears the journal's records for a group once the group has its declared members. */
 export function noteArranged(
   session: ClusterSession,
   group: string,
   members: readonly string[],
 ): void {
-  const { groups: left, hotStandbys: standby } = session.journal.removed;
-  const { stagedMembers: staged } = session.journal.reconcile;
-  left.delete(group);
-  standby.delete(group);
-  for (const member of members) staged.delete(member);
+  const { groups, hotStandbys } = session.journal.removed;
+  const { stagedMembers } = session.journal.reconcile;
+  groups.delete(group);
+  hotStandbys.delete(group);
+  for (const member of members) stagedMembers.delete(member);
 }
 
-/** Whether members that this process has made wait for the group: then it has work to do, though its inputs are the same. */
+/**
+ * Whether this run has created members that wait for the group. The group then needs an update even if its inputs are
+ * unchanged.
+ */
 export function isWaitedFor(
   session: ClusterSession,
   group: string,
   members: readonly string[],
 ): boolean {
-  const { stagedMembers: staged } = session.journal.reconcile;
-  return members.some((member) => staged.get(member) === group);
+  const { stagedMembers } = session.journal.reconcile;
+  return members.some((member) => stagedMembers.get(member) === group);
 }
 
-/** The objects that leave the CIB with a resource: itself, a group that it leaves empty, and the clone of a hot standby. */
+/**
+ * Returns the objects that leave the CIB with a resource: itself, a group that it leaves empty, and the clone of a hot
+ * standby.
+ */
 export function removedWith(
   session: ClusterSession,
   cib: Cib,
@@ -329,47 +377,54 @@ export function removedWith(
   ];
 }
 
-/** A resource is about to go. Where it comes again, as in a replacement, what names it has to name it anew. */
+/**
+ * Records the constraints that are lost with a resource that is about to be removed, and marks every object that refers
+ * to it as dirty. If the resource is recreated, those objects are updated to refer to it again.
+ */
 export function markDependentsDirty(
   session: ClusterSession,
   cib: Cib,
   id: string,
 ): void {
-  const { dirty: bereft } = session.journal.reconcile;
-  const {
-    lostConstraints: lost,
-    lostWithTag,
-    deletedOrDeleting: leaving,
-  } = session.journal.removed;
-  leaving.add(id);
-  const going = removedWith(session, cib, id);
-  // A tag goes with the last that it names, and takes along what is on it.
-  const tags = tagsEmptiedBy(cib, ...going, ...leaving);
-  for (const one of goingWith(cib, tags)) lostWithTag.add(one.id);
-  const gone = [...going, ...tags];
-  // What binds those that stand by for a group of the program is made with them: see `returnToStandby`.
+  const { dirty } = session.journal.reconcile;
+  const { lostConstraints, lostWithTag, deletedOrDeleting } =
+    session.journal.removed;
+  deletedOrDeleting.add(id);
+  const removedObjects = removedWith(session, cib, id);
+  // A tag is removed with its last resource, and so are the constraints on that tag.
+  const tags = tagsEmptiedBy(cib, ...removedObjects, ...deletedOrDeleting);
+  for (const constraint of goingWith(cib, tags)) lostWithTag.add(constraint.id);
+  const removedIds = [...removedObjects, ...tags];
+  // The constraints of a declared hot standby are not recorded, because they are recreated together with its members.
   const { members } =
-    [...session.journal.removed.hotStandbys.values()].find((one) =>
-      one.members.includes(id),
+    [...session.journal.removed.hotStandbys.values()].find((snapshot) =>
+      snapshot.members.includes(id),
     ) ?? {};
-  const bindings = members
+  const standbyConstraints = members
     ? desiredStandbyConstraints(
         members.slice(0, -1),
         hotStandbyCloneId(members.at(-1)!),
       )
     : [];
-  const isLeft = leftToResources(session, cib);
-  for (const { id: one, element } of goingWith(cib, gone))
-    if (!isLeft(one) && !bindings.some((binding) => binding.id === one))
-      lost.set(one, element);
-  for (const one of cib.references)
-    if (one.resources.some((each) => gone.includes(each))) {
-      bereft.add(one.id);
-      if (one.displayName !== undefined) bereft.add(one.displayName);
+  const isExpectedRemoval = leftToResources(session, cib);
+  for (const { id: constraintId, element } of goingWith(cib, removedIds))
+    if (
+      !isExpectedRemoval(constraintId) &&
+      !standbyConstraints.some((constraint) => constraint.id === constraintId)
+    )
+      lostConstraints.set(constraintId, element);
+  for (const reference of cib.references)
+    if (reference.resources.some((resource) => removedIds.includes(resource))) {
+      dirty.add(reference.id);
+      if (reference.displayName !== undefined) dirty.add(reference.displayName);
     }
 }
 
-/** @param names its id, and what else it may be called by */
+/**
+ * Whether the journal marks an object as needing an update although its inputs are unchanged.
+ *
+ * @param names the object's id and its claims
+ */
 export function isDirty(
   session: ClusterSession,
   names: readonly string[],

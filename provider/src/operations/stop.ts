@@ -1,3 +1,4 @@
+/** Stops resources through Pacemaker, waits for them, and explains why a resource does not stop. */
 import { PacemakerError } from "../common/errors";
 import type { Cib } from "../model/cib";
 import { boundFor } from "../cluster/await/timeout";
@@ -20,65 +21,71 @@ import { transact } from "../cluster/transaction/transact";
 import { waitFor } from "../cluster/await/wait";
 import type { ClusterSession } from "../session/clusterSession";
 
-/** The bound on a stop: pcs gives a systemd resource 100 s. */
+/** The base timeout for a stop. It must exceed the stop timeout of 100 s that pcs gives a systemd resource. */
 export const stopSeconds = 180;
 
 /**
- * Stops resources in the order that the cluster keeps for them, and waits until none runs.
+ * Holds resources stopped and waits until none of them runs. Pacemaker determines the order of the stops.
  *
- * @param resources which, given the configuration; it throws where that forbids it
- * @param starter who will start them again; default: see `stopCommand`
- * @throws PacemakerError when one does not stop; it is still in the configuration then.
+ * @param subject names the operation in messages, usually by a resource id
+ * @param selectResources returns the ids to stop for a given CIB. It throws if the CIB does not allow the stop.
+ * @param starter the object that will start them again. For the default, see `holdStoppedCommands`.
+ * @throws PacemakerError if a resource does not stop. The resource stays in the CIB.
  */
 export async function stopResources(
   session: ClusterSession,
-  what: string,
-  resources: (cib: Cib) => readonly string[],
+  subject: string,
+  selectResources: (cib: Cib) => readonly string[],
   starter?: string,
 ): Promise<void> {
-  const { cib } = await transact(session, `stop ${what}`, (observation) => {
-    const stopping = resources(observation.cib);
-    refuseWhereHeld(observation, what, stopping);
+  const { cib } = await transact(session, `stop ${subject}`, (observation) => {
+    const stopping = selectResources(observation.cib);
+    refuseWhereHeld(observation, subject, stopping);
     return stopping.flatMap((id) =>
       holdStoppedCommands(observation.cib, id, starter),
     );
   });
-  let stopping = resources(cib);
+  let stopping = selectResources(cib);
   while (stopping.length > 0)
     try {
       return await waitStopped(session, cib, stopping);
     } catch (error) {
-      const left = await stillStopping(session, stopping);
-      if (left.length === stopping.length) {
-        const ours = stopping.filter(
+      const remaining = await filterStillStopping(session, stopping);
+      if (remaining.length === stopping.length) {
+        const stoppedByUs = stopping.filter(
           (id) => holdStoppedCommands(cib, id).length > 0,
         );
-        await startAgainWhereHeld(session, what, ours);
+        await cancelStopIfUnmanaged(session, subject, stoppedByUs);
         throw error;
       }
-      stopping = left;
+      stopping = remaining;
     }
 }
 
-/** Without those that another change of ours has taken elsewhere meanwhile, and started there. */
-async function stillStopping(
+/**
+ * Returns the resources that are still meant to stop. Another change in this run may have moved and started some of
+ * them.
+ */
+async function filterStillStopping(
   session: ClusterSession,
   stopping: readonly string[],
 ): Promise<readonly string[]> {
-  const seen = await observe(session).catch(() => undefined);
+  const observation = await observe(session).catch(() => undefined);
   return stopping.filter((id) => {
-    const found = seen?.cib.primitives.get(id);
+    const primitive = observation?.cib.primitives.get(id);
     return (
-      !found || disabledBy(seen!.cib, id) !== undefined || hasStagedMark(found)
+      !primitive ||
+      disabledBy(observation!.cib, id) !== undefined ||
+      hasStagedMark(primitive)
     );
   });
 }
 
 /**
- * Does what follows a stop, and says of an error what it leaves stopped: Pulumi's state still holds it as it was, so that an
- * `up` alone would ask nobody about it.
+ * Runs work that stops resources. If it throws a PacemakerError, the resources that are left stopped are added to the
+ * message. Pulumi's state still has them as they were, so a plain `pulumi up` would not notice that they are stopped.
  *
- * @param resources what is to stop
+ * @param resources the resources that the work stops
  */
 export async function sayingWhatStays<Result>(
   session: ClusterSession,
@@ -89,67 +96,76 @@ export async function sayingWhatStays<Result>(
     return await work();
   } catch (error) {
     if (!(error instanceof PacemakerError)) throw error;
-    const seen = await observe(session).catch(() => undefined);
+    const observation = await observe(session).catch(() => undefined);
     const stopped = resources.filter((id) => {
-      const found = seen?.cib.primitives.get(id);
-      return !seen || (found !== undefined && hasStagedMark(found));
+      const primitive = observation?.cib.primitives.get(id);
+      return (
+        !observation || (primitive !== undefined && hasStagedMark(primitive))
+      );
     });
     if (stopped.length === 0) throw error;
     throw new PacemakerError(
       error.kind,
-      `${error.message}\n${seen ? "Stopped for it" : "It may have been stopped for it"}, and left so: ` +
+      `${error.message}\n${observation ? "Stopped for it" : "It may have been stopped for it"}, and left so: ` +
         `${stopped.join(", ")}. The same command again goes on; "pulumi up --refresh" starts what is still declared.`,
       error.host,
     );
   }
 }
 
-/** Pacemaker would stop nothing, and would do it at the moment when the operator lets it go again. */
+/**
+ * Throws if any of the running resources is unmanaged or in maintenance. Pacemaker would not stop it now, but would
+ * stop it unexpectedly when the operator ends that state.
+ */
 export function refuseWhereHeld(
   { status, cib }: Observation,
-  what: string,
+  subject: string,
   stopping: readonly string[],
 ): void {
   const running = stopping.filter(
     (id) => (status.resources.get(id)?.nodes ?? []).length > 0,
   );
-  const held = running.length > 0 && findOperatorHold(status, cib, running);
-  if (held) throw cannotStop(what, running, held);
+  const operatorHold =
+    running.length > 0 && findOperatorHold(status, cib, running);
+  if (operatorHold) throw cannotStop(subject, running, operatorHold);
 }
 
+/** Returns the error for resources that cannot be stopped because they are unmanaged or in maintenance. */
 export function cannotStop(
-  what: string,
+  subject: string,
   running: readonly string[],
-  held: OperatorHold,
+  operatorHold: OperatorHold,
 ): PacemakerError {
   return new PacemakerError(
     "conflict",
-    `${what}: ${running.join(", ")} cannot be stopped, because ${held.why}. Nothing was changed. ` +
-      `"${held.remedy}" ends it; then run this again.`,
+    `${subject}: ${running.join(", ")} cannot be stopped, because ${operatorHold.why}. Nothing was changed. ` +
+      `"${operatorHold.remedy}" ends it; then run this again.`,
   );
 }
 
 /**
- * Where an operator has taken the resources out of Pacemaker's hands while they were to stop, they would stop much later, in
- * the moment when that ends. One whose stop failed stays marked: its way out begins with stopping it by hand.
+ * Withdraws our stop request if an operator has made the resources unmanaged in the meantime. They would otherwise stop
+ * much later, when they are managed again. A resource whose stop failed keeps its mark, because the remedy is to stop
+ * it by hand.
  */
-async function startAgainWhereHeld(
+async function cancelStopIfUnmanaged(
   session: ClusterSession,
-  what: string,
+  subject: string,
   stopping: readonly string[],
 ): Promise<void> {
-  await transact(session, `start ${what} again`, ({ cib, status }) =>
+  await transact(session, `start ${subject} again`, ({ cib, status }) =>
     findOperatorHold(status, cib, stopping)
       ? releaseHeldStoppedCommands(
           stopping.filter((id) => {
-            const found = cib.primitives.get(id);
-            return found && hasStagedMark(found);
+            const primitive = cib.primitives.get(id);
+            return primitive && hasStagedMark(primitive);
           }),
         )
       : [],
   ).catch(() => undefined);
 }
 
+/** Waits until none of the resources runs. Throws if one is blocked or the timeout expires. */
 export async function waitStopped(
   session: ClusterSession,
   cib: Cib,
@@ -159,7 +175,8 @@ export async function waitStopped(
     what: `${stopping.join(" and ")} to stop`,
     resources: stopping,
     timeoutSeconds: boundFor(cib, stopping, stopSeconds, ["stop"]),
-    // All are looked at each time: one that is blocked holds up those before it for good.
+    // Check every resource on each poll, so that a blocked one throws at once. It would keep earlier members from ever
+    // stopping.
     reached: (status) =>
       stopping.map((id) => hasStopped(status, cib, id)).every(Boolean) ||
       undefined,
@@ -167,31 +184,36 @@ export async function waitStopped(
   });
 }
 
+/**
+ * Whether a resource is inactive on all nodes.
+ *
+ * @throws PacemakerError (cluster) if the resource is blocked, because it will never stop.
+ */
 export function hasStopped(
   status: ClusterStatus,
   cib: Cib,
   id: string,
 ): boolean {
-  const found = status.resources.get(id);
-  if (!found) return true;
-  if (found.blocked && !found.failed)
+  const resourceStatus = status.resources.get(id);
+  if (!resourceStatus) return true;
+  if (resourceStatus.blocked && !resourceStatus.failed)
     throw new PacemakerError(
       "cluster",
-      `Pacemaker leaves ${id} as it is on ${found.nodes.join(", ")}, and does not stop it. ` +
-        `${whyLeft(cib, id, found.nodes.length)}, and run this again.`,
+      `Pacemaker leaves ${id} as it is on ${resourceStatus.nodes.join(", ")}, and does not stop it. ` +
+        `${explainBlocked(cib, id, resourceStatus.nodes.length)}, and run this again.`,
     );
-  if (found.blocked)
+  if (resourceStatus.blocked)
     throw new PacemakerError(
       "cluster",
-      `${id} could not be stopped and is blocked on ${found.nodes.join(", ")}; it is left in the configuration.\n` +
+      `${id} could not be stopped and is blocked on ${resourceStatus.nodes.join(", ")}; it is left in the configuration.\n` +
         `${describeFailures(status, id)}Stop it there by hand, then "pcs resource cleanup ${id}", and run this again.`,
     );
-  return !found.active && found.nodes.length === 0;
+  return !resourceStatus.active && resourceStatus.nodes.length === 0;
 }
 
-/** Why it neither failed nor stops, and what ends that. */
-function whyLeft(cib: Cib, id: string, times: number): string {
-  if (times > 1)
+/** Explains why a resource is blocked although it has not failed, and gives the remedy. */
+function explainBlocked(cib: Cib, id: string, activeNodeCount: number): string {
+  if (activeNodeCount > 1)
     return (
       `It is active more than once (multiple-active=block): stop it by hand on all but one, then ` +
       `"pcs resource refresh ${id}"`
@@ -199,7 +221,7 @@ function whyLeft(cib: Cib, id: string, times: number): string {
   const placement = parsePlacement(cib.text);
   const tickets = explainFreezingTickets(
     { placement, now: Date.now() },
-    resourceAndAncestors(placement, id).map((one) => one.id),
+    resourceAndAncestors(placement, id).map((resource) => resource.id),
   );
   return tickets.length > 0
     ? tickets.join("; ")
@@ -207,6 +229,7 @@ function whyLeft(cib: Cib, id: string, times: number): string {
         `"crm_simulate --live-check --show-scores", end what is blocked there`;
 }
 
+/** Formats the failed operations of a resource as a list, with one line for each. */
 export function describeFailures(status: ClusterStatus, id: string): string {
   return status.failures
     .filter((failure) => failure.resource === id)
