@@ -1,4 +1,4 @@
-/** `pulumi-pacemaker adopt`: the program that declares a cluster as it stands. */
+/** `pulumi-pacemaker adopt`: generates a Pulumi program that declares an existing cluster. */
 import {
   adoptCib,
   mapDeclarations,
@@ -99,7 +99,10 @@ output is redirected, it prints a program that throws.
   },
 });
 
-/** Returns the program, and what "pulumi up" of it would change or cannot take over. */
+/**
+ * Generates the program, and returns it with messages about anything that `pulumi up` would change or could not take
+ * over.
+ */
 async function adopt(
   cli: Cli,
   connection: Connection,
@@ -107,11 +110,11 @@ async function adopt(
   files: Omit<HeaderOptions, "hasChanges">,
   { err }: Output,
 ): Promise<{ program: string; changes: readonly string[] }> {
-  const told = new Set<string>();
-  // What a handler foretells of a change says nothing here: there is to be none.
+  const printed = new Set<string>();
+  // Print each warning once. The handlers' other messages preview changes, and an adoption is meant to make none.
   const sink: MessageSink = ({ isWarning, text }) => {
-    if (isWarning && !told.has(text)) err(`warning: ${text}\n`);
-    told.add(text);
+    if (isWarning && !printed.has(text)) err(`warning: ${text}\n`);
+    printed.add(text);
     return Promise.resolve();
   };
   cli.pool.readInSessions();
@@ -120,28 +123,35 @@ async function adopt(
     resourceTypes,
     sink,
   }).session(connection);
-  // Every node will be asked, by many at once.
+  // Connect to all nodes up front, because many concurrent checks will query each of them.
   await Promise.all(reachEach(session));
-  const seen = await observeShared(session);
-  const { cib, member } = seen;
+  const observation = await observeShared(session);
+  const { cib, member: node } = observation;
   const agents = [...cib.primitives.values()].map(({ agent }) => agent);
-  const all = adoptCib(cib, await actionsOf(member, agents));
+  const all = adoptCib(cib, await actionsOf(node, agents));
   const unknown = findUnknownIds(all, ids);
-  const bare = unknown.filter((id) => existsInCluster(cib, id));
-  if (bare.length > 0)
+  const undeclarable = unknown.filter((id) => existsInCluster(cib, id));
+  if (undeclarable.length > 0)
     throw new WrongUsage(
-      `${bare.join(", ")}: the cluster has it, but nothing of it that a program could declare by itself. Leave it out`,
+      `${undeclarable.join(", ")}: the cluster has it, but nothing of it that a program could declare by itself. Leave it out`,
     );
   if (unknown.length > 0)
     throw new WrongUsage(
       `the cluster has no ${unknown.join(", ")}: "pcs config" shows what there is`,
     );
-  const wanted = ids.length === 0 ? all : selectObjects(cib, all, ids);
-  const { result, changes: inCluster } = await proved(
+  const selected = ids.length === 0 ? all : selectObjects(cib, all, ids);
+  const { result, changes: inCluster } = await verifyByDryRun(
     session,
-    await asItListens(session, seen, await withCrashReports(seen, wanted)),
+    await withoutClosedPorts(
+      session,
+      observation,
+      await withCrashReports(observation, selected),
+    ),
   );
-  const changes = [...inCluster, ...(await agentChanges(session, result))];
+  const changes = [
+    ...inCluster,
+    ...(await describeAgentChanges(session, result)),
+  ];
   const program = printProgram(result.sections, result.undeclared, (secrets) =>
     programHeader(connection, secrets, trustedHostKeys, {
       ...files,
@@ -151,31 +161,40 @@ async function adopt(
   return { program, changes };
 }
 
-/** The CIB does not show `reportCrashes`: a service has it if the node has its drop-in. */
+/**
+ * Sets `reportCrashes` on each systemd resource whose drop-in file is on the node. The CIB does not record this input.
+ */
 async function withCrashReports(
-  { cib, member }: Observation,
-  wanted: AdoptedProgram,
+  { cib, member: node }: Observation,
+  program: AdoptedProgram,
 ): Promise<AdoptedProgram> {
   const isService = ({ kind }: Declaration): boolean =>
     kind === "systemdResource";
-  if (!allDeclarations(wanted).some(isService)) return wanted;
-  const dropIns = await dropInsOn(member);
-  return mapDeclarations(wanted, (one) =>
-    isService(one) && dropIns.has(dropInPath(one.id, unitIn(cib, one.id)!))
-      ? { ...one, inputs: { ...one.inputs, reportCrashes: true } }
-      : one,
+  if (!allDeclarations(program).some(isService)) return program;
+  const dropIns = await dropInsOn(node);
+  return mapDeclarations(program, (declaration) =>
+    isService(declaration) &&
+    dropIns.has(dropInPath(declaration.id, unitIn(cib, declaration.id)!))
+      ? {
+          ...declaration,
+          inputs: { ...declaration.inputs, reportCrashes: true },
+        }
+      : declaration,
   );
 }
 
-/** Names the nodes where `pulumi up` would install the agent of a health check. The CIB does not show these files. */
-async function agentChanges(
+/**
+ * Returns a message for each health check whose agent `pulumi up` would install on a node. The CIB does not record
+ * these files.
+ */
+async function describeAgentChanges(
   session: ClusterSession,
   result: AdoptedProgram,
 ): Promise<string[]> {
   const checks = findSmtpStacks(allDeclarations(result)).flatMap(({ parts }) =>
     parts.filter(isHealthCheckDeclaration),
   );
-  const found = await Promise.all(
+  const messages = await Promise.all(
     checks.map(async ({ id }) => {
       const nodes = await nodesWithOtherAgent(session, id);
       return nodes.length === 0
@@ -185,17 +204,20 @@ async function agentChanges(
           ];
     }),
   );
-  return found.flat();
+  return messages.flat();
 }
 
-/** An update looks at the ports that a group declares: of one where nothing listens there today, none are declared. */
-async function asItListens(
+/**
+ * Clears `listeningPorts` on running groups that do not listen on those ports now, because `pulumi up` would check
+ * them.
+ */
+async function withoutClosedPorts(
   session: ClusterSession,
   { cib, status }: Observation,
-  wanted: AdoptedProgram,
+  program: AdoptedProgram,
 ): Promise<AdoptedProgram> {
-  const silent = new Set<string>();
-  for (const { id, inputs } of wanted.sections.flatMap(
+  const notListening = new Set<string>();
+  for (const { id, inputs } of program.sections.flatMap(
     ({ declarations }) => declarations,
   )) {
     const ports = (inputs.listeningPorts ?? []) as number[];
@@ -207,93 +229,120 @@ async function asItListens(
       return ip === undefined ? [] : [{ resource: member, ip }];
     });
     const expected = { resource: id, node, addresses, ports };
-    if (!(await listensNow(session, expected))) silent.add(id);
+    if (!(await listensNow(session, expected))) notListening.add(id);
   }
-  return mapDeclarations(wanted, (one) =>
-    silent.has(one.id) && "listeningPorts" in one.inputs
-      ? { ...one, inputs: { ...one.inputs, listeningPorts: [] } }
-      : one,
+  return mapDeclarations(program, (declaration) =>
+    notListening.has(declaration.id) && "listeningPorts" in declaration.inputs
+      ? {
+          ...declaration,
+          inputs: { ...declaration.inputs, listeningPorts: [] },
+        }
+      : declaration,
   );
 }
 
-/** Where several instances stand behind Postfix's usual unit, the one that the cluster runs must be named. */
+/**
+ * Replaces the Postfix wrapper unit with the unit that the cluster runs, in refused declarations that use
+ * `followWrapper`. This is needed if the wrapper has several instances. Returns undefined if there is no such
+ * declaration.
+ */
 function withRealUnits(
   cib: Cib,
-  wanted: AdoptedProgram,
+  program: AdoptedProgram,
   refused: ReadonlyMap<string, unknown>,
 ): AdoptedProgram | undefined {
-  const isMeant = (one: Declaration): boolean =>
-    refused.has(urnOf(one)) && one.inputs.followWrapper === true;
-  if (!wanted.sections.some((one) => one.declarations.some(isMeant)))
+  const needsRealUnit = (declaration: Declaration): boolean =>
+    refused.has(urnOf(declaration)) &&
+    declaration.inputs.followWrapper === true;
+  if (
+    !program.sections.some((declaration) =>
+      declaration.declarations.some(needsRealUnit),
+    )
+  )
     return undefined;
-  return mapDeclarations(wanted, (one) => {
-    const agent = cib.primitives.get(one.id)?.agent ?? "";
+  return mapDeclarations(program, (declaration) => {
+    const agent = cib.primitives.get(declaration.id)?.agent ?? "";
     const unit = shortAgentName(agent).replace(/^systemd:/, "");
-    return isMeant(one)
-      ? { ...one, inputs: { ...one.inputs, unit, followWrapper: false } }
-      : one;
+    return needsRealUnit(declaration)
+      ? {
+          ...declaration,
+          inputs: { ...declaration.inputs, unit, followWrapper: false },
+        }
+      : declaration;
   });
 }
 
-interface Proved {
-  /** Without what would be refused. */
+interface VerifiedProgram {
+  /** The program without the declarations that would be refused. */
   readonly result: AdoptedProgram;
-  /** What would not be taken over untouched, in words. */
+  /** A message for each resource that would not be taken over unchanged. */
   readonly changes: readonly string[];
 }
 
-/** Takes all of it over on paper; where something is refused, once more without that, since others may rely on it. */
-async function proved(
+/**
+ * Checks in a dry run that the program takes over the cluster unchanged. Refused declarations are corrected or dropped,
+ * and the dry run is repeated, because other declarations may depend on them.
+ */
+async function verifyByDryRun(
   session: ClusterSession,
-  wanted: AdoptedProgram,
-  before: readonly string[] = [],
-): Promise<Proved> {
-  const rehearsal = await rehearseProgram(session, operationsOf(wanted), {
+  program: AdoptedProgram,
+  earlierChanges: readonly string[] = [],
+): Promise<VerifiedProgram> {
+  const dryRun = await rehearseProgram(session, toCreateOperations(program), {
     runsPreflight: true,
   });
   const refused = new Map(
-    rehearsal.results.flatMap(
-      ({ operation: { urn, name }, outcome, why = "" }) =>
-        outcome === "refused"
-          ? [[urn, { id: name, why: `would be refused: ${why}` }] as const]
-          : [],
+    dryRun.results.flatMap(({ operation: { urn, name }, outcome, why = "" }) =>
+      outcome === "refused"
+        ? [[urn, { id: name, why: `would be refused: ${why}` }] as const]
+        : [],
     ),
   );
   if (refused.size === 0)
-    return { result: wanted, changes: [...before, ...changesIn(rehearsal)] };
+    return {
+      result: program,
+      changes: [...earlierChanges, ...describeChanges(dryRun)],
+    };
   const { cib } = await observeShared(session);
-  const named = withRealUnits(cib, wanted, refused);
-  if (named) return proved(session, named, before);
-  const others = [...refused.values()];
-  return proved(
+  const corrected = withRealUnits(cib, program, refused);
+  if (corrected) return verifyByDryRun(session, corrected, earlierChanges);
+  const refusals = [...refused.values()];
+  return verifyByDryRun(
     session,
-    filterDeclarations(wanted, (one) => !refused.has(urnOf(one)), others),
-    [...before, ...others.map(({ id, why }) => `${id} ${why}`)],
+    filterDeclarations(
+      program,
+      (declaration) => !refused.has(urnOf(declaration)),
+      refusals,
+    ),
+    [...earlierChanges, ...refusals.map(({ id, why }) => `${id} ${why}`)],
   );
 }
 
+/** Returns the key that stands in for a declaration's URN in the dry run. */
 const urnOf = ({ kind, id }: { kind: string; id: string }): string =>
   `${kind} ${id}`;
 
-function operationsOf({ sections }: AdoptedProgram): Operation[] {
+/** Returns a create operation for each declaration, as the input of a dry run. */
+function toCreateOperations({ sections }: AdoptedProgram): Operation[] {
   return sections
     .flatMap(({ declarations }) => declarations)
-    .map((one) => ({
+    .map((declaration) => ({
       ...{
-        urn: urnOf(one),
-        name: one.id,
-        type: resourceTypes.get(one.kind)!,
+        urn: urnOf(declaration),
+        name: declaration.id,
+        type: resourceTypes.get(declaration.kind)!,
         verb: "create",
       },
-      inputs: resourceTypes.get(one.kind)!.normalize({
-        ...one.inputs,
-        resourceId: one.id,
+      inputs: resourceTypes.get(declaration.kind)!.normalize({
+        ...declaration.inputs,
+        resourceId: declaration.id,
       }),
       ...{ isReplacement: false, after: [] },
     }));
 }
 
-function changesIn({ results, paper, stopped }: Rehearsal): string[] {
+/** Returns a message for each way in which the dry run changed the cluster, or would start a resource. */
+function describeChanges({ results, paper, stopped }: Rehearsal): string[] {
   const changed = results
     .filter(({ outcome }) => outcome !== "taken over")
     .map(({ operation, outcome, why }) =>
@@ -302,20 +351,23 @@ function changesIn({ results, paper, stopped }: Rehearsal): string[] {
         ...(why === undefined ? [] : [why]),
       ].join(": "),
     );
-  const onNodes = paper.asides.map(
+  const nodeCommands = paper.asides.map(
     ({ node, argv }) => `"pulumi up" would run on ${node}: ${quoteArgv(argv)}`,
   );
   const cib = parseCib(paper.first.text);
-  const waited = [...stopped]
+  const notRunning = [...stopped]
     .filter(([id]) => !isHeldStopped(cib, id))
     .map(
       ([id, why]) =>
         `${id} does not run. "pulumi up" tries to start it, and takes it over as it is if that fails: ${why.join("; ")}`,
     );
-  return [...changed, ...waited, ...new Set(onNodes)];
+  return [...changed, ...notRunning, ...new Set(nodeCommands)];
 }
 
-/** Whether an operator has disabled it, what holds it or one before it in its group: nobody waits for that. */
+/**
+ * Whether an operator has disabled the resource, its group or clone, or an earlier member of its group. `pulumi up`
+ * does not wait for such a resource to start.
+ */
 export function isHeldStopped(cib: Cib, id: string): boolean {
   const clone = cib.clones.get(cib.primitives.get(id)?.parent?.id ?? "");
   return (

@@ -1,10 +1,11 @@
-/** What each command of ours is: its words, and what it does with them. */
+/** Defines a CLI command: its options, its help text and the parsing of its arguments. */
 import { parseArgs, type ParseArgsConfig } from "node:util";
 import { addSshConfigPlaceholder, looksLikeFile } from "./sshConfig/option";
 import { WrongUsage } from "./usage";
 import type { Pool } from "../ssh/pool";
 import type { Deployment } from "../session/deployment";
 
+/** Writes to the command's standard output and standard error. */
 export interface Output {
   out(text: string): void;
   err(text: string): void;
@@ -12,7 +13,7 @@ export interface Output {
   readonly onFileWritten?: () => void;
 }
 
-/** What a command uses to reach the cluster. */
+/** The SSH connection pool and the deployment through which a command reaches the cluster. */
 export interface Cli {
   readonly pool: Pool;
   readonly deployment: Deployment;
@@ -20,21 +21,21 @@ export interface Cli {
 
 type Options = NonNullable<ParseArgsConfig["options"]>;
 
-type Values<Own extends Options> = ReturnType<
-  typeof parseArgs<{ options: Own; allowPositionals: true }>
+type OptionValues<CommandOptions extends Options> = ReturnType<
+  typeof parseArgs<{ options: CommandOptions; allowPositionals: true }>
 >["values"];
 
-interface Definition<Own extends Options> {
-  /** What stands behind its name in the usage. */
+interface CommandDefinition<CommandOptions extends Options> {
+  /** The synopsis that follows the command's name in the usage line. */
   readonly usage: string;
-  /** What it does and its own options; an empty line stands before and after it. */
+  /** Describes the command and its own options. It is printed between empty lines. */
   readonly help: string;
-  readonly options: Own;
-  /** Whether it takes words that are no options. Default: it does not. */
+  readonly options: CommandOptions;
+  /** Whether the command accepts positional arguments. The default is false. */
   readonly takesWords?: boolean;
-  /** Returns the exit code. */
+  /** Runs the command and returns its exit code. */
   readonly run: (request: {
-    values: Values<Own>;
+    values: OptionValues<CommandOptions>;
     output: Output;
     words: readonly string[];
     cli: Cli;
@@ -42,10 +43,12 @@ interface Definition<Own extends Options> {
 }
 
 export interface Command extends Pick<
-  Definition<Options>,
+  CommandDefinition<Options>,
   "usage" | "help" | "options"
 > {
-  /** @throws WrongUsage where the arguments are not what it takes. */
+  /**
+   * Parses the arguments, runs the command and returns its exit code. Throws a UsageError if the arguments are invalid.
+   */
   readonly run: (
     name: string,
     args: readonly string[],
@@ -54,20 +57,21 @@ export interface Command extends Pick<
   ) => Promise<number>;
 }
 
-export function command<const Own extends Options>({
+/** Creates a command that parses its arguments according to the definition before it runs. */
+export function command<const CommandOptions extends Options>({
   run,
   takesWords = false,
-  ...own
-}: Definition<Own>): Command {
+  ...definition
+}: CommandDefinition<CommandOptions>): Command {
   return {
-    ...own,
+    ...definition,
     run: (name, args, output, cli) => {
       const { values, positionals } = parse(
         addSshConfigPlaceholder(
           args,
-          (word) => !takesWords || looksLikeFile(word),
+          (argument) => !takesWords || looksLikeFile(argument),
         ),
-        own.options,
+        definition.options,
       );
       if (!takesWords && positionals.length > 0)
         throw new WrongUsage(`${name} takes no "${positionals[0]}"`);
@@ -76,10 +80,11 @@ export function command<const Own extends Options>({
   };
 }
 
-export function parse<Own extends Options>(
+/** Parses arguments with Node's `parseArgs`, and reports its errors as a UsageError. */
+export function parse<CommandOptions extends Options>(
   args: readonly string[],
-  options: Own,
-): { values: Values<Own>; positionals: string[] } {
+  options: CommandOptions,
+): { values: OptionValues<CommandOptions>; positionals: string[] } {
   try {
     return parseArgs({ args: [...args], allowPositionals: true, options });
   } catch (error) {
@@ -87,22 +92,22 @@ export function parse<Own extends Options>(
   }
 }
 
-/** @throws WrongUsage where it is none, or beyond the bounds. */
+/** Parses the value of an integer option. Throws a UsageError if it is not an integer from `min` to `max`. */
 export function wholeNumber(
   name: string,
   value: string,
-  least: number,
-  most: number,
+  min: number,
+  max: number,
 ): number {
   const number = Number(value);
   if (
     value !== "" &&
     Number.isInteger(number) &&
-    number >= least &&
-    number <= most
+    number >= min &&
+    number <= max
   )
     return number;
   throw new WrongUsage(
-    `--${name} ${value}: must be a whole number from ${least} to ${most}`,
+    `--${name} ${value}: must be a whole number from ${min} to ${max}`,
   );
 }

@@ -1,4 +1,4 @@
-/** How a command of ours reaches the cluster: by its own options, or as the Pulumi stack in this folder does. */
+/** Finds the cluster connection for a CLI command, from its options or from the Pulumi stack in the current folder. */
 import type { SshConfigUse } from "../adopt/header";
 import { haveCommonHost, type Connection } from "../common/connection";
 import { connectionSchema } from "../common/connectionSchema";
@@ -13,7 +13,7 @@ import { resolveHost, sshArguments } from "./sshConfig/resolve";
 import { WrongUsage } from "./usage";
 import type { Cli } from "./command";
 
-/** The options, as `parseArgs` takes them. */
+/** The connection options that most commands share, in the format of `parseArgs`. */
 export const connectionOptions = {
   host: { type: "string", multiple: true },
   port: { type: "string" },
@@ -55,10 +55,10 @@ export interface ConnectionValues {
 }
 
 /**
- * Finds the connection. What is secret in it comes from a file, the agent, or the Pulumi CLI's standard output, and never
- * stands in an argument.
+ * Returns the connection from `--host`, `--connection` or the Pulumi stack. Secrets come from a file, the SSH agent or
+ * the Pulumi CLI's output, and never from a command-line argument.
  *
- * @throws WrongUsage where there is none, or it is not one.
+ * @throws UsageError if no connection is found, or if it is invalid.
  */
 export async function findConnection(
   cli: Cli,
@@ -84,17 +84,18 @@ export async function findConnectionWithOrigin(
       "--host and --connection are two ways to name the nodes: give one of them",
     );
   if (sshConfig !== undefined) return fromSshConfig(cli, sshConfig, values);
-  const given = hosts
-    ? { hosts, ...(await byOptions(values)) }
-    : withOptions(
+  const candidate = hosts
+    ? { hosts, ...(await readOverrides(values)) }
+    : applyOverrides(
         await (connection !== undefined
           ? readJson(connection)
-          : ofStack(values)),
-        await byOptions(values),
+          : readStackConnection(values)),
+        await readOverrides(values),
       );
-  return { connection: parseConnection(given) };
+  return { connection: parseConnection(candidate) };
 }
 
+/** Builds the connection by resolving each `--host` alias through the SSH configuration. */
 async function fromSshConfig(
   cli: Cli,
   option: string,
@@ -106,7 +107,7 @@ async function fromSshConfig(
     throw new WrongUsage(
       "--ssh-config resolves the names of --host: give --host for each node. A stored connection is used as it is",
     );
-  const overrides = await byOptions(values);
+  const overrides = await readOverrides(values);
   // The aliases need not be addresses, so only the options are checked here.
   parseConnection({ hosts: ["localhost"], ...overrides });
   const options = { file, user, port };
@@ -122,14 +123,14 @@ async function fromSshConfig(
   return { connection, sshConfig: { keySources, firstNode } };
 }
 
-function parseConnection(given: unknown): Connection {
-  if (hasTooManyJumpHosts(given))
+function parseConnection(candidate: unknown): Connection {
+  if (hasTooManyJumpHosts(candidate))
     throw new WrongUsage(`connection proxy: ${tooManyJumpHosts}`);
-  const parsed = connectionSchema.safeParse(given);
+  const parsed = connectionSchema.safeParse(candidate);
   if (parsed.success) return parsed.data;
-  // The issues' inputs are not shown: they may be secret.
+  // The error leaves out the invalid values, because they may be secret.
   throw new WrongUsage(
-    failuresOf(connectionSchema, given as Record<string, unknown>)
+    failuresOf(connectionSchema, candidate as Record<string, unknown>)
       .map(
         ({ property, reason }) =>
           `connection ${property}: ${reason.slice(property.length + 1)}`,
@@ -138,7 +139,7 @@ function parseConnection(given: unknown): Connection {
   );
 }
 
-/** Finds the connection, and works with it. */
+/** Finds the connection, calls `work` with it, and returns the resulting exit code. */
 export async function withConnection(
   cli: Cli,
   values: ConnectionValues,
@@ -147,8 +148,8 @@ export async function withConnection(
   return work(await findConnection(cli, values));
 }
 
-/** What the options say of a connection, but for its hosts. */
-async function byOptions(
+/** Returns the connection settings from `--port`, `--user`, `--identity` and `--known-hosts`. */
+async function readOverrides(
   values: ConnectionValues,
 ): Promise<Partial<Connection>> {
   const { port, user, identity } = values;
@@ -164,28 +165,35 @@ async function byOptions(
   };
 }
 
-/** The options count, and what would speak in their place or belongs to what they replace does not. */
-function withOptions(found: unknown, options: Partial<Connection>): unknown {
-  if (typeof found !== "object" || found === null) return found;
-  const rest = { ...(found as Partial<Connection>) };
-  if (options.privateKey !== undefined) delete rest.privateKeyPassword;
-  if (options.knownHosts !== undefined) delete rest.hostKeys;
-  return { ...rest, ...options };
+/**
+ * Applies command-line overrides to a stored connection. A new private key drops the old key's password, and
+ * `--known-hosts` drops `hostKeys`, which would take precedence over it.
+ */
+function applyOverrides(
+  stored: unknown,
+  overrides: Partial<Connection>,
+): unknown {
+  if (typeof stored !== "object" || stored === null) return stored;
+  const rest = { ...(stored as Partial<Connection>) };
+  if (overrides.privateKey !== undefined) delete rest.privateKeyPassword;
+  if (overrides.knownHosts !== undefined) delete rest.hostKeys;
+  return { ...rest, ...overrides };
 }
 
 async function readJson(file: string): Promise<unknown> {
   return parseJson(await readTextAsync(file), file);
 }
 
-function parseJson(text: string, from: string): unknown {
+function parseJson(text: string, source: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    throw new WrongUsage(`what ${from} holds is no JSON`);
+    throw new WrongUsage(`what ${source} holds is no JSON`);
   }
 }
 
-async function ofStack(values: ConnectionValues): Promise<unknown> {
+/** Reads the connection from the stack's `pacemaker:connection` setting, or else from the resources in its state. */
+async function readStackConnection(values: ConnectionValues): Promise<unknown> {
   const configured = await pulumi(values, [
     ...["config", "get", "pacemaker:connection", "--json"],
   ]);
@@ -194,26 +202,28 @@ async function ofStack(values: ConnectionValues): Promise<unknown> {
     if (connection !== undefined) return connection;
   }
   const exported = await pulumi(values, ["stack", "export", "--show-secrets"]);
-  const found =
+  const inState =
     exported.problem === undefined
-      ? connectionIn(parseJson(exported.text, "pulumi stack export"))
+      ? findConnectionInState(parseJson(exported.text, "pulumi stack export"))
       : undefined;
-  if (found !== undefined) return found;
-  const why = [
+  if (inState !== undefined) return inState;
+  const problems = [
     ...new Set([configured, exported].flatMap(({ problem }) => problem ?? [])),
   ];
   throw new WrongUsage(
     `there is no connection: give --host for each node, or run this in the folder of a Pulumi project whose stack has one` +
-      (why.length > 0 ? `.\nPulumi could not be asked: ${why.join("\n")}` : ""),
+      (problems.length > 0
+        ? `.\nPulumi could not be asked: ${problems.join("\n")}`
+        : ""),
   );
 }
 
 /**
- * The connection of the resources of ours in a state: other packages have connections of their own.
+ * Returns the connection of this package's resources in an exported state. Resources of other packages are ignored.
  *
- * @throws WrongUsage where they are in several clusters: a drill, or an answer, for the wrong one would be worse than none.
+ * @throws UsageError if the resources are in several clusters, because a command must not guess which one is meant.
  */
-function connectionIn(state: unknown): unknown {
+function findConnectionInState(state: unknown): unknown {
   const { deployment } = state as {
     deployment?: {
       resources?: { type: string; inputs?: { connection?: unknown } }[];
@@ -236,27 +246,33 @@ function connectionIn(state: unknown): unknown {
   return clusters[0];
 }
 
-/** Pulumi's mark of a secret in an exported state; with --show-secrets its text stands beside it, as JSON. */
-const secretMark = "4dabf18193072939515e22adb298388d";
+/**
+ * The signature key that marks a secret in an exported state. With --show-secrets, `plaintext` has the value as JSON.
+ */
+const secretSignatureKey = "4dabf18193072939515e22adb298388d";
 
-/** Whether a value of an exported state is a secret, or holds one. */
+/** Whether a value from an exported state is or contains a secret. */
 export function isSecret(value: unknown): boolean {
-  return JSON.stringify(value ?? null).includes(secretMark);
+  return JSON.stringify(value ?? null).includes(secretSignatureKey);
 }
 
-/** A value of an exported state, in plain text; without --show-secrets, each secret as Pulumi's previews show it. */
+/**
+ * Replaces the secrets in a value from an exported state with their plaintext. If the state was exported without
+ * --show-secrets, each secret becomes "[secret]", as in Pulumi's previews.
+ */
 export function revealed(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(revealed);
   if (typeof value !== "object" || value === null) return value;
   const {
-    [secretMark]: mark,
+    [secretSignatureKey]: signature,
     plaintext,
     ciphertext,
   } = value as Record<string, unknown>;
-  if (mark !== undefined && typeof plaintext === "string")
+  if (signature !== undefined && typeof plaintext === "string")
     return revealed(JSON.parse(plaintext));
-  if (mark !== undefined && typeof ciphertext === "string") return "[secret]";
+  if (signature !== undefined && typeof ciphertext === "string")
+    return "[secret]";
   return Object.fromEntries(
-    Object.entries(value).map(([name, one]) => [name, revealed(one)]),
+    Object.entries(value).map(([name, nested]) => [name, revealed(nested)]),
   );
 }

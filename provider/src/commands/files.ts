@@ -1,16 +1,16 @@
-/** Files that the command line names. */
+/** Reads and writes the files that are named on the command line. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import * as consumers from "node:stream/consumers";
 import { WrongUsage } from "./usage";
 
 /**
- * Reads a file; "-" is the standard input.
+ * Reads a text file, or the standard input for "-".
  *
- * @throws WrongUsage where it cannot be read.
+ * @throws UsageError if the file cannot be read.
  */
 export function readText(file: string): string {
-  return said(() => readFileSync(file === "-" ? 0 : file, "utf8"));
+  return withUsageError(() => readFileSync(file === "-" ? 0 : file, "utf8"));
 }
 
 /** Like `readText`, but signal handlers run while it waits for a pipe or a terminal. */
@@ -24,12 +24,12 @@ export async function readTextAsync(file: string): Promise<string> {
   }
 }
 
-/** @throws WrongUsage where it cannot be written. */
+/** Writes a text file. Throws a UsageError if it cannot be written. */
 export function writeText(file: string, text: string): void {
-  said(() => writeFileSync(file, text));
+  withUsageError(() => writeFileSync(file, text));
 }
 
-function said<Result>(work: () => Result): Result {
+function withUsageError<Result>(work: () => Result): Result {
   try {
     return work();
   } catch (error) {

@@ -1,3 +1,4 @@
+/** `pulumi-pacemaker host-keys`: fetches the SSH host keys of the nodes and prints them for use in a connection. */
 import type { Connection } from "../common/connection";
 import { connectionSchema } from "../common/connectionSchema";
 import { PacemakerError } from "../common/errors";
@@ -42,7 +43,7 @@ fingerprint with what the node's own console shows before you use its key.
       if (port !== undefined) wholeNumber("port", port, 1, 65535);
       const options = { file: sshConfigFile(sshConfig), port };
       const resolved = hosts.map((host) => resolveHost(host, options));
-      return hostKeys(
+      return printHostKeys(
         cli,
         await buildSshConfigRoute(cli, await Promise.all(resolved)),
         output,
@@ -62,22 +63,24 @@ fingerprint with what the node's own console shows before you use its key.
           )
           .join("\n"),
       );
-    return hostKeys(cli, connection.data, output);
+    return printHostKeys(cli, connection.data, output);
   },
 });
 
-type Answer =
+type HostKeyResult =
   | { readonly host: string; readonly key: PresentedKey }
   | { readonly host: string; readonly error: PacemakerError };
 
-/** Prints the hostKeys of the connection's hosts; the exit code is 1 where one has not answered. */
-async function hostKeys(
+/**
+ * Fetches and prints the host keys of the connection's hosts. Returns exit code 1 if any host did not provide its key.
+ */
+async function printHostKeys(
   cli: Cli,
   connection: Connection,
   { out, err }: Output,
 ): Promise<number> {
-  const answers = await Promise.all(
-    connection.hosts.map(async (host): Promise<Answer> => {
+  const results = await Promise.all(
+    connection.hosts.map(async (host): Promise<HostKeyResult> => {
       try {
         const endpoint = endpointOf(connection, host);
         const key = await fetchHostKey(endpoint, DEFAULT_SSH_TIMEOUTS, () =>
@@ -90,23 +93,28 @@ async function hostKeys(
       }
     }),
   );
-  const found = answers.flatMap((one) => ("key" in one ? [one] : []));
-  const failed = answers.flatMap((one) => ("error" in one ? [one] : []));
-  if (found.length > 0) {
-    out(`${forProgram(found)}\n\n${forConfig(found)}\n`);
-    err(`\n${warning(found)}\n`);
+  const keys = results.flatMap((result) => ("key" in result ? [result] : []));
+  const failed = results.flatMap((result) =>
+    "error" in result ? [result] : [],
+  );
+  if (keys.length > 0) {
+    out(`${formatAsCode(keys)}\n\n${formatAsConfigCommands(keys)}\n`);
+    err(`\n${formatVerificationWarning(keys)}\n`);
   }
   for (const { error } of failed) err(`\n${error.kind}: ${error.message}\n`);
   return failed.length > 0 ? 1 : 0;
 }
 
-type Found = readonly { readonly host: string; readonly key: PresentedKey }[];
+type HostKeyList = readonly {
+  readonly host: string;
+  readonly key: PresentedKey;
+}[];
 
-function forProgram(found: Found): string {
+function formatAsCode(keys: HostKeyList): string {
   return [
     "// In a program, as part of the connection:",
     "hostKeys: {",
-    ...found.map(
+    ...keys.map(
       ({ host, key }) =>
         `    ${JSON.stringify(host)}: ${JSON.stringify(key.line)},`,
     ),
@@ -114,10 +122,10 @@ function forProgram(found: Found): string {
   ].join("\n");
 }
 
-function forConfig(found: Found): string {
+function formatAsConfigCommands(keys: HostKeyList): string {
   return [
     "# Or in the stack's configuration:",
-    ...found.map(({ host, key }) =>
+    ...keys.map(({ host, key }) =>
       quoteArgv([
         ...["pulumi", "config", "set", "--path"],
         `pacemaker:connection.hostKeys[${JSON.stringify(host)}]`,
@@ -127,13 +135,13 @@ function forConfig(found: Found): string {
   ].join("\n");
 }
 
-function warning(found: Found): string {
-  const width = Math.max(...found.map(({ host }) => host.length));
+function formatVerificationWarning(keys: HostKeyList): string {
+  const width = Math.max(...keys.map(({ host }) => host.length));
   return [
     "NOT VERIFIED: this is what the hosts, or something on the way to them, said of themselves just now. Compare each",
     "fingerprint with the one that the node's own console shows (its screen, the hypervisor's or the provider's console,",
     "or a login that you trust already) before you use the key:",
-    ...found.map(
+    ...keys.map(
       ({ host, key }) =>
         `  ${host.padEnd(width)}  ${hostKeyFingerprintCommand(key.type)}  must print  ${key.fingerprint}`,
     ),

@@ -1,19 +1,23 @@
+/** Lets a command clean up before it exits on a signal. */
 const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
-/** Runs what puts back what it has changed when it is told to end, and waits for that, however often it is told. */
+/**
+ * Runs `work` with an AbortSignal that fires on SIGINT, SIGTERM or SIGHUP. The process keeps running until `work` has
+ * undone its changes, even if further signals arrive.
+ */
 export async function untilInterrupted<Result>(
   err: (text: string) => void,
   work: (signal: AbortSignal) => Promise<Result>,
 ): Promise<Result> {
-  const stop = new AbortController();
-  const interrupted = () => {
+  const controller = new AbortController();
+  const onSignal = () => {
     err("Ending: what was changed is put back first.\n");
-    stop.abort();
+    controller.abort();
   };
-  for (const name of signals) process.on(name, interrupted);
+  for (const name of signals) process.on(name, onSignal);
   try {
-    return await work(stop.signal);
+    return await work(controller.signal);
   } finally {
-    for (const name of signals) process.off(name, interrupted);
+    for (const name of signals) process.off(name, onSignal);
   }
 }

@@ -1,4 +1,4 @@
-/** `pulumi-pacemaker lint`: what an expert would remark about the cluster. */
+/** `pulumi-pacemaker lint`: checks the cluster for risky or mistaken configuration. */
 import { z } from "zod";
 import { lookAtCluster } from "../lint/collect/collect";
 import type { Connection } from "../common/connection";
@@ -40,8 +40,8 @@ part for each name. Recommendations do not count for the exit code.
   },
   run: async ({ values, output, cli }) => {
     const [ignored, longestOutage] = await Promise.all([
-      ignoredNames(values),
-      promisedOutage(values),
+      readIgnoredRules(values),
+      readLongestOutageMs(values),
     ]);
     const json = values.json === true;
     return withConnection(cli, values, async (connection) => {
@@ -59,14 +59,14 @@ interface LintOptions {
   readonly perNode: NonNullable<LintEvidence["perNode"]>;
 }
 
-/** The exit code is 0 where nothing is found, and every node was looked at. */
+/** Runs the lint rules and prints the findings. Returns exit code 0 if there are none and every node was checked. */
 async function lint(
   cli: Cli,
   connection: Connection,
   { json, ignored, ...declared }: LintOptions,
   { out, err }: Output,
 ): Promise<number> {
-  const { evidence, unseen } = await lookAtCluster(
+  const { evidence, unseen: uncheckedNodes } = await lookAtCluster(
     cli.deployment.session(connection),
   );
   const findings = runLintRules({ ...evidence, ...declared }, ignored);
@@ -76,25 +76,27 @@ async function lint(
       `${JSON.stringify({ findings, recommendations, ignored }, undefined, 2)}\n`,
     );
   else out(asText(findings, recommendations));
-  for (const { node, error } of unseen)
+  for (const { node, error } of uncheckedNodes)
     err(`${node} was not looked at: ${error.message}\n`);
-  return findings.length > 0 || unseen.length > 0 ? 1 : 0;
+  return findings.length > 0 || uncheckedNodes.length > 0 ? 1 : 0;
 }
 
 /**
- * The names that are not to be looked for: those of the command, and those of the stack where the connection is the stack's.
+ * Returns the names of the rules to skip: those from `--ignore`, plus the stack's `pacemaker:ignore` if the connection
+ * comes from the stack.
  *
- * @throws WrongUsage where a name is none.
+ * @throws UsageError if a name is not that of a lint rule.
  */
-async function ignoredNames(
+async function readIgnoredRules(
   values: ConnectionValues & { readonly ignore?: readonly string[] },
 ): Promise<string[]> {
   const { ignore = [], host, connection } = values;
-  check("--ignore", ignore);
+  assertKnownRules("--ignore", ignore);
   if (host !== undefined || connection !== undefined) return [...ignore];
   const argv = ["config", "get", "pacemaker:ignore", "--json"];
   const { text, problem } = await pulumi(values, argv);
-  // It says the same where the stack has none, and where there is no stack: the connection says that better.
+  // Pulumi fails both if the setting is missing and if there is no stack. The connection lookup reports a missing
+  // stack.
   if (problem !== undefined) return [...ignore];
   const names = z.array(z.string()).safeParse(configuredIn(text));
   if (!names.success)
@@ -102,52 +104,54 @@ async function ignoredNames(
       `pacemaker:ignore is ${JSON.stringify(configuredIn(text))}, but must be a list of names: pulumi config rm pacemaker:ignore, then ` +
         `pulumi config set --path 'pacemaker:ignore[0]' NAME`,
     );
-  check("pacemaker:ignore", names.data);
+  assertKnownRules("pacemaker:ignore", names.data);
   return [...ignore, ...names.data];
 }
 
 /**
- * The longest outage that is promised, in milliseconds: that of the command, or else of the stack where the connection is the stack's.
+ * Returns the longest allowed outage in milliseconds: from `--longest-outage`, or else from the stack's
+ * `pacemaker:longestOutage` if the connection comes from the stack.
  *
- * @throws WrongUsage where it is no time.
+ * @throws UsageError if the value is not a duration.
  */
-async function promisedOutage(
+async function readLongestOutageMs(
   values: ConnectionValues & { readonly "longest-outage"?: string },
 ): Promise<number | undefined> {
   const { "longest-outage": given, host, connection } = values;
-  if (given !== undefined) return checkedOutage("--longest-outage", given);
+  if (given !== undefined) return parseOutageMs("--longest-outage", given);
   if (host !== undefined || connection !== undefined) return undefined;
   const argv = ["config", "get", "pacemaker:longestOutage", "--json"];
   const { text, problem } = await pulumi(values, argv);
   return problem === undefined
-    ? checkedOutage("pacemaker:longestOutage", configuredText(text))
+    ? parseOutageMs("pacemaker:longestOutage", configuredText(text))
     : undefined;
 }
 
-function checkedOutage(from: string, text: string): number {
+function parseOutageMs(source: string, text: string): number {
   const outage = parsePromisedOutage(text);
   if (outage === undefined)
-    throw new WrongUsage(`${from} ${text}: must be a time, such as 60s`);
+    throw new WrongUsage(`${source} ${text}: must be a time, such as 60s`);
   return outage;
 }
 
-function check(from: string, names: readonly string[]): void {
+function assertKnownRules(source: string, names: readonly string[]): void {
   const unknown = names.find((name) => !Object.hasOwn(lintRules, name));
   if (unknown !== undefined)
     throw new WrongUsage(
-      `${from} ${unknown}: there is no such finding. There are ${Object.keys(lintRules).join(", ")}`,
+      `${source} ${unknown}: there is no such finding. There are ${Object.keys(lintRules).join(", ")}`,
     );
 }
 
+/** Formats lint findings and recommendations for the terminal. */
 export function asText(
   findings: readonly Finding[],
   recommendations: readonly Finding[] = [],
 ): string {
   const all = [
     ...findings,
-    ...recommendations.map((one) => ({
-      ...one,
-      object: `${one.object} (a recommendation)`,
+    ...recommendations.map((recommendation) => ({
+      ...recommendation,
+      object: `${recommendation.object} (a recommendation)`,
     })),
   ];
   if (all.length === 0) return "Nothing to remark.\n";

@@ -1,10 +1,11 @@
+/** The entry point of the `pulumi-pacemaker` CLI. */
 import { printFailedProgramOnExit } from "./preview/failedProgram";
 
 /**
- * Who reads may have enough, as "head" and a terminal that is closed: what is under way comes to its end all the same, and puts
- * back what it has changed.
+ * Returns a function that writes to the stream and ignores errors from a closed pipe or terminal, as with `| head`. The
+ * command must still run to its end and undo its changes.
  */
-const print = (stream: NodeJS.WriteStream) => {
+const createWriter = (stream: NodeJS.WriteStream) => {
   stream.on("error", (error: NodeJS.ErrnoException) => {
     if (error.code !== "EPIPE" && !stream.isTTY) throw error;
   });
@@ -21,18 +22,18 @@ async function main(argv: readonly string[]): Promise<number> {
   const { commandName, run } = require("./run") as typeof import("./run");
   // "adopt" may be an argument of another command, such as the name of a stack.
   if ((commandName(argv) ?? "adopt") !== "adopt") cancelFailedProgram();
-  const out = print(process.stdout);
+  const out = createWriter(process.stdout);
   return run(argv, {
     out: (text) => {
       out(text);
       cancelFailedProgram();
     },
-    err: print(process.stderr),
+    err: createWriter(process.stderr),
     onFileWritten: cancelFailedProgram,
   });
 }
 
-// Should nothing be left to wait for before it has answered, that is no success.
+// If the event loop runs empty before `main` has finished, the process must exit with a failure.
 process.exitCode = 1;
 
 main(process.argv.slice(2)).then(

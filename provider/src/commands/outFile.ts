@@ -1,33 +1,36 @@
-/** The file of `adopt --out`: it is written completely or not at all, and replaced only with `--force`. */
+/** Writes the file of `adopt --out`. It is written completely or not at all, and is replaced only with `--force`. */
 import { randomUUID } from "node:crypto";
 import * as fs from "node:fs";
 import { dirname, join, sep } from "node:path";
 import { WrongUsage } from "./usage";
 
-/** @throws WrongUsage if `writeOutFile` would fail for a reason that is known already. */
+/** Checks the output path before any work is done. Throws a UsageError if `writeOutFile` is certain to fail. */
 export function checkOutFile(file: string, force: boolean): void {
   if (file === "") throw new WrongUsage("--out needs the name of a file");
   withUsageError(file, () => {
-    const found = fs.statSync(file, { throwIfNoEntry: false });
-    if (found?.isDirectory() || file.endsWith(sep))
+    const stats = fs.statSync(file, { throwIfNoEntry: false });
+    if (stats?.isDirectory() || file.endsWith(sep))
       throw new WrongUsage(
         `--out ${file} is a folder: name a file, such as ${join(file, "index.ts")}`,
       );
-    if (found && !found.isFile())
+    if (stats && !stats.isFile())
       throw new WrongUsage(`--out ${file} is not a regular file`);
     if (!force && fs.lstatSync(file, { throwIfNoEntry: false }))
-      throw alreadyExists(file);
-    const folder = dirname(targetOf(file));
+      throw alreadyExistsError(file);
+    const folder = dirname(resolveTarget(file));
     if (!fs.existsSync(folder))
       throw new WrongUsage(`--out ${file}: there is no folder ${folder}`);
     fs.accessSync(folder, fs.constants.W_OK);
   });
 }
 
-/** @throws WrongUsage if the file cannot be written, or exists by now and `force` is false. */
+/**
+ * Writes the file through a temporary file. Throws a UsageError if that fails, or if the file exists and `force` is
+ * false.
+ */
 export function writeOutFile(file: string, text: string, force: boolean): void {
   withUsageError(file, () => {
-    const target = force ? targetOf(file) : file;
+    const target = force ? resolveTarget(file) : file;
     const temporary = join(dirname(target), `.adopt-${randomUUID()}.tmp`);
     try {
       const descriptor = fs.openSync(temporary, "wx");
@@ -40,15 +43,18 @@ export function writeOutFile(file: string, text: string, force: boolean): void {
         fs.closeSync(descriptor);
       }
       if (force) fs.renameSync(temporary, target);
-      else createFrom(temporary, target);
+      else createExclusively(temporary, target);
     } finally {
       fs.rmSync(temporary, { force: true });
     }
   });
 }
 
-/** Unlike a rename, a hard link fails if the target exists. */
-function createFrom(temporary: string, target: string): void {
+/**
+ * Creates the target from the temporary file, and fails if the target exists. It uses a hard link because a rename
+ * would overwrite it.
+ */
+function createExclusively(temporary: string, target: string): void {
   try {
     fs.linkSync(temporary, target);
   } catch (error) {
@@ -58,11 +64,11 @@ function createFrom(temporary: string, target: string): void {
   }
 }
 
-/** A symbolic link is kept, and the file that it points to is replaced. */
-const targetOf = (file: string): string =>
+/** Resolves symbolic links, so that the link is kept and the file that it points to is replaced. */
+const resolveTarget = (file: string): string =>
   fs.existsSync(file) ? fs.realpathSync(file) : file;
 
-const alreadyExists = (file: string): WrongUsage =>
+const alreadyExistsError = (file: string): WrongUsage =>
   new WrongUsage(
     `--out ${file} exists already: name another file, or add --force to replace it`,
   );
@@ -73,7 +79,7 @@ function withUsageError(file: string, work: () => void): void {
   } catch (error) {
     if (error instanceof WrongUsage) throw error;
     const { code, message } = error as NodeJS.ErrnoException;
-    if (code === "EEXIST") throw alreadyExists(file);
+    if (code === "EEXIST") throw alreadyExistsError(file);
     throw new WrongUsage(`--out ${file} cannot be written: ${message}`);
   }
 }

@@ -1,4 +1,4 @@
-/** The parameters of main.cf that the stack declares with a value for each node. */
+/** Finds the main.cf parameters for which the stack declares a different value on each node. */
 import type { Connection } from "../common/connection";
 import {
   postfixConfigFolder,
@@ -25,7 +25,10 @@ export async function perNodeInStack(
   return perNodeIn((await declaredIn(values, connection)).found);
 }
 
-/** By the folder of the Postfix instance. Several resources may configure one instance. */
+/**
+ * Returns the per-node main.cf values by the configuration folder of their Postfix instance. Several resources may
+ * configure one instance.
+ */
 export function perNodeIn(
   resources: readonly Declared[],
 ): Map<string, PerNodeValues> {
@@ -42,7 +45,7 @@ export function perNodeIn(
     const byNode = byFolder.get(folder) ?? new Map<string, MainChanges>();
     byFolder.set(folder, byNode);
     for (const [name, value] of Object.entries(main))
-      for (const node of nodesOf(value))
+      for (const node of nodesWithOwnValue(value))
         byNode.set(node, {
           ...byNode.get(node),
           ...mainParametersForNode(
@@ -55,7 +58,7 @@ export function perNodeIn(
   return byFolder;
 }
 
-function nodesOf(value: MainValue): string[] {
+function nodesWithOwnValue(value: MainValue): string[] {
   return typeof value === "object" && value !== null && "perNode" in value
     ? Object.keys(value.perNode)
     : [];

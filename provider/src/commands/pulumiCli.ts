@@ -1,24 +1,26 @@
-/** The Pulumi CLI, asked about the stack in a folder. */
+/** Runs the Pulumi CLI for a stack, and parses its output. */
 import { execFile, type ExecFileException } from "node:child_process";
 import { existsSync } from "node:fs";
 
 export interface StackChoice {
-  /** Another stack than the selected one. */
+  /** The stack to use instead of the selected one. */
   readonly stack?: string | undefined;
-  /** Where Pulumi.yaml is. Default: this folder. */
+  /** The folder that contains Pulumi.yaml. The default is the current folder. */
   readonly cwd?: string | undefined;
 }
 
 export interface Asked {
-  /** What it printed on its standard output. */
+  /** The standard output of the command. */
   readonly text: string;
-  /** Why it failed, in its own words. */
+  /** Set if the command failed: its standard error, or the reason why it could not run. */
   readonly problem?: string;
 }
 
 /**
- * @param timeoutSeconds 0: as long as it takes
- * @param env what it is given beside the environment of this process
+ * Runs a `pulumi` command non-interactively. A failure is returned in `problem` instead of being thrown.
+ *
+ * @param timeoutSeconds 0 disables the timeout
+ * @param env variables to add to the environment of this process
  */
 export function pulumi(
   { stack, cwd }: StackChoice,
@@ -44,14 +46,22 @@ export function pulumi(
       (error, text, stderr) =>
         resolve({
           text,
-          ...(error ? { problem: stderr.trim() || whyNot(error, cwd) } : {}),
+          ...(error
+            ? { problem: stderr.trim() || explainExecError(error, cwd) }
+            : {}),
         }),
     ),
   );
 }
 
-/** Of a folder that is not there, Node says the same as of a program. */
-function whyNot({ code, message }: ExecFileException, cwd = "."): string {
+/**
+ * Explains why `pulumi` could not run. Node reports ENOENT both for a missing program and for a missing working
+ * directory.
+ */
+function explainExecError(
+  { code, message }: ExecFileException,
+  cwd = ".",
+): string {
   if (code !== "ENOENT") return message.split("\n")[0]!;
   return existsSync(cwd)
     ? `there is no program "pulumi" in the PATH`
@@ -59,10 +69,10 @@ function whyNot({ code, message }: ExecFileException, cwd = "."): string {
 }
 
 /**
- * A value of the stack's configuration as the program reads it: what was set as one text, and what was set part by part. Undefined
- * where it is not JSON.
+ * Parses a structured configuration value as a program would read it, whether it was set as one JSON string or with
+ * `--path`. Returns undefined if the value is not JSON.
  *
- * @param text what `pulumi config get --json` prints
+ * @param text the output of `pulumi config get --json`
  */
 export function configuredIn(text: string): unknown {
   try {
@@ -72,7 +82,7 @@ export function configuredIn(text: string): unknown {
   }
 }
 
-/** The same of a value that is a text. */
+/** Returns the string value from the output of `pulumi config get --json`. */
 export function configuredText(text: string): string {
   return (JSON.parse(text) as { value: string }).value;
 }

@@ -1,3 +1,7 @@
+/**
+ * `pulumi-pacemaker queues`: shows the mail queue of each node, and drains the queue of a node where Postfix is
+ * stopped.
+ */
 import { drain, type Drained } from "../postfix/remote/drain";
 import { readQueues, type Queues } from "../postfix/remote/queues";
 import type { Connection } from "../common/connection";
@@ -41,11 +45,11 @@ export const queuesCommand = command({
     const { drain: node, json = false, instance = "-" } = values;
     if (!isValidInstanceName(instance))
       throw new WrongUsage(`--instance ${instance}: is no instance of Postfix`);
-    const given = values.seconds ?? "300";
-    const seconds = wholeNumber("seconds", given, 1, 86_400);
+    const secondsOption = values.seconds ?? "300";
+    const seconds = wholeNumber("seconds", secondsOption, 1, 86_400);
     return withConnection(cli, values, (connection) =>
       node === undefined
-        ? queues(cli, connection, { instance, json }, output)
+        ? printQueues(cli, connection, { instance, json }, output)
         : drainNode(cli, connection, { node, instance, json, seconds }, output),
     );
   },
@@ -56,27 +60,30 @@ interface QueuesOptions {
   readonly json: boolean;
 }
 
-/** Shows the mail queue of each node; the exit code is 1 where one could not be read. */
-async function queues(
+/** Prints the mail queue of each node. Returns exit code 1 if any queue could not be read. */
+async function printQueues(
   cli: Cli,
   connection: Connection,
   { instance, json }: QueuesOptions,
   { out, err }: Output,
 ): Promise<number> {
-  const read = await readQueues(cli.deployment.session(connection), instance);
-  if (json) out(`${JSON.stringify(asJson(read), undefined, 2)}\n`);
-  else out(asTable(read));
-  for (const { error } of read.unknown)
+  const queues = await readQueues(cli.deployment.session(connection), instance);
+  if (json) out(`${JSON.stringify(queuesToJson(queues), undefined, 2)}\n`);
+  else out(asTable(queues));
+  for (const { error } of queues.unknown)
     err(`\n${error.kind}: ${error.message}\n`);
-  return read.unknown.length > 0 ? 1 : 0;
+  return queues.unknown.length > 0 ? 1 : 0;
 }
 
-function asJson({ found, unknown }: Queues) {
+function queuesToJson({ found, unknown }: Queues) {
   return {
     nodes: Object.fromEntries(
-      inOrder(found).map(([node, look]) => [
+      sortedEntries(found).map(([node, queue]) => [
         node,
-        { postfix: look.runs ? "running" : "stopped", ...toQueueCounts(look) },
+        {
+          postfix: queue.runs ? "running" : "stopped",
+          ...toQueueCounts(queue),
+        },
       ]),
     ),
     unknown: unknown.map(({ address, node, error }) => ({
@@ -87,25 +94,29 @@ function asJson({ found, unknown }: Queues) {
   };
 }
 
-function inOrder<Value>(map: ReadonlyMap<string, Value>): [string, Value][] {
-  return [...map].sort(([one], [other]) => (one < other ? -1 : 1));
+function sortedEntries<Value>(
+  map: ReadonlyMap<string, Value>,
+): [string, Value][] {
+  return [...map].sort(([first], [second]) => (first < second ? -1 : 1));
 }
 
-/** The queues as a person reads them, with what to do about those that lie still. */
+/**
+ * Formats the queues as a table, followed by a drain command for each node that has mail while its Postfix is stopped.
+ */
 export function asTable({ instance, found, unknown }: Queues): string {
   const rows = [
-    ...inOrder(found).map(([node, look]) => [
-      ...[node, look.runs ? "runs" : "stopped"],
-      ...[look.active, look.deferred, look.hold, look.incoming].map(String),
-      countQueuedMessages(look) > 0 ? describeAge(look.oldestSeconds) : "-",
+    ...sortedEntries(found).map(([node, queue]) => [
+      ...[node, queue.runs ? "runs" : "stopped"],
+      ...[queue.active, queue.deferred, queue.hold, queue.incoming].map(String),
+      countQueuedMessages(queue) > 0 ? describeAge(queue.oldestSeconds) : "-",
     ]),
     ...unknown.map(({ address, node }) => [
       ...[node ?? address, "unknown", "?", "?", "?", "?", "?"],
     ]),
   ];
   const header = ["NODE", "POSTFIX", "ACTIVE", "DEFERRED", "HOLD", "INCOMING"];
-  const hints = inOrder(found)
-    .filter(([, look]) => !look.runs && countQueuedMessages(look) > 0)
+  const hints = sortedEntries(found)
+    .filter(([, queue]) => !queue.runs && countQueuedMessages(queue) > 0)
     .map(
       ([node]) =>
         `Mail lies on ${node}, where Postfix does not run: npx pulumi-pacemaker queues --drain ${node}${instanceOption(instance)}\n`,
@@ -121,7 +132,7 @@ interface DrainArguments extends QueuesOptions {
   readonly seconds: number;
 }
 
-/** Delivers what lies on a node; the exit code is 1 where something remains. */
+/** Delivers the mail that is queued on a node. Returns exit code 1 if any mail remains. */
 async function drainNode(
   cli: Cli,
   connection: Connection,
@@ -139,22 +150,32 @@ async function drainNode(
       signal,
     }),
   );
-  const { folder, ...told } = drained;
-  const release = formatPostfixCommand(instance, folder, "postsuper -H ALL");
+  const { folder, ...result } = drained;
+  const releaseCommand = formatPostfixCommand(
+    instance,
+    folder,
+    "postsuper -H ALL",
+  );
   out(
-    json ? `${JSON.stringify(told, undefined, 2)}\n` : describe(told, release),
+    json
+      ? `${JSON.stringify(result, undefined, 2)}\n`
+      : formatDrainResult(result, releaseCommand),
   );
   return drained.remaining > 0 ? 1 : 0;
 }
 
-const endings = {
+const earlyEndReasons = {
   time: "the time was up",
   postfix: "Postfix was started there, which goes on with it",
   person: "it was interrupted",
 };
 
-/** @param release the command that lets go what is on hold */
-function describe(
+/**
+ * Formats the result of a drain as one line.
+ *
+ * @param releaseCommand the command that releases the messages in the hold queue
+ */
+function formatDrainResult(
   {
     node,
     delivered,
@@ -163,7 +184,7 @@ function describe(
     after,
     endedBy,
   }: Omit<Drained, "folder">,
-  release: string,
+  releaseCommand: string,
 ): string {
   const parts = [
     `${delivered} delivered`,
@@ -172,8 +193,10 @@ function describe(
       ? `what remains: ${describeQueue(after)}`
       : `${remaining} left`,
   ];
-  const end = endedBy ? ` Ended early: ${endings[endedBy]}.` : "";
+  const end = endedBy ? ` Ended early: ${earlyEndReasons[endedBy]}.` : "";
   const held =
-    after.hold > 0 ? ` What is on hold waits until "${release}" there.` : "";
+    after.hold > 0
+      ? ` What is on hold waits until "${releaseCommand}" there.`
+      : "";
   return `${node}: ${parts.join(", ")}.${end}${held}\n`;
 }

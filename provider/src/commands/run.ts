@@ -1,3 +1,4 @@
+/** Dispatches a command line to its command, prints the help, and turns errors into exit codes. */
 import { parseArgs } from "node:util";
 import { PacemakerError } from "../common/errors";
 import { adoptCommand } from "./adopt";
@@ -29,10 +30,10 @@ const commands: Readonly<Record<string, Command>> = {
   "host-keys": hostKeysCommand,
 };
 
-const named = (name: string): Command | undefined =>
+const findCommand = (name: string): Command | undefined =>
   Object.hasOwn(commands, name) ? commands[name] : undefined;
 
-const ends = `CONNECTION:
+const helpFooter = `CONNECTION:
 ${connectionHelp}
 Exit code: 0 when every host has answered and, after --drain, nothing is left; 1
 when some have not (what the others said is printed all the same), or mail
@@ -42,32 +43,38 @@ adopt writes would not leave all as it is; 2 when the command is wrong;
 3 when the preview is beyond --max-disruption or --survives.
 `;
 
-/** @param names the commands that it is about */
-function helpOf(names: readonly string[]): string {
+/** Returns the help text for the given commands. */
+function formatHelp(names: readonly string[]): string {
   const usages = names.map(
     (name) => `pulumi-pacemaker ${name} ${commands[name]!.usage}`,
   );
   return [
     `Usage: ${usages.join("\n       ")}\n`,
     ...names.map((name) => commands[name]!.help),
-    ends,
+    helpFooter,
   ].join("\n");
 }
 
-const usage = 2;
+const usageExitCode = 2;
 
-/** Runs the command line, and gives the exit code. */
+/** Runs a command line and returns its exit code. */
 export async function run(
   argv: readonly string[],
   output: Output,
   pool: Pool = createPool(),
 ): Promise<number> {
   try {
-    const [name, ...rest] = commandFirst(argv);
-    const isHelp = argv.some((word) => word === "--help" || word === "-h");
+    const [name, ...rest] = moveCommandFirst(argv);
+    const isHelp = argv.some(
+      (argument) => argument === "--help" || argument === "-h",
+    );
     if (isHelp || name === "help") {
-      const about = name === "help" ? rest[0] : name;
-      output.out(helpOf(about !== undefined && named(about) ? [about] : all));
+      const topic = name === "help" ? rest[0] : name;
+      output.out(
+        formatHelp(
+          topic !== undefined && findCommand(topic) ? [topic] : commandNames,
+        ),
+      );
       return 0;
     }
     if (name === undefined) {
@@ -75,18 +82,18 @@ export async function run(
         addSshConfigPlaceholder(argv, () => true),
         allOptions,
       );
-      throw new WrongUsage(`a command is missing: ${inWords(all)}`);
+      throw new WrongUsage(`a command is missing: ${joinWithOr(commandNames)}`);
     }
-    const found = named(name);
-    if (!found) throw new WrongUsage(`there is no command "${name}"`);
+    const command = findCommand(name);
+    if (!command) throw new WrongUsage(`there is no command "${name}"`);
     const deployment = new Deployment({ transport: pool, resourceTypes });
-    return await found.run(name, rest, output, { pool, deployment });
+    return await command.run(name, rest, output, { pool, deployment });
   } catch (error) {
     if (error instanceof WrongUsage) {
       output.err(
         `pulumi-pacemaker: ${error.message}\nSee: pulumi-pacemaker --help\n`,
       );
-      return usage;
+      return usageExitCode;
     }
     if (!(error instanceof PacemakerError)) throw error;
     output.err(`${error.kind}: ${error.message}\n`);
@@ -94,25 +101,31 @@ export async function run(
   }
 }
 
-const all = Object.keys(commands);
+const commandNames = Object.keys(commands);
 
 const allOptions = Object.assign(
   {},
   ...Object.values(commands).map(({ options }) => options),
 ) as Command["options"];
 
-const inWords = (names: readonly string[]): string =>
+const joinWithOr = (names: readonly string[]): string =>
   `${names.slice(0, -1).join(", ")} or ${names.at(-1)}`;
 
-/** The command that a command line names, if there is such a command. */
+/** Returns the name of the command on a command line, or undefined if it names no known command. */
 export function commandName(argv: readonly string[]): string | undefined {
-  const [name] = commandFirst(argv);
-  return name !== undefined && named(name) ? name : undefined;
+  const [name] = moveCommandFirst(argv);
+  return name !== undefined && findCommand(name) ? name : undefined;
 }
 
-/** The command and the other words: options may stand before it. */
-function commandFirst(argv: readonly string[]): readonly string[] {
-  const args = addSshConfigPlaceholder(argv, (word) => !named(word));
+/**
+ * Reorders the arguments so that the command name comes first, because options may precede it. Returns an empty list if
+ * there is no name.
+ */
+function moveCommandFirst(argv: readonly string[]): readonly string[] {
+  const args = addSshConfigPlaceholder(
+    argv,
+    (argument) => !findCommand(argument),
+  );
   const { tokens } = parseArgs({
     args,
     allowPositionals: true,

@@ -1,4 +1,4 @@
-/** What the state of the stack in a folder holds of resources of this package. */
+/** Reads the resources in a stack's state with `pulumi stack export`. */
 import { z } from "zod";
 import { haveCommonHost, type Connection } from "../common/connection";
 import type { Declared } from "./status/drift";
@@ -7,13 +7,16 @@ import { isSecret, revealed } from "./connection";
 import { kindOf, resourceState, type ResourceState } from "./preview/steps";
 import { pulumi, type StackChoice } from "./pulumiCli";
 
-const exported = z.object({
+const stackExportSchema = z.object({
   deployment: z
     .object({ resources: z.array(resourceState).default([]) })
     .nullish(),
 });
 
-/** The resources in the state that are of this cluster, or why it cannot be read. */
+/**
+ * Returns this package's resources in the stack that belong to the connection's cluster, or the reason why the export
+ * failed.
+ */
 export async function declaredIn(
   choice: StackChoice,
   connection: Connection,
@@ -26,9 +29,14 @@ export async function declaredIn(
     : { found: [], problem };
 }
 
-/** @param text what `pulumi stack export --show-secrets` prints */
+/**
+ * Returns this package's resources that belong to the connection's cluster, with their secrets in plaintext and their
+ * stored connection replaced by the given one.
+ *
+ * @param text the output of `pulumi stack export --show-secrets`
+ */
 export function readState(text: string, connection: Connection): Declared[] {
-  const { deployment } = exported.parse(JSON.parse(text));
+  const { deployment } = stackExportSchema.parse(JSON.parse(text));
   return (deployment?.resources ?? [])
     .flatMap(({ urn, type, inputs, outputs }) => {
       const kind = kindOf(type);
@@ -50,10 +58,13 @@ export function readState(text: string, connection: Connection): Declared[] {
         connection,
       ),
     )
-    .map((one) => ({ ...one, state: { ...one.state, connection } }));
+    .map((resource) => ({
+      ...resource,
+      state: { ...resource.state, connection },
+    }));
 }
 
-/** All resources in the state, with "[secret]" for what is secret, or why it cannot be read. */
+/** Returns all resources in the stack, with each secret replaced by "[secret]", or the reason why the export failed. */
 export async function statesOf(
   choice: StackChoice,
 ): Promise<{ readonly found: ResourceState[]; readonly problem?: string }> {
@@ -63,8 +74,8 @@ export async function statesOf(
     : { found: [], problem };
 }
 
-/** @param text what `pulumi stack export` prints */
+/** Parses the output of `pulumi stack export` and returns all of its resources. */
 export function readStates(text: string): ResourceState[] {
-  const { deployment } = exported.parse(revealed(JSON.parse(text)));
+  const { deployment } = stackExportSchema.parse(revealed(JSON.parse(text)));
   return deployment?.resources ?? [];
 }

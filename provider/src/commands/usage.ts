@@ -1,2 +1,5 @@
-/** The command line is wrong, or what it names is not there: the text says what to do. */
+/**
+ * An invalid command line, or one that names something that does not exist. The CLI prints the message and exits with
+ * code 2.
+ */
 export class WrongUsage extends Error {}

@@ -1,3 +1,4 @@
+/** `pulumi-pacemaker drill`: injects a fault and measures how long the failover takes. */
 import { performDrill, type DrillOptions } from "./run";
 import type { Connection } from "../../common/connection";
 import {
@@ -15,7 +16,7 @@ import { WrongUsage } from "../usage";
 
 interface DrillArguments extends Omit<DrillOptions, "tell" | "signal"> {
   readonly json: boolean;
-  /** Where the picture goes. */
+  /** The file to write the SVG chart to. */
   readonly svg?: string | undefined;
 }
 
@@ -101,7 +102,7 @@ It is refused where Pacemaker's simulation says that the stack would not survive
   },
 });
 
-/** Runs a drill; the exit code is 0 when the stack was served again. */
+/** Runs a drill and prints its report. Returns exit code 0 if the service became available again. */
 async function runDrill(
   cli: Cli,
   connection: Connection,
@@ -120,7 +121,7 @@ async function runDrill(
       ? `${JSON.stringify(drillReportToJson(report), undefined, 2)}\n`
       : formatDrillReport(report),
   );
-  // Last: a failover is not to be made again for a folder that is not there.
+  // Write the SVG last. If its folder is missing, the report is already printed and the drill need not be repeated.
   if (svg !== undefined) writeText(svg, formatDrillSvg(report, probes));
   return report.noFailoverWithinMs === undefined ? 0 : 1;
 }

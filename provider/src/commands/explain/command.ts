@@ -1,3 +1,4 @@
+/** `pulumi-pacemaker explain`: reports why a resource is not running, or why it runs on its node. */
 import { probeSmtp, smtpTargetsIn } from "../../postfix/remote/greetings";
 import { inspectCluster } from "../../diagnosis/inspectCluster";
 import type { Connection } from "../../common/connection";
@@ -28,7 +29,7 @@ connects to the address of each Postfix stack, from a node.
     ),
 });
 
-/** Explains what runs and what does not; the exit code is 1 where something does not. */
+/** Prints the explanation for the given resources, or for all. Returns exit code 1 if any of them is not running. */
 async function explain(
   cli: Cli,
   connection: Connection,
@@ -36,30 +37,31 @@ async function explain(
   { out }: Output,
 ): Promise<number> {
   const session = cli.deployment.session(connection);
-  const situation = await inspectCluster(session);
-  const known = listExplainableIds(situation);
+  const inspection = await inspectCluster(session);
+  const known = listExplainableIds(inspection);
   const unknown = ids.find((id) => !known.includes(id));
   if (unknown !== undefined)
     throw new WrongUsage(
       `the cluster has no resource "${unknown}"; it has ${known.join(", ") || "none"}`,
     );
-  const asked = requestedPrimitives(situation, ids);
-  const targets = smtpTargetsIn(situation).filter(
-    ({ service, addressId }) => asked.has(service) || asked.has(addressId),
+  const requested = requestedPrimitives(inspection, ids);
+  const targets = smtpTargetsIn(inspection).filter(
+    ({ service, addressId }) =>
+      requested.has(service) || requested.has(addressId),
   );
-  const answers = explainResources(
-    situation,
+  const explanation = explainResources(
+    inspection,
     ids,
-    await probeSmtp(session, situation, targets),
+    await probeSmtp(session, inspection, targets),
   );
-  if (ids.length > 0 && answers.answers.length === 0)
+  if (ids.length > 0 && explanation.answers.length === 0)
     throw new WrongUsage(
       `${ids.join(", ")} holds no resource: there is nothing that could run`,
     );
   out(
     json
-      ? `${JSON.stringify(answers, undefined, 2)}\n`
-      : formatExplanation(answers, ids.length > 0),
+      ? `${JSON.stringify(explanation, undefined, 2)}\n`
+      : formatExplanation(explanation, ids.length > 0),
   );
-  return answers.answers.some(({ state }) => state !== "runs") ? 1 : 0;
+  return explanation.answers.some(({ state }) => state !== "runs") ? 1 : 0;
 }

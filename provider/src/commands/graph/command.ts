@@ -1,3 +1,4 @@
+/** `pulumi-pacemaker graph`: draws the cluster's nodes, resources and constraints as an SVG image. */
 import { inspectCluster } from "../../diagnosis/inspectCluster";
 import type { Connection } from "../../common/connection";
 import { renderClusterGraph } from "./svg";
@@ -15,20 +16,20 @@ order it and keep it together or apart.
   options: { ...connectionOptions, svg: { type: "string" } },
   run: ({ values, output, cli }) =>
     withConnection(cli, values, (connection) =>
-      graph(cli, connection, values.svg, output),
+      writeGraph(cli, connection, values.svg, output),
     ),
 });
 
-async function graph(
+async function writeGraph(
   cli: Cli,
   connection: Connection,
-  svg: string | undefined,
+  svgFile: string | undefined,
   { out }: Output,
 ): Promise<number> {
-  const drawn = renderClusterGraph(
+  const image = renderClusterGraph(
     await inspectCluster(cli.deployment.session(connection)),
   );
-  if (svg === undefined) out(drawn);
-  else writeText(svg, drawn);
+  if (svgFile === undefined) out(image);
+  else writeText(svgFile, image);
   return 0;
 }

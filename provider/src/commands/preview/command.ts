@@ -1,4 +1,4 @@
-/** `pulumi-pacemaker preview`: the whole effect of what Pulumi is going to do. */
+/** `pulumi-pacemaker preview`: shows the combined effect on the cluster of all changes that Pulumi plans. */
 import type { Connection } from "../../common/connection";
 import { disruptions, isBeyond, type Disruption } from "../../preview/effects";
 import {
@@ -27,12 +27,18 @@ import { WrongUsage } from "../usage";
 import { cliPreviewVariable } from "../../pulumi/host";
 
 interface PreviewOptions extends StackChoice {
-  /** A file with what `pulumi preview --json` printed, "-" for the standard input. Default: it is run. */
+  /**
+   * A file with the output of `pulumi preview --json`, or "-" for the standard input. By default, that command is run.
+   */
   readonly plan?: string | undefined;
   readonly format: "table" | "json" | "markdown";
   readonly svg?: string | undefined;
+  /** The value of `--max-disruption`. */
   readonly most: Disruption;
-  /** How many nodes may be lost at once, and all that is declared still runs. Default 0: the program alone says. */
+  /**
+   * The number of simultaneous node failures that all declared resources must survive. With 0, only the program's own
+   * `survives` is simulated.
+   */
   readonly survives: number;
 }
 
@@ -67,7 +73,7 @@ not touched.
     const { json, markdown, plan, svg, stack, cwd } = values;
     if (json && markdown)
       throw new WrongUsage("give one of --json and --markdown");
-    const most = parseDisruption(values["max-disruption"] ?? "stop");
+    const maxDisruption = parseDisruption(values["max-disruption"] ?? "stop");
     const survives = wholeNumber("survives", values.survives ?? "0", 0, 2);
     const format = json ? "json" : markdown ? "markdown" : "table";
     let isPrinted = false;
@@ -79,18 +85,21 @@ not touched.
       runPreview(
         cli,
         connection,
-        { ...{ format, plan, svg, most, survives, stack, cwd } },
+        { ...{ format, plan, svg, most: maxDisruption, survives, stack, cwd } },
         { ...output, out },
       ),
     ).catch((error: unknown) => {
-      if (!isPrinted) tellFailure(format, [(error as Error).message], output);
+      if (!isPrinted) printFailure(format, [(error as Error).message], output);
       throw error;
     });
   },
 });
 
-/** Whoever posts or parses the output must not find it empty. A person at a terminal reads the standard error. */
-function tellFailure(
+/**
+ * Prints errors to the standard output in the JSON and Markdown formats, so that a script that parses or posts the
+ * output does not find it empty. In the table format, the standard error is enough.
+ */
+function printFailure(
   format: PreviewOptions["format"],
   errors: readonly string[],
   { out }: Output,
@@ -99,45 +108,46 @@ function tellFailure(
   if (format === "json") out(`${JSON.stringify({ errors }, undefined, 2)}\n`);
 }
 
-/** The exit code where the plan is beyond what it may do. */
-const exitBeyondGate = 3;
+/** The exit code for a plan that exceeds a disruption limit or fails `--survives`. */
+const limitExceededExitCode = 3;
 
+/** Applies Pulumi's plan in a dry run, prints the report, checks it against the limits, and returns the exit code. */
 async function runPreview(
   cli: Cli,
   connection: Connection,
   options: PreviewOptions,
   output: Output,
 ): Promise<number> {
-  const text = await previewText(options);
-  const shown = stepsIn(text, options.plan);
-  if (shown.errors.length > 0) {
-    output.err(`Pulumi's own preview failed:\n${shown.errors.join("\n")}\n`);
-    tellFailure(options.format, shown.errors, output);
+  const text = await readPlanText(options);
+  const preview = parsePlan(text, options.plan);
+  if (preview.errors.length > 0) {
+    output.err(`Pulumi's own preview failed:\n${preview.errors.join("\n")}\n`);
+    printFailure(options.format, preview.errors, output);
     return 1;
   }
-  if (shown.hiding.length > 0)
+  if (preview.hiding.length > 0)
     output.err(
-      `The secrets of ${shown.hiding.join(", ")} count as those that the cluster has: Pulumi hides them. Run "pulumi preview" to see what a changed secret does.\n`,
+      `The secrets of ${preview.hiding.join(", ")} count as those that the cluster has: Pulumi hides them. Run "pulumi preview" to see what a changed secret does.\n`,
     );
-  const { operations } = shown.lacksSames
-    ? stepsIn(text, options.plan, await knownStates(options, output))
-    : shown;
+  const { operations } = preview.lacksSames
+    ? parsePlan(text, options.plan, await readStackStates(options, output))
+    : preview;
   cli.pool.readInSessions();
-  const rehearsal = await rehearseProgram(
+  const dryRun = await rehearseProgram(
     cli.deployment.session(connection),
     operations,
   );
-  const mostLost = Math.max(
+  const maxLostNodes = Math.max(
     options.survives,
     declaredToSurvive(connection, operations),
   );
   const report = buildPreviewReport(
     connection.hosts,
-    rehearsal,
-    await effectsToTell(rehearsal.paper),
-    mostLost > 0
-      ? await survivalOf(rehearsal, mostLost).catch((error: unknown) => {
-          // Where the program alone asks, `pulumi preview` goes on too.
+    dryRun,
+    await effectsToTell(dryRun.paper),
+    maxLostNodes > 0
+      ? await survivalOf(dryRun, maxLostNodes).catch((error: unknown) => {
+          // A failed simulation is an error only with `--survives`. Otherwise continue, as `pulumi preview` does.
           if (options.survives > 0) throw error;
           output.err(
             `what the loss of a node would stop cannot be foreseen: ${(error as Error).message}\n`,
@@ -146,57 +156,58 @@ async function runPreview(
         })
       : undefined,
   );
-  const beyond = report.effects.filter((effect) =>
+  const excessiveEffects = report.effects.filter((effect) =>
     isBeyond(effect, options.most),
   );
   output.out(
     options.format === "json"
-      ? `${JSON.stringify({ ...report, maxDisruption: options.most, beyond }, undefined, 2)}\n`
+      ? `${JSON.stringify({ ...report, maxDisruption: options.most, beyond: excessiveEffects }, undefined, 2)}\n`
       : options.format === "markdown"
         ? formatPreviewMarkdown(report)
         : formatPreviewTable(report),
   );
   if (options.svg !== undefined)
     writeText(options.svg, formatPreviewSvg(report));
-  tellElsewhere(rehearsal.results, output);
-  const unseen = rehearsal.results.filter(
+  warnAboutOtherClusters(dryRun.results, output);
+  const unchecked = dryRun.results.filter(
     ({ unseen = "none" }) =>
       disruptions.indexOf(unseen) > disruptions.indexOf(options.most),
   );
-  if (unseen.length > 0)
+  if (unchecked.length > 0)
     output.err(
       `not looked at, and perhaps beyond --max-disruption ${options.most}:\n` +
-        unseen
+        unchecked
           .map(({ operation, why }) => `    ${operation.name}: ${why}\n`)
           .join(""),
     );
-  if (beyond.length > 0) {
+  if (excessiveEffects.length > 0) {
     output.err(
-      `beyond --max-disruption ${options.most}: ${beyond.map(({ resource, what }) => `${resource} ${what}`).join(", ")}\n`,
+      `beyond --max-disruption ${options.most}: ${excessiveEffects.map(({ resource, what }) => `${resource} ${what}`).join(", ")}\n`,
     );
-    return exitBeyondGate;
+    return limitExceededExitCode;
   }
-  if (unseen.length > 0) return exitBeyondGate;
-  const excesses = await excessesOf(
+  if (unchecked.length > 0) return limitExceededExitCode;
+  const violations = await excessesOf(
     operations.filter(({ inputs }) => !isElsewhere(connection, inputs)),
-    effectsIn(rehearsal.paper),
-    (some) => effectsOfProgram(cli.deployment.session(connection), some),
+    effectsIn(dryRun.paper),
+    (subset) => effectsOfProgram(cli.deployment.session(connection), subset),
   );
-  if (excesses.length > 0) {
-    output.err(`${beyondGate(excesses).message}\n`);
-    return exitBeyondGate;
+  if (violations.length > 0) {
+    output.err(`${beyondGate(violations).message}\n`);
+    return limitExceededExitCode;
   }
-  // What an operator keeps stopped, or did not run before, is no matter of this program's changes.
-  const idle = Object.keys(report.stopped).filter(
+  // Ignore resources that were not running before, for example because an operator disabled them. The plan did not stop
+  // them.
+  const newlyStopped = Object.keys(report.stopped).filter(
     (id) => report.before[id]?.length !== 0,
   );
-  if (options.survives > 0 && idle.length > 0) {
+  if (options.survives > 0 && newlyStopped.length > 0) {
     output.err(
-      `beyond --survives ${options.survives}: ${idle.join(", ")} would run nowhere even without a loss\n`,
+      `beyond --survives ${options.survives}: ${newlyStopped.join(", ")} would run nowhere even without a loss\n`,
     );
-    return exitBeyondGate;
+    return limitExceededExitCode;
   }
-  // Of what the program alone is to survive, `pulumi preview` only warns.
+  // Only `--survives` affects the exit code. The program's own `survives` is a warning, as in `pulumi preview`.
   const losses = (report.losses ?? []).filter(
     ({ lost }) => lost.length <= options.survives,
   );
@@ -205,65 +216,73 @@ async function runPreview(
     output.err(
       `beyond --survives ${options.survives}: after ${fatal.length} of ${losses.length} losses something that is declared would run nowhere\n`,
     );
-    return exitBeyondGate;
+    return limitExceededExitCode;
   }
   return report.results.some(({ outcome }) => outcome === "refused") ? 1 : 0;
 }
 
-/** Each cluster is looked at by itself. */
-function tellElsewhere(results: readonly Rehearsed[], output: Output): void {
+/**
+ * Warns about each other cluster that the program changes, because one run of the command previews only one cluster.
+ */
+function warnAboutOtherClusters(
+  results: readonly Rehearsed[],
+  output: Output,
+): void {
   const hosts = new Set(
     results.flatMap(({ elsewhere }) => elsewhere?.join(", ") ?? []),
   );
-  for (const one of hosts)
+  for (const clusterHosts of hosts)
     output.err(
-      `This says nothing of the cluster of ${one}, which the program changes too: run the same with --host for it.\n`,
+      `This says nothing of the cluster of ${clusterHosts}, which the program changes too: run the same with --host for it.\n`,
     );
 }
 
 function parseDisruption(value: string): Disruption {
-  const found = disruptions.find((one) => one === value);
-  if (found) return found;
+  const disruption = disruptions.find((candidate) => candidate === value);
+  if (disruption) return disruption;
   throw new WrongUsage(
     `--max-disruption ${value}: must be one of ${disruptions.join(", ")}`,
   );
 }
 
-async function knownStates(
+/** Returns the resources in the stack's state. If the export fails, it prints the error and returns an empty list. */
+async function readStackStates(
   choice: StackChoice,
   output: Output,
 ): Promise<ResourceState[]> {
-  const { found, problem } = await statesOf(choice);
+  const { found: disruption, problem } = await statesOf(choice);
   if (problem !== undefined)
     output.err(`"pulumi stack export" failed:\n${problem}\n`);
-  return found;
+  return disruption;
 }
 
-function stepsIn(
+/** Parses Pulumi's preview, and reports invalid input as a UsageError that names its source. */
+function parsePlan(
   text: string,
-  from: string | undefined,
+  source: string | undefined,
   known?: readonly ResourceState[],
 ) {
   try {
     return readPreview(text, known);
   } catch (error) {
     throw new WrongUsage(
-      `what ${from ?? "pulumi preview --json"} holds cannot be read: ${(error as Error).message}`,
+      `what ${source ?? "pulumi preview --json"} holds cannot be read: ${(error as Error).message}`,
     );
   }
 }
 
-async function previewText(options: PreviewOptions): Promise<string> {
+/** Returns Pulumi's preview as JSON text, from the `--plan` file or by running `pulumi preview`. */
+async function readPlanText(options: PreviewOptions): Promise<string> {
   if (options.plan !== undefined) return readText(options.plan);
   const argv = ["preview", "--json", "--show-sames"];
-  // What the program's own limits refuse is to be shown too, and is refused by this command.
+  // Lift the program's own disruption limits, so that the plan is complete. This command enforces them afterwards.
   const { text, problem } = await pulumi(options, argv, 0, {
     PACEMAKER_MAX_DISRUPTION: "stop",
-    // With it, Pulumi prints engine events, which lack the dependencies.
+    // If streaming is enabled, Pulumi prints engine events, which lack the dependencies.
     PULUMI_ENABLE_STREAMING_JSON_PREVIEW: "false",
     [cliPreviewVariable]: "1",
   });
-  // A preview that found errors has printed them, and fails.
+  // A preview that finds errors exits with a failure, but still prints JSON that contains them.
   if (problem === undefined || text.trim().startsWith("{")) return text;
   throw new WrongUsage(`"pulumi ${argv.join(" ")}" failed:\n${problem}`);
 }

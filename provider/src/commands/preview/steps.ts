@@ -1,30 +1,30 @@
-/** What `pulumi preview --json` says Pulumi is going to do, as far as it concerns resources of this package. */
+/** Converts the output of `pulumi preview --json` into the operations on this package's resources. */
 import { z } from "zod";
 import { changedIn, isHiding, withChanged } from "../../preview/secrets";
 import type { Operation } from "../../preview/dryRun";
 import { withMonitorsInOperations } from "../../lifecycle/storedMonitors";
 import { resourceTypes } from "../../resources/registry";
 
-const properties = z.record(z.string(), z.unknown()).default({});
+const propertiesSchema = z.record(z.string(), z.unknown()).default({});
 
-/** What Pulumi's previews and its exported state say of a resource. */
+/** The schema of a resource's state in Pulumi's JSON preview and in an exported stack. */
 export const resourceState = z.object({
   urn: z.string(),
   type: z.string(),
-  inputs: properties,
-  outputs: properties,
+  inputs: propertiesSchema,
+  outputs: propertiesSchema,
   dependencies: z.array(z.string()).optional(),
   propertyDependencies: z
     .record(z.string(), z.array(z.string()).nullable())
     .optional(),
   retainOnDelete: z.boolean().optional(),
-  /** It has been replaced, and is still to be deleted. */
+  /** Whether the resource has been replaced and is waiting to be deleted. */
   delete: z.boolean().optional(),
 });
 
 export type ResourceState = z.output<typeof resourceState>;
 
-const preview = z.object({
+const previewSchema = z.object({
   steps: z
     .array(
       z.object({
@@ -49,15 +49,21 @@ const preview = z.object({
 
 export interface PulumiPreview {
   readonly operations: readonly Operation[];
-  /** Errors that ended it, in the words of whoever said them. */
+  /** The error diagnostics of the preview, as Pulumi printed them. */
   readonly errors: readonly string[];
-  /** Whether it leaves out what stays the same, as it does without --show-sames: the stack's state has it. */
+  /**
+   * Whether the preview omits unchanged resources, as it does without --show-sames. They must then be read from the
+   * stack's state.
+   */
   readonly lacksSames: boolean;
-  /** The names of the resources that are updated, or taken over to be updated, of which nobody has said whether a secret changes. */
+  /**
+   * The names of the resources that are updated, or adopted with an update, and whose hidden secrets may or may not
+   * have changed.
+   */
   readonly hiding: readonly string[];
 }
 
-const verbs: Readonly<Record<string, Operation["verb"]>> = {
+const verbByStepOp: Readonly<Record<string, Operation["verb"]>> = {
   create: "create",
   "create-replacement": "create",
   update: "update",
@@ -67,100 +73,109 @@ const verbs: Readonly<Record<string, Operation["verb"]>> = {
 };
 
 /**
- * Reads the preview.
+ * Parses the output of `pulumi preview --json`.
  *
- * @param known the stack's state, for a preview that lacks what stays the same
- * @throws Error when the text is not what `pulumi preview --json` prints, or the state is not that of its stack.
+ * @param stackStates the resources in the stack's state, which supply the unchanged resources if the preview omits them
+ * @throws Error if the text is not such a preview, or if the state belongs to another stack.
  */
 export function readPreview(
   text: string,
-  known?: readonly ResourceState[],
+  stackStates?: readonly ResourceState[],
 ): PulumiPreview {
   if (isEventStream(text))
     throw new Error(
       `it is a stream of engine events, which lack the dependencies between resources. Run "pulumi preview --json" without PULUMI_ENABLE_STREAMING_JSON_PREVIEW`,
     );
-  const parsed = preview.safeParse(JSON.parse(text));
+  const parsed = previewSchema.safeParse(JSON.parse(text));
   if (!parsed.success)
     throw new Error(`it is not what "pulumi preview --json" prints`);
-  const { steps: shown, diagnostics, changeSummary } = parsed.data;
-  const same = shown.filter(({ op }) => op === "same").length;
-  const lacksSames = (changeSummary?.same ?? 0) > same;
+  const { steps: listedSteps, diagnostics, changeSummary } = parsed.data;
+  const sameCount = listedSteps.filter(({ op }) => op === "same").length;
+  const lacksSames = (changeSummary?.same ?? 0) > sameCount;
   // The stack itself always has a step.
-  const stack = stackOf(shown[0]?.urn ?? "");
-  const states = (known ?? []).filter(({ urn }) => stackOf(urn) === stack);
-  if (lacksSames && known && states.length === 0)
+  const stack = stackOf(listedSteps[0]?.urn ?? "");
+  const states = (stackStates ?? []).filter(
+    ({ urn }) => stackOf(urn) === stack,
+  );
+  if (lacksSames && stackStates && states.length === 0)
     throw new Error(
       `it lacks the resources that stay the same: run this beside its Pulumi project (--cwd, --stack), or make it by "pulumi preview --json --show-sames"`,
     );
-  const steps = [...shown, ...samesIn(states, shown)];
-  // A preview as JSON says "replace" for what are two steps; where it has these, they are it.
-  const isApart = new Set(
+  const steps = [...listedSteps, ...inferSameSteps(states, listedSteps)];
+  // A single "replace" step stands for a delete and a create. If the preview also lists those steps separately, use
+  // them instead.
+  const splitReplacements = new Set(
     steps.flatMap(({ op, urn }) => (op === "create-replacement" ? [urn] : [])),
   );
-  const ours = steps.flatMap(({ op, urn, oldState, newState }) => {
+  const ownSteps = steps.flatMap(({ op, urn, oldState, newState }) => {
     const kind = kindOf((newState ?? oldState)?.type ?? "");
     if (kind === undefined) return [];
     const ops =
       op !== "replace"
         ? [op]
-        : isApart.has(urn)
+        : splitReplacements.has(urn)
           ? []
           : ["delete-replaced", "create-replacement"];
-    return ops.flatMap((one) => {
-      const verb = verbs[one];
-      // Pulumi forgets it, and the cluster keeps it.
-      const isKept = verb === "delete" && oldState?.retainOnDelete === true;
-      return verb === undefined || isKept
+    return ops.flatMap((stepOp) => {
+      const verb = verbByStepOp[stepOp];
+      // With `retainOnDelete`, Pulumi only drops the resource from its state, and the cluster is not changed.
+      const isRetained = verb === "delete" && oldState?.retainOnDelete === true;
+      return verb === undefined || isRetained
         ? []
         : [
             {
-              op: one,
+              op: stepOp,
               urn,
               verb,
               kind,
-              oldState: forHandlers(oldState),
-              newState: forHandlers(newState),
+              oldState: toHandlerState(oldState),
+              newState: toHandlerState(newState),
             },
           ];
     });
   });
   const dependents = new Map<string, string[]>();
-  for (const { urn, verb, oldState } of ours)
+  for (const { urn, verb, oldState } of ownSteps)
     if (verb === "delete")
       for (const dependency of dependenciesOf(oldState))
         dependents.set(dependency, [
           ...(dependents.get(dependency) ?? []),
           urn,
         ]);
-  const told = new Map<string | undefined, ReturnType<typeof changedIn>>();
+  const changedSecrets = new Map<
+    string | undefined,
+    ReturnType<typeof changedIn>
+  >();
   for (const { urn, message = "" } of diagnostics ?? [])
-    told.set(urn, changedIn(message) ?? told.get(urn));
+    changedSecrets.set(urn, changedIn(message) ?? changedSecrets.get(urn));
   const inputsOf = ({
     urn,
     verb,
     oldState,
     newState,
-  }: (typeof ours)[number]) =>
+  }: (typeof ownSteps)[number]) =>
     verb === "update"
       ? withChanged(
           newState?.inputs ?? {},
           oldState?.inputs ?? {},
-          told.get(urn),
+          changedSecrets.get(urn),
         )
       : ((verb === "delete" ? withOutputs(oldState) : newState?.inputs) ?? {});
-  const read = ours.map((step) => ({ ...step, inputs: inputsOf(step) }));
+  const stepsWithInputs = ownSteps.map((step) => ({
+    ...step,
+    inputs: inputsOf(step),
+  }));
   return {
-    hiding: read
+    hiding: stepsWithInputs
       .filter(
         ({ urn, verb, inputs }) =>
           (verb === "update"
-            ? !told.get(urn)
+            ? !changedSecrets.get(urn)
             : verb === "create" && inputs.adopt === "update") &&
           isHiding(inputs),
       )
       .map(({ urn }) => urn.split("::").at(-1)!),
-    operations: read.map(
+    operations: stepsWithInputs.map(
       ({ op, urn, verb, kind, inputs, oldState, newState }) => ({
         ...{ urn, verb, type: resourceTypes.get(kind)!, inputs },
         name: urn.split("::").at(-1)!,
@@ -177,81 +192,100 @@ export function readPreview(
     errors: (diagnostics ?? []).flatMap(({ severity, message }) =>
       severity === "error" && message !== undefined ? [message.trim()] : [],
     ),
-    lacksSames: lacksSames && !known,
+    lacksSames: lacksSames && !stackStates,
   };
 }
 
-const engineEvent = z.object({ sequence: z.number(), timestamp: z.number() });
+const engineEventSchema = z.object({
+  sequence: z.number(),
+  timestamp: z.number(),
+});
 
 /** Whether the first line is an engine event. */
 function isEventStream(text: string): boolean {
   try {
-    return engineEvent.safeParse(JSON.parse(text.split("\n", 1)[0]!)).success;
+    return engineEventSchema.safeParse(JSON.parse(text.split("\n", 1)[0]!))
+      .success;
   } catch {
     return false;
   }
 }
 
-type Step = z.output<typeof preview>["steps"][number];
+type Step = z.output<typeof previewSchema>["steps"][number];
 
-/** What has no step stays as it is. */
-function samesIn(
+/** Returns a "same" step for each resource in the state that has no step in the preview. */
+function inferSameSteps(
   states: readonly ResourceState[],
   steps: readonly Step[],
 ): Step[] {
-  // These two do not say what becomes of the resource: another step does, or it stays the same.
+  // "refresh" and "delete-replaced" do not determine the outcome for a resource. It either has another step or is
+  // unchanged.
   const planned = new Set(
     steps.flatMap(({ op, urn, oldState }) =>
       op === "refresh" || op === "delete-replaced"
         ? []
-        : // By an alias, it had another one.
+        : // With an alias, the resource had a different URN in the state.
           [urn, oldState?.urn ?? urn],
     ),
   );
   return states
-    .filter((one) => one.delete !== true && !planned.has(one.urn))
-    .map((one) => ({ op: "same", urn: one.urn, oldState: one, newState: one }));
+    .filter((state) => state.delete !== true && !planned.has(state.urn))
+    .map((state) => ({
+      op: "same",
+      urn: state.urn,
+      oldState: state,
+      newState: state,
+    }));
 }
 
-/** The stack and the project of a resource. */
+/** Returns the prefix of a URN that names the stack and the project. */
 function stackOf(urn: string): string {
   return urn.split("::").slice(0, 2).join("::");
 }
 
-/** What a program in TypeScript calls a kind of resource, and what the plugin does for one in another language. */
-const types = /^(?:pulumi-nodejs:dynamic\/pacemaker|pacemaker:index):(\w+)$/;
+/**
+ * Matches this package's type tokens: those of the TypeScript dynamic providers, and those of the plugin for other
+ * languages.
+ */
+const typeTokenPattern =
+  /^(?:pulumi-nodejs:dynamic\/pacemaker|pacemaker:index):(\w+)$/;
 
-/** The kind of a resource, by its type. Undefined where it is none of the cluster's: a component is nothing there. */
+/**
+ * Returns the name of the resource type for a type token. Returns undefined for other packages, and for the SmtpStack
+ * component, which has no object in the cluster.
+ */
 export function kindOf(type: string): string | undefined {
-  const [, name] = types.exec(type) ?? [];
+  const [, name] = typeTokenPattern.exec(type) ?? [];
   if (name === undefined || name === "SmtpStack") return undefined;
   return `${name.charAt(0).toLowerCase()}${name.slice(1)}`;
 }
 
 /** Converts what the plugin has stored to the form that the handlers take. */
-function forHandlers(
-  found: ResourceState | undefined,
+function toHandlerState(
+  state: ResourceState | undefined,
 ): ResourceState | undefined {
   return (
-    found && {
-      ...found,
-      inputs: withMonitorsInOperations(found.inputs),
-      outputs: withMonitorsInOperations(found.outputs),
+    state && {
+      ...state,
+      inputs: withMonitorsInOperations(state.inputs),
+      outputs: withMonitorsInOperations(state.outputs),
     }
   );
 }
 
+/** Returns a resource's inputs merged with its outputs, as the handlers receive its state. */
 function withOutputs(
-  found: ResourceState | undefined,
+  state: ResourceState | undefined,
 ): Record<string, unknown> | undefined {
-  return found && { ...found.inputs, ...found.outputs };
+  return state && { ...state.inputs, ...state.outputs };
 }
 
-function dependenciesOf(found: ResourceState | undefined): string[] {
+/** Returns the URNs that a resource depends on, either as a whole or through a property. */
+function dependenciesOf(state: ResourceState | undefined): string[] {
   return [
     ...new Set([
-      ...(found?.dependencies ?? []),
-      ...Object.values(found?.propertyDependencies ?? {}).flatMap(
+      ...(state?.dependencies ?? []),
+      ...Object.values(state?.propertyDependencies ?? {}).flatMap(
         (urns) => urns ?? [],
       ),
     ]),

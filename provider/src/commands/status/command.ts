@@ -1,4 +1,4 @@
-/** `pulumi-pacemaker status`: one look, or one every two seconds. */
+/** `pulumi-pacemaker status`: prints the status of the cluster once, or every two seconds. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { isSameHost, readQueues } from "../../postfix/remote/queues";
 import { unitIn } from "../../postfix/remote/strandedMail";
@@ -47,13 +47,13 @@ the address of each Postfix stack, from a node.
   },
   run: ({ values, output, cli }) => {
     const { json = false, watch = false, host, stack, cwd } = values;
-    // Where the connection is given, nothing is asked of a stack.
-    const isStack = !host && values.connection === undefined;
+    // Compare with a stack's state only if the connection comes from that stack.
+    const usesStack = !host && values.connection === undefined;
     return withConnection(cli, values, (connection) =>
-      status(
+      printStatus(
         cli,
         connection,
-        { json, watch, stack: isStack ? { stack, cwd } : undefined },
+        { json, watch, stack: usesStack ? { stack, cwd } : undefined },
         output,
       ),
     );
@@ -63,32 +63,35 @@ the address of each Postfix stack, from a node.
 interface StatusOptions {
   readonly watch: boolean;
   readonly json: boolean;
-  /** Whose state is compared. */
+  /** The stack whose state is compared with the cluster, if any. */
   readonly stack?: StackChoice | undefined;
 }
 
-/** Between two looks, in milliseconds. */
-const pause = 2000;
+/** The pause between two refreshes with `--watch`. */
+const watchIntervalMs = 2000;
 
-/** How long the queues that were read serve, in milliseconds: they are on every node. */
-const queuesServe = 10_000;
+/** How long the mail queues are cached. Reading them takes a command on every node. */
+const queueCacheMs = 10_000;
 
-/** The same for what differs from the stack: "pulumi up" ends that, and writes the state after it has changed the cluster. */
-const driftServes = 10_000;
+/**
+ * How long detected drift is cached while the CIB is unchanged. It must expire, because `pulumi up` writes the state
+ * only after it has changed the cluster.
+ */
+const driftCacheMs = 10_000;
 
-/** The same for the connections to Postfix, while no stack moves: each of them leaves lines in its log. */
-const probesServe = 10_000;
+/** How long SMTP probe results are cached while no stack moves. Each probe adds lines to Postfix's log. */
+const probeCacheMs = 10_000;
 
-async function status(
+async function printStatus(
   cli: Cli,
   connection: Connection,
   { watch, json, stack }: StatusOptions,
   { out }: Output,
 ): Promise<number> {
   if (watch && json) throw new WrongUsage("--watch cannot be used with --json");
-  const look = looker(cli.deployment.session(connection), stack);
-  if (watch) return watchOn(look, out);
-  const report = await look();
+  const readReport = looker(cli.deployment.session(connection), stack);
+  if (watch) return watchStatus(readReport, out);
+  const report = await readReport();
   out(
     json
       ? `${JSON.stringify(report, undefined, 2)}\n`
@@ -97,45 +100,53 @@ async function status(
   return 0;
 }
 
-/** Looks by three commands on one node; what costs more is looked at less often. */
+/**
+ * Returns a function that reads a status report. Each call runs three commands on one node. The more expensive parts
+ * (drift, mail queues and SMTP probes) are cached between calls.
+ */
 export function looker(
   session: ClusterSession,
   stack: StackChoice | undefined,
 ): () => Promise<StatusReport> {
-  const read = () => stack && declaredIn(stack, session.connection);
-  // While the cluster is asked.
-  let first = read();
+  const exportStack = () => stack && declaredIn(stack, session.connection);
+  // Start the first stack export now, so that it runs while the cluster is queried.
+  let firstExport = exportStack();
   let drift:
     { epoch: number; at: number; found: StatusReport["drift"] } | undefined;
   let queues: { at: number; found: StatusReport["queues"] } | undefined;
   let probes:
     { at: number; of: string; found: Promise<SmtpProbe[]> } | undefined;
   return async () => {
-    const situation = await inspectCluster(session);
-    const targets = smtpTargetsIn(situation);
-    const of = JSON.stringify(targets);
-    // It runs while the state and the queues are read.
-    if (probes?.of !== of || Date.now() - probes.at > probesServe)
+    const inspection = await inspectCluster(session);
+    const targets = smtpTargetsIn(inspection);
+    const targetsKey = JSON.stringify(targets);
+    // The probes are awaited last, so that they run while the state and the queues are read.
+    if (probes?.of !== targetsKey || Date.now() - probes.at > probeCacheMs)
       probes = {
         at: Date.now(),
-        of,
-        found: probeSmtp(session, situation, targets),
+        of: targetsKey,
+        found: probeSmtp(session, inspection, targets),
       };
-    const { epoch } = situation.cib.version;
-    const isOld =
+    const { epoch } = inspection.cib.version;
+    const isDriftStale =
       drift?.epoch !== epoch ||
-      (drift.found?.length && Date.now() - drift.at > driftServes);
-    const declared = isOld ? await (first ?? read()) : undefined;
-    first = undefined;
+      (drift.found?.length && Date.now() - drift.at > driftCacheMs);
+    const declared = isDriftStale
+      ? await (firstExport ?? exportStack())
+      : undefined;
+    firstExport = undefined;
     if (declared)
       drift = {
         epoch,
         at: Date.now(),
-        found: await differences(session.deployment, declared),
+        found: await findStackDrift(session.deployment, declared),
       };
-    if (!queues || Date.now() - queues.at > queuesServe)
-      queues = { at: Date.now(), found: await queuesOf(session, situation) };
-    return buildStatusReport(situation, {
+    if (!queues || Date.now() - queues.at > queueCacheMs)
+      queues = {
+        at: Date.now(),
+        found: await readQueueCounts(session, inspection),
+      };
+    return buildStatusReport(inspection, {
       drift: drift?.found,
       queues: queues.found,
       smtp: await probes.found,
@@ -143,8 +154,8 @@ export function looker(
   };
 }
 
-/** Undefined where the stack has nothing of this cluster. */
-async function differences(
+/** Returns the drift of the stack's resources, or undefined if the stack has no resources in this cluster. */
+async function findStackDrift(
   deployment: Deployment,
   { found, problem }: Awaited<ReturnType<typeof declaredIn>>,
 ): Promise<StatusReport["drift"]> {
@@ -153,8 +164,11 @@ async function differences(
   return found.length > 0 ? driftOf(deployment, found) : undefined;
 }
 
-/** The queues of the first Postfix that the cluster manages, where it manages one. */
-async function queuesOf(
+/**
+ * Returns the queue counts by node for the first Postfix instance that the cluster manages, or undefined if it manages
+ * none.
+ */
+async function readQueueCounts(
   session: ClusterSession,
   { cib, status: { nodes } }: ClusterInspection,
 ): Promise<StatusReport["queues"]> {
@@ -168,7 +182,7 @@ async function queuesOf(
   const { found } = await readQueues(session, instance, online);
   return Object.fromEntries(
     nodes.map(({ name }) => {
-      // Of a node whose Pacemaker is down, its host's own name is all that is known.
+      // If Pacemaker is down on a node, its queue is listed under its host name instead of its node name.
       const queue =
         found.get(name) ??
         [...found].find(([host]) => isSameHost(host, name))?.[1];
@@ -178,27 +192,27 @@ async function queuesOf(
 }
 
 /**
- * Draws each look over the one before, until the person ends the process: it has nothing to put back. Where there is no terminal, one
- * stands below the other.
+ * Redraws the status until the user ends the process, which needs no cleanup. If the output is not a terminal, each
+ * report is appended instead.
  */
-async function watchOn(
-  look: () => Promise<StatusReport>,
+async function watchStatus(
+  readReport: () => Promise<StatusReport>,
   out: Output["out"],
 ): Promise<never> {
-  let last = "";
-  const isScreen = process.stdout.isTTY;
-  if (isScreen) out("\x1b[2J");
-  // Whoever read it has ended.
+  let lastReport = "";
+  const isTerminal = process.stdout.isTTY;
+  if (isTerminal) out("\x1b[2J");
+  // Exit when the reader of the pipe has closed it.
   else process.stdout.on("error", () => process.exit(0));
   for (;;) {
-    const shown = await look().then(
-      (report) => (last = formatStatusReport(report)),
+    const text = await readReport().then(
+      (report) => (lastReport = formatStatusReport(report)),
       (error: unknown) => {
         if (!(error instanceof PacemakerError)) throw error;
-        return `The cluster could not be checked:\n${error.message}\n\n${last}`;
+        return `The cluster could not be checked:\n${error.message}\n\n${lastReport}`;
       },
     );
-    out(isScreen ? renderScreen(shown, process.stdout) : `${shown}\n`);
-    await sleep(pause);
+    out(isTerminal ? renderScreen(text, process.stdout) : `${text}\n`);
+    await sleep(watchIntervalMs);
   }
 }

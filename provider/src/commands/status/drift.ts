@@ -1,4 +1,4 @@
-/** What of a stack's state the cluster has otherwise, found by the kinds' own reading. */
+/** Finds the differences between a stack's state and the cluster, using the `read` handler of each resource type. */
 import { isDeepStrictEqual } from "node:util";
 import { withoutHiddenInputs, toJson } from "../../lifecycle/boundary";
 import { isUnfinished } from "../../lifecycle/changedInputs";
@@ -7,87 +7,96 @@ import { Deployment } from "../../session/deployment";
 import { resourceTypes } from "../../resources/registry";
 import { asInputs } from "../../lifecycle/context";
 
-/** A resource as the state has it, in plain text. */
+/** A resource from the stack's state, with its secrets in plaintext. */
 export interface Declared {
   readonly name: string;
+  /** The name of its resource type. */
   readonly kind: string;
   /** Inputs and outputs. */
   readonly state: Properties;
-  /** The inputs that hold a secret: what they hold is told to nobody. */
+  /** The names of the inputs that contain a secret. Their values are never reported. */
   readonly secrets: readonly string[];
 }
 
+/** How one resource differs from the state. These properties appear in the output of `status --json`. */
 export interface Drift {
-  /** Pulumi's name of it. */
+  /** The resource's name in Pulumi. */
   readonly name: string;
   readonly resourceId: string;
-  /** Why it could not be compared. */
+  /** The reason why the resource could not be compared. */
   readonly problem?: string;
+  /** Set if the resource no longer exists in the cluster. */
   readonly isGone?: true;
-  /** By the state, the next update has something left to do: on these nodes, where it is theirs. */
+  /** Set if the state records unfinished work for the next update. It lists the affected nodes, and may be empty. */
   readonly unfinishedOn?: readonly string[];
   readonly inputs: readonly {
     readonly input: string;
-    /** Left out where it is a secret. */
+    /** The value in the state. Both values are omitted for a secret input. */
     readonly declared?: unknown;
     readonly found?: unknown;
   }[];
 }
 
-/** Compares at one time, so that one look at the cluster serves all; those that are the same are left out. */
+/**
+ * Returns the drift of each resource that differs from the cluster. All are compared concurrently, so they share one
+ * CIB read.
+ */
 export async function driftOf(
   { transport }: Deployment,
   declared: readonly Declared[],
 ): Promise<Drift[]> {
-  // What a refresh would tell besides has no place in a report.
+  // Discard the messages that the `read` handlers log during a refresh. They do not belong in the report.
   const muted = new Deployment({
     transport,
     resourceTypes,
     sink: async () => undefined,
   });
   const compared = await Promise.all(
-    declared.map((resource) => compare(muted, resource)),
+    declared.map((resource) => compareResource(muted, resource)),
   );
   return compared.flat();
 }
 
-async function compare(
+async function compareResource(
   deployment: Deployment,
   { name, kind, state, secrets }: Declared,
 ): Promise<Drift[]> {
-  const found = resourceTypes.get(kind);
-  if (!found) return [];
-  const before = asInputs(toJson(withoutHiddenInputs(state)));
-  const isLeft = isUnfinished(found, before);
-  const about = {
-    ...{ name, resourceId: String(before.resourceId) },
-    ...(isLeft ? { unfinishedOn: nodesLeft(before) } : {}),
+  const resourceType = resourceTypes.get(kind);
+  if (!resourceType) return [];
+  const stored = asInputs(toJson(withoutHiddenInputs(state)));
+  const hasUnfinishedWork = isUnfinished(resourceType, stored);
+  const summary = {
+    ...{ name, resourceId: String(stored.resourceId) },
+    ...(hasUnfinishedWork ? { unfinishedOn: unfinishedNodes(stored) } : {}),
   };
   // Files are compared by `pulumi refresh`, which records the differences in the state.
-  if (found.traits.managesFiles)
-    return isLeft ? [{ ...about, inputs: [] }] : [];
+  if (resourceType.traits.managesFiles)
+    return hasUnfinishedWork ? [{ ...summary, inputs: [] }] : [];
   try {
-    const read = await found.read({
-      session: deployment.session(before.connection),
-      state: before,
+    const read = await resourceType.read({
+      session: deployment.session(stored.connection),
+      state: stored,
     });
-    if (!read) return [{ ...about, isGone: true, inputs: [] }];
-    const now = toJson(read);
-    const inputs = found.inputNames
-      .filter((input) => !isDeepStrictEqual(before[input], now[input]))
+    if (!read) return [{ ...summary, isGone: true, inputs: [] }];
+    const current = toJson(read);
+    const inputs = resourceType.inputNames
+      .filter((input) => !isDeepStrictEqual(stored[input], current[input]))
       .map((input) =>
         secrets.includes(input)
           ? { input }
-          : { input, declared: before[input], found: now[input] },
+          : { input, declared: stored[input], found: current[input] },
       );
-    return inputs.length > 0 || isLeft ? [{ ...about, inputs }] : [];
+    return inputs.length > 0 || hasUnfinishedWork
+      ? [{ ...summary, inputs }]
+      : [];
   } catch (error) {
     const [problem = ""] = (error as Error).message.split("\n");
-    return [{ ...about, problem, inputs: [] }];
+    return [{ ...summary, problem, inputs: [] }];
   }
 }
 
-function nodesLeft({ pendingNodes, drift }: Properties): string[] {
+/** Returns the nodes for which the state records pending work or changed files. */
+function unfinishedNodes({ pendingNodes, drift }: Properties): string[] {
   const nodes = [
     ...((pendingNodes ?? []) as string[]),
     ...Object.keys((drift ?? {}) as object),
