@@ -42,17 +42,17 @@ export async function untilThere(
   timeoutError: (missing: string) => PacemakerError,
   {
     signal = new AbortController().signal,
-    isLookedFor = () => true,
-    look = observeRecent,
+    shouldPoll = () => true,
+    firstRead = observeRecent,
   }: {
     readonly signal?: AbortSignal;
-    readonly isLookedFor?: () => boolean;
-    readonly look?: (session: ClusterSession) => Promise<Observation>;
+    readonly shouldPoll?: () => boolean;
+    readonly firstRead?: (session: ClusterSession) => Promise<Observation>;
   } = {},
 ): Promise<Observation> {
   const deadline = Date.now() + thereSeconds * 1000;
   let pushCount = session.cibCache.pushCount;
-  let observation = await look(session);
+  let observation = await firstRead(session);
   for (;;) {
     const missing = findMissing(observation.cib);
     if (missing.length === 0) return observation;
@@ -85,7 +85,7 @@ export async function untilThere(
         : sleep(delayMs, undefined, { signal }).catch(() => undefined));
       if (signal.aborted) return observation;
       pushCount = session.cibCache.pushCount;
-    } while (!isLookedFor());
+    } while (!shouldPoll());
     observation = await observeRecent(session);
   }
 }
@@ -121,10 +121,10 @@ export async function transactWhenThere(
   untilThere(session, options.needs, tooLate, {
     signal: waiting.signal,
     // Do not poll while the change is part of a transaction, which reads the CIB itself.
-    isLookedFor: isHeldBack,
+    shouldPoll: isHeldBack,
     // The shared read from before our first change is recent enough to start with, because the transaction reads the
     // CIB again.
-    look: observeShared,
+    firstRead: observeShared,
   }).then(begin, giveUp);
   return made;
 }

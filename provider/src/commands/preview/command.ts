@@ -34,7 +34,7 @@ interface PreviewOptions extends StackChoice {
   readonly format: "table" | "json" | "markdown";
   readonly svg?: string | undefined;
   /** The value of `--max-disruption`. */
-  readonly most: Disruption;
+  readonly maxDisruption: Disruption;
   /**
    * The number of simultaneous node failures that all declared resources must survive. With 0, only the program's own
    * `survives` is simulated.
@@ -85,7 +85,7 @@ not touched.
       runPreview(
         cli,
         connection,
-        { ...{ format, plan, svg, most: maxDisruption, survives, stack, cwd } },
+        { ...{ format, plan, svg, maxDisruption, survives, stack, cwd } },
         { ...output, out },
       ),
     ).catch((error: unknown) => {
@@ -157,11 +157,11 @@ async function runPreview(
       : undefined,
   );
   const excessiveEffects = report.effects.filter((effect) =>
-    isBeyond(effect, options.most),
+    isBeyond(effect, options.maxDisruption),
   );
   output.out(
     options.format === "json"
-      ? `${JSON.stringify({ ...report, maxDisruption: options.most, beyond: excessiveEffects }, undefined, 2)}\n`
+      ? `${JSON.stringify({ ...report, maxDisruption: options.maxDisruption, beyond: excessiveEffects }, undefined, 2)}\n`
       : options.format === "markdown"
         ? formatPreviewMarkdown(report)
         : formatPreviewTable(report),
@@ -171,18 +171,18 @@ async function runPreview(
   warnAboutOtherClusters(dryRun.results, output);
   const unchecked = dryRun.results.filter(
     ({ unseen = "none" }) =>
-      disruptions.indexOf(unseen) > disruptions.indexOf(options.most),
+      disruptions.indexOf(unseen) > disruptions.indexOf(options.maxDisruption),
   );
   if (unchecked.length > 0)
     output.err(
-      `not looked at, and perhaps beyond --max-disruption ${options.most}:\n` +
+      `not looked at, and perhaps beyond --max-disruption ${options.maxDisruption}:\n` +
         unchecked
           .map(({ operation, why }) => `    ${operation.name}: ${why}\n`)
           .join(""),
     );
   if (excessiveEffects.length > 0) {
     output.err(
-      `beyond --max-disruption ${options.most}: ${excessiveEffects.map(({ resource, what }) => `${resource} ${what}`).join(", ")}\n`,
+      `beyond --max-disruption ${options.maxDisruption}: ${excessiveEffects.map(({ resource, what }) => `${resource} ${what}`).join(", ")}\n`,
     );
     return limitExceededExitCode;
   }
@@ -250,10 +250,10 @@ async function readStackStates(
   choice: StackChoice,
   output: Output,
 ): Promise<ResourceState[]> {
-  const { found: disruption, problem } = await statesOf(choice);
+  const { found: states, problem } = await statesOf(choice);
   if (problem !== undefined)
     output.err(`"pulumi stack export" failed:\n${problem}\n`);
-  return disruption;
+  return states;
 }
 
 /** Parses Pulumi's preview, and reports invalid input as a UsageError that names its source. */
