@@ -1,3 +1,4 @@
+/** Reads the CIB and the cluster status, stages pcs commands on a copy of the CIB, and pushes the resulting patch. */
 import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { deferred } from "../common/deferred";
@@ -33,12 +34,13 @@ import {
 import type { ClusterSession } from "../session/clusterSession";
 import type { Snapshot } from "./cibCache";
 
-/** What the cluster was at one moment, as one member of the quorate partition saw it. */
+/** The CIB and the cluster status at one moment, as read through one node of the quorate partition. */
 export interface Observation {
+  /** The node through which the cluster was read. */
   readonly member: Member;
   readonly cib: Cib;
   readonly status: ClusterStatus;
-  /** The CIB as it was read, with the status that `cib` leaves out. */
+  /** The XML of the complete CIB, including the status section that `cib` omits. */
   readonly whole: string;
 }
 
@@ -47,63 +49,72 @@ const crmAdmin = "/usr/sbin/crmadmin";
 const crmResource = "/usr/sbin/crm_resource";
 const crmSimulate = "/usr/sbin/crm_simulate";
 
-/** Pacemaker's exit code for a patch that is made for another version of the CIB. */
-const oldCib = 103;
-
-/** No connection to the CIB's daemon, or none any more; no answer of it in time; ended by a signal. */
-const noAnswer = [102, 124, 137, 143];
-
-/** How long what was read serves, in milliseconds. */
-const recentFor = 300;
-const sharedFor = 10_000;
+/** CRM_EX_OLD: the exit code of cibadmin if a patch was computed for another version of the CIB. */
+const exitOldCib = 103;
 
 /**
- * A large CIB is recent for longer: a millisecond for so many of its characters, which is three seconds for 300 resources. The
- * nodes would do little else than show it otherwise.
+ * Exit codes of cibadmin that leave the outcome of a patch unknown: no connection to the CIB daemon (102), a timeout
+ * (124), SIGKILL (137) and SIGTERM (143).
+ */
+const unknownOutcomeExitCodes = [102, 124, 137, 143];
+
+/** The maximum age of a cached observation for `observeRecent` and for `observeShared`. */
+const recentMaxAgeMs = 300;
+const sharedMaxAgeMs = 10_000;
+
+/**
+ * A large CIB stays cached for longer: one millisecond per this many characters, which is three seconds for 300
+ * resources. Otherwise the nodes would spend most of their time printing the CIB.
  */
 const charactersPerMillisecond = 300;
 
 /**
- * Reads the configuration and the status from a member of the quorate partition.
+ * Reads the CIB and the status from a node of the quorate partition. Only a shadow session may get a cached result.
  *
- * @throws PacemakerError when no host of the connection is one (kind quorum, or the transport's).
+ * @throws PacemakerError if no host of the connection is such a node. The error kind is "quorum" or that of the SSH
+ *   failure.
  */
 export async function observe(session: ClusterSession): Promise<Observation> {
-  return snapshot(session, 0);
+  return observeCached(session, 0);
 }
 
 /**
- * What was read a moment ago serves those who would read it again, if this process has changed nothing since: where it is
- * out of date, the compare-and-swap refuses what was planned with it. Where there is nothing to do by it, what others have done
- * since counts as done right after us.
+ * Like `observe`, but reuses an observation from a moment ago if this process has not changed the CIB since.
+ *
+ * A stale observation is safe for planning, because the compare-and-swap rejects a patch that is based on an old CIB.
+ * If the plan is empty, another writer's change counts as having happened right after ours.
  */
 export async function observeRecent(
   session: ClusterSession,
 ): Promise<Observation> {
-  return snapshot(session, recentFor);
+  return observeCached(session, recentMaxAgeMs);
 }
 
-/** What one read found serves every resource that is read at about the same time, until this process changes anything. */
+/**
+ * Like `observe`, but reuses an observation for up to ten seconds, unless this process changes the CIB. Resources that
+ * are read at about the same time therefore share one query.
+ */
 export async function observeShared(
   session: ClusterSession,
 ): Promise<Observation> {
-  return snapshot(session, sharedFor);
+  return observeCached(session, sharedMaxAgeMs);
 }
 
-function snapshot(
+/** Returns the cached observation if it is fresh enough. Otherwise starts a new read and caches it. */
+function observeCached(
   session: ClusterSession,
-  maxAge: number,
+  maxAgeMs: number,
 ): Promise<Observation> {
   const { cibCache } = session;
-  const known = cibCache.snapshot;
-  // A copy on paper changes only through this process, which then forgets its snapshot.
+  const cached = cibCache.snapshot;
+  // Only this process changes a shadow cluster, and each change clears the cache, so the cache is always valid.
   if (
-    known &&
-    (maxAge > 0 || session.isShadow) &&
-    serves(session, known, maxAge)
+    cached &&
+    (maxAgeMs > 0 || session.isShadow) &&
+    isFresh(session, cached, maxAgeMs)
   )
-    return known.observation;
-  const current: Snapshot = { observation: readAll(session) };
+    return cached.observation;
+  const current: Snapshot = { observation: readObservation(session) };
   cibCache.snapshot = current;
   current.observation.then(
     ({ whole }) => (current.read = { at: Date.now(), size: whole.length }),
@@ -114,57 +125,64 @@ function snapshot(
   return current.observation;
 }
 
-/** Its age counts from the end of the read: a slow one would serve nobody otherwise, and each further one makes all of them slower. */
-function serves(
+/**
+ * Whether a cached observation can be reused. A read that is still running always can. The age counts from the end of
+ * the read: otherwise a slow read would expire before it is used, and each extra read would slow down the others.
+ */
+function isFresh(
   session: ClusterSession,
   { read }: Snapshot,
-  maxAge: number,
+  maxAgeMs: number,
 ): boolean {
-  // Nobody else changes a cluster on paper.
+  // No other writer changes a shadow cluster.
   if (!read || session.isShadow) return true;
-  const bySize = Math.min(sharedFor, read.size / charactersPerMillisecond);
-  // A clock that was set back makes nothing younger.
-  return Math.abs(Date.now() - read.at) < Math.max(maxAge, bySize);
+  const maxAgeForSizeMs = Math.min(
+    sharedMaxAgeMs,
+    read.size / charactersPerMillisecond,
+  );
+  // Math.abs keeps an old observation from counting as fresh after the system clock was set back.
+  return Math.abs(Date.now() - read.at) < Math.max(maxAgeMs, maxAgeForSizeMs);
 }
 
 /**
- * Waits until this process changes the cluster's configuration, so that nobody has to look meanwhile.
+ * Waits until this session pushes a change to the CIB, so that the caller does not have to poll.
  *
- * @param count what was known of: where there are more by now, it ends at once
- * @param longest in milliseconds: then it ends in any case
- * @param signal ends it at once
+ * @param knownPushCount the push count that the caller last saw. The wait ends immediately if the count has changed.
+ * @param timeoutMs the maximum time to wait
+ * @param signal ends the wait when it is aborted
  */
 export async function untilPushed(
   session: ClusterSession,
-  count: number,
-  longest: number,
+  knownPushCount: number,
+  timeoutMs: number,
   signal: AbortSignal = new AbortController().signal,
 ): Promise<void> {
-  if (session.cibCache.pushCount !== count) return;
-  const ended = new AbortController();
+  if (session.cibCache.pushCount !== knownPushCount) return;
+  const timerAbort = new AbortController();
   const { promise, resolve } = deferred();
   session.cibCache.pushWaiters.push(resolve);
   await Promise.race([
     promise,
-    sleep(longest, undefined, {
-      signal: AbortSignal.any([signal, ended.signal]),
+    sleep(timeoutMs, undefined, {
+      signal: AbortSignal.any([signal, timerAbort.signal]),
     }).catch(() => undefined),
   ]);
-  ended.abort();
+  timerAbort.abort();
 }
 
-async function readAll(session: ClusterSession): Promise<Observation> {
-  return onMember(session, async (member, seen) => {
+/** Reads the status and the DC's copy of the CIB. To save a round trip, the last known DC is queried in parallel. */
+async function readObservation(session: ClusterSession): Promise<Observation> {
+  return onMember(session, async (member, freshStatus) => {
     const query = (dc: string | undefined): Promise<string> =>
-      read(member, [cibadmin, "--query", ...atDc(member, { dc })]);
-    const expected = seen ? undefined : session.cibCache.lastDc;
-    const early = expected === undefined ? undefined : query(expected);
-    // Where another one is found, whatever became of it is of no interest.
-    early?.catch(() => undefined);
-    const status = seen ?? (await readStatus(member));
+      read(member, [cibadmin, "--query", ...dcQueryOptions(member, { dc })]);
+    const expectedDc = freshStatus ? undefined : session.cibCache.lastDc;
+    const earlyQuery = expectedDc === undefined ? undefined : query(expectedDc);
+    // If the status names a different DC, the early query is discarded, so its rejection must not go unhandled.
+    earlyQuery?.catch(() => undefined);
+    const status = freshStatus ?? (await readStatus(member));
     session.cibCache.lastStatus = status;
-    const text = await (early && status.dc === expected
-      ? early
+    const text = await (earlyQuery && status.dc === expectedDc
+      ? earlyQuery
       : query(status.dc));
     if (status.dc !== undefined) session.cibCache.lastDc = status.dc;
     const cib = parse(member, "cibadmin", text, parseCib);
@@ -172,23 +190,24 @@ async function readAll(session: ClusterSession): Promise<Observation> {
   });
 }
 
-/** How long the designated controller may take to answer another node, in seconds. */
-const dcSeconds = 10;
+/** How long the DC may take to answer a query from another node. */
+const dcTimeoutSeconds = 10;
 
 /**
- * The copy of the CIB that counts is the designated controller's. Right after a partition has healed, another node's may
- * be a version of its own, and a patch made for that one would change that copy alone.
+ * Returns the cibadmin options that direct a query to the DC, whose copy of the CIB is authoritative. Right after a
+ * partition has healed, another node may still have its own version, and a patch for that version would change only
+ * that node's copy.
  */
-function atDc(
+function dcQueryOptions(
   member: Member,
   { dc }: { readonly dc?: string | undefined },
 ): string[] {
   return dc === undefined || dc === member.node
     ? []
-    : ["--node", dc, "--timeout", `${dcSeconds}`];
+    : ["--node", dc, "--timeout", `${dcTimeoutSeconds}`];
 }
 
-/** Reads the status alone. */
+/** Reads the cluster status without the CIB. */
 export function observeStatus(session: ClusterSession): Promise<ClusterStatus> {
   const { cibCache } = session;
   return cibCache.statusReads.run(
@@ -197,64 +216,66 @@ export function observeStatus(session: ClusterSession): Promise<ClusterStatus> {
 }
 
 /**
- * What the cluster would still do if nothing else changed, computed from the designated controller's copy of the CIB: another
- * node's may not have heard of our change yet.
+ * Returns the actions that the scheduler would still run if nothing else changed. They are computed from the DC's copy
+ * of the CIB, because another node may not have received our change yet.
  */
 export const observePlans = (
   session: ClusterSession,
   status: ClusterStatus,
 ): Promise<SchedulerSnapshot> =>
   session.cibCache.scheduledActionReads.run(() =>
-    onMember(session, async (member, seen) => {
+    onMember(session, async (member, freshStatus) => {
       const stdin = await read(member, [
         cibadmin,
         "--query",
-        // Where that one was lost, the next member knows who has taken its place.
-        ...atDc(member, seen ?? status),
+        // If a new node had to be chosen, use its status: the DC may have changed when the previous node was lost.
+        ...dcQueryOptions(member, freshStatus ?? status),
       ]);
       return simulate(member, stdin);
     }),
   );
 
-/** The same of what was observed: computed once, for all who ask. */
+/** Returns the actions that the scheduler plans for the observed CIB. The result is cached per observation. */
 export function plansIn(
   session: ClusterSession,
-  seen: Observation,
+  observation: Observation,
 ): Promise<SchedulerSnapshot> {
-  const plans =
-    session.cibCache.scheduledActions.get(seen) ??
-    onMember(session, (member) => simulate(member, seen.whole));
-  session.cibCache.scheduledActions.set(seen, plans);
-  return plans;
+  const actions =
+    session.cibCache.scheduledActions.get(observation) ??
+    onMember(session, (member) => simulate(member, observation.whole));
+  session.cibCache.scheduledActions.set(observation, actions);
+  return actions;
 }
 
+/** Runs crm_simulate on the given CIB XML and parses the scheduled actions. */
 async function simulate(
   member: Member,
-  stdin: string,
+  cibXml: string,
 ): Promise<SchedulerSnapshot> {
   const text = await read(
     member,
     [
       crmSimulate,
       "--xml-pipe",
-      // The one plans, and the other also acts that out, which alone tells of memories that are still to go. For 300 resources
-      // to start, that takes a minute of a processor.
-      dropOrphanHistory(stdin) === stdin ? "--run" : "--simulate",
+      // `--run` only computes the transition. `--simulate` also executes it, and only that shows the pending removal of
+      // deleted resources' history. It takes a minute of CPU time to start 300 resources, so it is used only if such
+      // history exists.
+      dropOrphanHistory(cibXml) === cibXml ? "--run" : "--simulate",
       "--output-as=xml",
     ],
-    { stdin, rights: "none" },
+    { stdin: cibXml, rights: "none" },
   );
   return parse(member, "crm_simulate", text, parseSchedulerSnapshot);
 }
 
-/** Whether the designated controller has carried out all that it planned. One that does not answer has not, for all we know. */
+/** Whether the DC has finished its transition (state S_IDLE). Returns false if there is no DC or it does not answer. */
 export const isIdle = (
   session: ClusterSession,
   status: ClusterStatus,
 ): Promise<boolean> =>
   session.cibCache.idleReads.run(() =>
-    onMember(session, async (member, seen) => {
-      const { dc } = seen ?? status;
+    onMember(session, async (member, freshStatus) => {
+      const { dc } = freshStatus ?? status;
       if (dc === undefined) return false;
       const { code, stdout } = await member.host.exec(
         [crmAdmin, "--status", dc],
@@ -264,52 +285,71 @@ export const isIdle = (
     }),
   );
 
-/** Where it takes longer, what is being started goes on without us. */
-const warmUpSeconds = 10;
+/**
+ * How long to wait for the pcs runner to start. After this timeout, the runner continues to start in the background.
+ */
+const warmUpTimeoutSeconds = 10;
 
-/** Starts what stages, ahead of time: most of what the first staging costs is that start. */
+/** Starts the pcs runner (runner.py) on the node in advance. Its startup is most of the cost of the first staging. */
 export async function warmUp(session: ClusterSession): Promise<void> {
   const { member } = await observeShared(session);
   const boundary = `warm-${randomBytes(12).toString("hex")}`;
   await session.deployment.pcsRunner.lock.run(member.host.label, () =>
     member.host.exec(["/bin/sh", "-s"], {
       stdin: warmingScript(boundary, session.deployment.pcsRunner.id),
-      timeoutSeconds: warmUpSeconds,
+      timeoutSeconds: warmUpTimeoutSeconds,
       reads: true,
     }),
   );
 }
 
-/** Applies pcs commands to a copy of the observed CIB on the node. The cluster itself is not touched. */
+/** Applies pcs commands to a copy of the observed CIB on the node. The live cluster is not changed. */
 export async function stage(
   session: ClusterSession,
   { member, cib }: Observation,
   commands: readonly PcsCommand[],
 ): Promise<Staged> {
-  return stageText(session, member, cib.text, spelled(cib, commands), false);
+  return runStagingScript(
+    session,
+    member,
+    cib.text,
+    withStonithCommands(cib, commands),
+    false,
+  );
 }
 
-/** The same, and simulates there what the cluster would do. */
+/** Like `stage`, but also simulates the cluster's actions with and without the commands. */
 export async function foresee(
   session: ClusterSession,
   { member, cib, whole }: Observation,
   commands: readonly PcsCommand[],
 ): Promise<Staged> {
-  return stageText(session, member, whole, spelled(cib, commands), true);
+  return runStagingScript(
+    session,
+    member,
+    whole,
+    withStonithCommands(cib, commands),
+    true,
+  );
 }
 
-function spelled(cib: Cib, commands: readonly PcsCommand[]): PcsCommand[] {
+/** Rewrites `pcs resource` commands that refer to fencing devices as `pcs stonith` commands. */
+function withStonithCommands(
+  cib: Cib,
+  commands: readonly PcsCommand[],
+): PcsCommand[] {
   return commands.map((command) =>
     toStonithCommand(command, (id) => isFencingDevice(cib.primitives.get(id))),
   );
 }
 
-async function stageText(
+/** Runs the staging script on a node and parses its output. Only one script at a time uses a node's pcs runner. */
+async function runStagingScript(
   session: ClusterSession,
   member: Member,
-  text: string,
+  cibXml: string,
   commands: readonly PcsCommand[],
-  foresees: boolean,
+  shouldSimulate: boolean,
 ): Promise<Staged> {
   const boundary = `stage-${randomBytes(12).toString("hex")}`;
   const result = await session.deployment.pcsRunner.lock.run(
@@ -317,11 +357,11 @@ async function stageText(
     () =>
       member.host.exec(["/bin/sh", "-s"], {
         stdin: stagingScript(
-          text,
+          cibXml,
           commands,
           boundary,
           session.deployment.pcsRunner.id,
-          foresees,
+          shouldSimulate,
         ),
         timeoutSeconds: 40 + 2 * commands.length,
         reads: true,
@@ -336,9 +376,9 @@ async function stageText(
 }
 
 /**
- * Applies a difference to exactly the version of the CIB that was observed.
+ * Applies a CIB diff as a compare-and-swap: the patch applies only to the CIB version that was observed.
  *
- * @returns false when the CIB has moved on meanwhile; nothing was changed then.
+ * @returns false if the CIB version has changed since the observation. Nothing was changed in that case.
  */
 export async function push(
   session: ClusterSession,
@@ -359,18 +399,18 @@ export async function push(
         : error;
     })
     .finally(() => session.cibCache.invalidate());
-  // What the cluster has not taken brings nothing that anybody waits for.
-  if (result.code !== oldCib) session.cibCache.recordPush();
+  // A patch that was rejected as outdated changed nothing, so it does not wake the callers of `waitForPush`.
+  if (result.code !== exitOldCib) session.cibCache.recordPush();
   if (result.code === 0) return true;
-  if (result.code === oldCib) return false;
+  if (result.code === exitOldCib) return false;
   const { kind, message, host } = await refusal(
     member,
     "cibadmin --patch",
     result,
   );
   throw new PacemakerError(
-    // The patch may have been on its way.
-    noAnswer.includes(result.code) ? "unknown-outcome" : kind,
+    // With these exit codes, the patch may have been applied although cibadmin failed.
+    unknownOutcomeExitCodes.includes(result.code) ? "unknown-outcome" : kind,
     message,
     host,
   );
@@ -381,8 +421,11 @@ function isTimeout(error: unknown): error is PacemakerError {
 }
 
 /**
- * The observation, brought to the CIB's version of now, where nothing but the status has moved since. It reads that version
- * alone: the less time lies between a look and the push, the fewer of a busy cluster's status changes come between them.
+ * Returns the observation with the current CIB version if only the status section has changed since. Returns undefined
+ * if the configuration has changed or quorum is lost.
+ *
+ * Only the CIB's root element is read. The shorter the time between this read and the push, the less likely it is that
+ * a status update on a busy cluster changes the version again.
  */
 export async function sameConfiguration(
   observation: Observation,
@@ -392,34 +435,36 @@ export async function sameConfiguration(
     cibadmin,
     "--query",
     "--no-children",
-    ...atDc(member, status),
+    ...dcQueryOptions(member, status),
   ]);
   const { version, quorate } = parse(member, "cibadmin", text, parseCibHeader);
-  const moved =
+  const hasConfigurationChanged =
     version.adminEpoch !== cib.version.adminEpoch ||
     version.epoch !== cib.version.epoch;
-  return moved || !quorate
+  return hasConfigurationChanged || !quorate
     ? undefined
     : { ...observation, cib: { ...cib, version } };
 }
 
-/** Forgets the failures of a resource, on every node or on one. Nothing else is changed, so a repeat does no harm. */
+/** Clears the failures of a resource (`crm_resource --cleanup`) on one node or on all nodes. It is safe to repeat. */
 export async function cleanUp(
   session: ClusterSession,
   id: string,
   node?: string,
 ): Promise<void> {
   const { cib } = await observeRecent(session);
-  const found = cib.primitives.get(id);
-  // Of a member, all of its group would be forgotten otherwise, and the group could go back to where another member has failed.
-  const isMember = found?.group !== undefined && found.parent === undefined;
+  const primitive = cib.primitives.get(id);
+  // Without --force, cleaning up a group member cleans up the whole group, which could then move back to a node where
+  // another member has failed.
+  const isGroupMember =
+    primitive?.group !== undefined && primitive.parent === undefined;
   await onMember(session, (member) =>
     read(
       member,
       [
         ...[crmResource, "--cleanup", "--resource", id],
         ...(node === undefined ? [] : ["--node", node]),
-        ...(isMember ? ["--force"] : []),
+        ...(isGroupMember ? ["--force"] : []),
       ],
       { reads: false },
     ),

@@ -1,6 +1,6 @@
 /**
- * The provider process ends with its engine. Pulumi ends it itself, but for an engine that was killed: the process would
- * stay for ever, with its connections.
+ * Exits the provider process when the Pulumi engine has exited. The engine normally stops the provider itself, but if
+ * the engine is killed, the provider and its SSH connections would stay forever.
  */
 import { fstatSync } from "node:fs";
 import { connect } from "node:net";
@@ -8,18 +8,19 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { engineAddress } from "./engine";
 import type { PulumiHost } from "./host";
 
-/** How long a change of the cluster may go on without its engine, in milliseconds. */
-const longest = 60_000;
+/** How long running cluster changes may continue after the engine has exited. */
+const changeGraceMs = 60_000;
 
-/** How long connections may take to close, in milliseconds. */
-const closing = 3000;
+/** How long to wait for the connections to close. */
+const closeTimeoutMs = 3000;
 
-/** Where the engine answers whose pipe has closed, it is asked again after so long, in milliseconds. */
-const pause = 5000;
+/** How often to probe an engine that still accepts connections after it has closed our standard input. */
+const enginePollMs = 5000;
 
 /**
- * Ends this process once its engine has gone, if it is one that the engine has started: changes under way come to their
- * ends first, as far as a minute serves; waits and proofs are given up, since nobody is left to be told.
+ * Arranges for this process to exit after the engine that started it. Does nothing if no engine started it. Running
+ * changes get up to a minute to finish. Waits and health checks are abandoned, because their results can no longer be
+ * reported.
  *
  * @param close closes the connections
  */
@@ -27,12 +28,12 @@ export function endWithEngine(
   pulumi: PulumiHost,
   close: () => Promise<void>,
 ): void {
-  // The engine holds the other end of the standard input, and nothing ever comes of it.
+  // The engine holds the other end of standard input and never writes to it, so the pipe closes when the engine exits.
   const engine = engineAddress();
   if (engine === undefined || !isPipe(0)) return;
   const { stdin } = process;
   stdin.on("error", () => undefined);
-  stdin.once("close", () => void leave(pulumi, engine, close));
+  stdin.once("close", () => void shutDown(pulumi, engine, close));
   stdin.resume();
   (stdin as { unref?: () => void }).unref?.();
 }
@@ -46,31 +47,33 @@ function isPipe(descriptor: number): boolean {
   }
 }
 
-async function leave(
+/** Waits until the engine is unreachable, lets running changes finish, closes the connections, and exits. */
+async function shutDown(
   pulumi: PulumiHost,
   engine: string,
   close: () => Promise<void>,
 ) {
-  while (await answers(engine)) await sleep(pause, undefined, { ref: false });
-  // Nobody reads what is said from now on.
+  while (await isListening(engine))
+    await sleep(enginePollMs, undefined, { ref: false });
+  // The engine no longer reads our output, so ignore write errors such as EPIPE.
   for (const stream of [process.stdout, process.stderr])
     stream.on("error", () => undefined);
-  await Promise.race([pulumi.waitForChanges(), sleep(longest)]);
-  await Promise.race([close().catch(() => undefined), sleep(closing)]);
+  await Promise.race([pulumi.waitForChanges(), sleep(changeGraceMs)]);
+  await Promise.race([close().catch(() => undefined), sleep(closeTimeoutMs)]);
   process.exit(0);
 }
 
-/** Whether somebody listens at an address such as "127.0.0.1:43347". */
-function answers(address: string): Promise<boolean> {
+/** Whether a TCP connection to an address such as "127.0.0.1:43347" succeeds. */
+function isListening(address: string): Promise<boolean> {
   const [, host, port] = /^(.*):(\d+)$/.exec(address) ?? [];
   if (!host || !port) return Promise.resolve(false);
   return new Promise((resolve) => {
     const socket = connect({ host, port: Number(port) });
-    const end = (result: boolean) => {
+    const finish = (result: boolean) => {
       socket.destroy();
       resolve(result);
     };
-    socket.once("connect", () => end(true));
-    socket.once("error", () => end(false));
+    socket.once("connect", () => finish(true));
+    socket.once("error", () => finish(false));
   });
 }

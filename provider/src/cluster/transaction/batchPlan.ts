@@ -1,4 +1,4 @@
-/** Which of the changes that are at hand travel in one transaction, and what each of them does there. */
+/** Decides which pending changes go into one transaction, and collects the pcs commands of each. */
 import type { Cib } from "../../model/cib";
 import type { PcsCommand } from "../../pcs/commands";
 import { noteMade } from "./replay";
@@ -6,95 +6,103 @@ import { confirm, refuse, type Change } from "./changes";
 import type { Observation } from "../cibReader";
 import type { ClusterSession } from "../../session/clusterSession";
 
+/** A change with the pcs commands that its plan returned. */
 export interface Planned {
   readonly change: Change;
   readonly commands: readonly PcsCommand[];
 }
 
-/** Has a change wait until what it needs is made by another one: it travels with that one. */
+/** Blocks a change until the objects that it needs exist. It joins the transaction that creates them. */
 export function holdBack(change: Change): void {
   change.session.transactions.blocked.add(change);
 }
 
-/** The changes that wait for what they need. */
+/** Returns the changes that are waiting for objects that they need. */
 export function heldBack(session: ClusterSession): Change[] {
   return [...session.transactions.blocked];
 }
 
-/** Whether it waits, and is no part of a transaction. */
+/** Whether the change is waiting for objects that it needs, and is therefore not part of a transaction. */
 export function isHeldBack(change: Change): boolean {
   return change.session.transactions.blocked.has(change);
 }
 
-/** @returns whether it was waiting */
+/** Removes a change from the blocked set. Returns whether it was blocked. */
 export function letGo(change: Change): boolean {
   return change.session.transactions.blocked.delete(change);
 }
 
 /**
- * The commands of the changes, in the order in which they must be given. A change that needs what is neither there nor made by
- * one of these is held back; one that has nothing to do, or is refused, has its answer.
+ * Plans a batch of changes and returns their commands in dependency order.
+ *
+ * A change is blocked if it needs an object that is neither in the CIB nor created by this batch. A change with no
+ * commands is resolved here, and a change whose plan throws is rejected here.
  */
 export function planTogether(
   changes: readonly Change[],
   observation: Observation,
 ): Planned[] {
-  const open = new Set(changes);
+  const unsettled = new Set(changes);
   for (;;) {
-    const able = ableAmong([...open], observation.cib);
-    const coming = new Set(able.flatMap(({ makes }) => makes ?? []));
-    const planned = able.flatMap((change) => plan(change, observation, coming));
+    const runnable = findRunnableChanges([...unsettled], observation.cib);
+    const createdInBatch = new Set(
+      runnable.flatMap(({ makes }) => makes ?? []),
+    );
+    const planned = runnable.flatMap((change) =>
+      planChange(change, observation, createdInBatch),
+    );
     const withCommands = new Set(planned.map(({ change }) => change));
-    const answered = able.filter((change) => !withCommands.has(change));
-    for (const change of answered) {
-      open.delete(change);
+    const settled = runnable.filter((change) => !withCommands.has(change));
+    for (const change of settled) {
+      unsettled.delete(change);
       letGo(change);
     }
-    const isLess = answered.some(
+    const isCreateDropped = settled.some(
       ({ makes }) => makes !== undefined && !observation.cib.ids.has(makes),
     );
-    // What counted on one that is refused is not to be made with it.
-    if (isLess) continue;
-    for (const change of open) holdBack(change);
+    // An object that was expected from this batch will not be created. Plan again, as other changes may depend on it.
+    if (isCreateDropped) continue;
+    for (const change of unsettled) holdBack(change);
     for (const { change } of planned) letGo(change);
     return planned;
   }
 }
 
-/** Those that need nothing but what is there, or what comes with those before them. */
-function ableAmong(changes: readonly Change[], cib: Cib): Change[] {
+/** Returns the changes whose needed objects exist or are created by an earlier change in the result. */
+function findRunnableChanges(changes: readonly Change[], cib: Cib): Change[] {
   const needs = new Map(
     changes.map((change) => [
       change,
       change.isDue ? [] : (change.needs?.(cib) ?? []),
     ]),
   );
-  const able = new Set<Change>();
-  const made = new Set<string>();
+  const runnable = new Set<Change>();
+  const createdIds = new Set<string>();
   for (;;) {
-    const more = changes.filter(
+    const newlyRunnable = changes.filter(
       (change) =>
-        !able.has(change) && needs.get(change)!.every((id) => made.has(id)),
+        !runnable.has(change) &&
+        needs.get(change)!.every((id) => createdIds.has(id)),
     );
-    if (more.length === 0) return [...able];
-    for (const change of more) {
-      able.add(change);
-      if (change.makes !== undefined) made.add(change.makes);
+    if (newlyRunnable.length === 0) return [...runnable];
+    for (const change of newlyRunnable) {
+      runnable.add(change);
+      if (change.makes !== undefined) createdIds.add(change.makes);
     }
   }
 }
 
-/** The commands of one change; it has its answer already where there are none, or where it is refused. */
-function plan(
+/** Runs the plan of one change. If it has no commands or throws, settles the change and returns an empty list. */
+function planChange(
   change: Change,
   observation: Observation,
-  coming: ReadonlySet<string>,
+  createdInBatch: ReadonlySet<string>,
 ): Planned[] {
   try {
-    const commands = change.plan(observation, coming);
-    // Where it was sent without an answer, and nothing is left to do, it had arrived.
+    const commands = change.plan(observation, createdInBatch);
+    // If an earlier push had an unknown outcome and nothing is left to do, that push was applied.
     const { sentAfter: before = observation } = change;
-    // What was sent may still arrive.
+    // Keep `sentAfter` while commands remain, because the earlier push may still be applied.
     if (commands.length > 0) return [{ change, commands }];
     delete change.sentAfter;
     if (before !== observation) noteMade(change, before.cib);
@@ -105,12 +113,15 @@ function plan(
   return [];
 }
 
-/** The change that a command of the batch belongs to. */
-export function ownerOf(planned: readonly Planned[], command: number): Change {
+/** Returns the change that contributed the command at the given index of the batch. */
+export function ownerOf(
+  planned: readonly Planned[],
+  commandIndex: number,
+): Change {
   let end = 0;
   for (const { change, commands } of planned) {
     end += commands.length;
-    if (command < end) return change;
+    if (commandIndex < end) return change;
   }
-  throw new Error(`there is no command ${command} in the batch`);
+  throw new Error(`there is no command ${commandIndex} in the batch`);
 }

@@ -1,44 +1,45 @@
+/** Lets a change that is still being prepared reserve a slot in the next transaction. */
 import { deferred, withTimeoutFallback } from "../../common/deferred";
 import { warmUp } from "../cibReader";
 import type { ClusterSession } from "../../session/clusterSession";
 
-/** A change that is sure to come, when what must be done before it is done. */
+/** A reservation for a change that will be submitted once its preparatory work is done. */
 export interface Announcement {
-  /** It has come, or will not come. */
+  /** Releases the slot, because the change has been submitted or will not be. */
   end(): void;
   readonly ended: Promise<void>;
 }
 
-/** How long changes wait for those that are announced, in milliseconds: about what another transaction would cost. */
+/** How long a transaction waits for further changes. This is roughly the cost of running another transaction. */
 export const patience = 500;
 
-/** Lets the changes that are ready wait a moment for one that is not, so that all travel together. */
+/** Reserves a slot, so that changes that are ready wait briefly for the caller's change and share a transaction. */
 export function announce({ queue }: ClusterSession): Announcement {
-  const all = queue.reservedSlots;
+  const slots = queue.reservedSlots;
   const { promise, resolve } = deferred();
-  const announcement: Announcement = {
+  const slot: Announcement = {
     ended: promise,
     end() {
-      all.delete(announcement);
+      slots.delete(slot);
       resolve();
     },
   };
-  all.add(announcement);
-  return announcement;
+  slots.add(slot);
+  return slot;
 }
 
-/** Waits for what is announced, once. */
+/** Waits up to `batchWindowMs` for the reserved slots to be released. Each slot is waited for only once. */
 export async function gather(session: ClusterSession): Promise<void> {
-  const all = session.queue.reservedSlots;
-  if (all.size === 0) return;
-  // The time is not lost. Where it cannot be done, staging itself meets and tells what is in its way.
+  const slots = session.queue.reservedSlots;
+  if (slots.size === 0) return;
+  // Use the wait to start the pcs runner. A failure is ignored, because staging runs into it again and reports it.
   await warmUp(session).catch(() => undefined);
-  const coming = [...all];
-  // Once is enough: what takes long must not hold up every transaction until then.
-  all.clear();
+  const reserved = [...slots];
+  // Drop the reservations, so that a slow change delays only this transaction and not every later one.
+  slots.clear();
   await withTimeoutFallback(
     patience,
-    Promise.all(coming.map(({ ended }) => ended)),
+    Promise.all(reserved.map(({ ended }) => ended)),
     () => undefined,
   );
 }

@@ -1,45 +1,50 @@
 /**
- * What Pulumi has just asked about is about to be made: a program's resources come one shortly after the other, and those that
- * come together cost one transaction.
+ * Decides how long a transaction waits for more changes. Pulumi creates or updates a resource soon after it checks it,
+ * and sends a program's resources in quick succession, so a short wait lets them share one transaction.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { patience } from "./batchSlots";
 import type { ClusterSession } from "../../session/clusterSession";
 import type { BatchWindow } from "./queue";
 
-/** How long changes wait in all while one begins after the other, in milliseconds. */
-const longest = 30_000;
+/** The maximum total time that a transaction waits while further changes keep starting. */
+const maxBatchWaitMs = 30_000;
 
-/** So many in a row are a program that has more of them. */
-const many = 5;
+/** After this many consecutive changes, the program is assumed to have more of them. */
+const longRunLength = 5;
 
-/** How long Pulumi takes from one to the next, in milliseconds; and one that begins to be ready, where it need not look at anything. */
-const pace = 50;
+/**
+ * The typical time between two of Pulumi's calls. It is also about the time that a started change needs to reach the
+ * queue if it does not have to read the cluster.
+ */
+const callIntervalMs = 50;
 
-const isRecent = (at: number, within = patience): boolean =>
-  Date.now() - at < within;
+const isRecent = (timestamp: number, maxAgeMs = patience): boolean =>
+  Date.now() - timestamp < maxAgeMs;
 
-/** Notes that this will be changed next, for which nothing has begun yet. */
-export function expectChange(session: ClusterSession, what: string): void {
-  const coming = session.queue.window;
-  coming.lastExpectedAt = Date.now();
-  coming.expected.set(what, coming.lastExpectedAt);
+/** Records that Pulumi has checked a resource, so its create or update is expected soon. */
+export function expectChange(session: ClusterSession, changeKey: string): void {
+  const window = session.queue.window;
+  window.lastExpectedAt = Date.now();
+  window.expected.set(changeKey, window.lastExpectedAt);
 }
 
-/** It has begun. */
-export function changeBegins(session: ClusterSession, what: string): void {
-  const coming = session.queue.window;
-  if (!coming.expected.delete(what)) return;
-  // Who still waits has seen no pause, whatever the clock says of a process that was busy itself.
-  const isNext = coming.waiting > 0 || isRecent(coming.lastStartedAt);
-  coming.consecutive = isNext ? coming.consecutive + 1 : 1;
-  coming.lastStartedAt = Date.now();
-  coming.inFlight += 1;
-  // It was something else that took long.
-  if (coming.inFlight > coming.maxInFlight) coming.maxInFlight = Infinity;
+/** Records that an expected change has started. A change that was not expected is ignored. */
+export function changeBegins(session: ClusterSession, changeKey: string): void {
+  const window = session.queue.window;
+  if (!window.expected.delete(changeKey)) return;
+  // While a transaction is waiting, count this change as consecutive even after a gap: the gap may have been caused by
+  // our own blocked event loop.
+  const isConsecutive = window.waiting > 0 || isRecent(window.lastStartedAt);
+  window.consecutive = isConsecutive ? window.consecutive + 1 : 1;
+  window.lastStartedAt = Date.now();
+  window.inFlight += 1;
+  // More changes have started than the estimated `--parallel` limit allows, so the estimate was wrong. Discard it.
+  if (window.inFlight > window.maxInFlight) window.maxInFlight = Infinity;
 }
 
-function areMoreToCome(coming: BatchWindow): boolean {
+/** Whether more changes are likely to start soon enough to be worth waiting for. */
+function areMoreChangesExpected(window: BatchWindow): boolean {
   const {
     expected,
     lastExpectedAt,
@@ -47,36 +52,48 @@ function areMoreToCome(coming: BatchWindow): boolean {
     consecutive,
     inFlight,
     maxInFlight,
-  } = coming;
+  } = window;
   if (inFlight >= maxInFlight) return false;
-  // What never begins, such as where another resource has failed, is not waited for by every change that comes after; where one
-  // has begun after the other, the next one may have been asked about long ago.
-  const within = consecutive > 1 ? longest : patience;
+  // An expected change may never start, for example if another resource failed, so the expectation expires quickly.
+  // During a run of consecutive changes it lasts longer, because Pulumi may have checked the next resource long ago.
+  const maxAgeMs = consecutive > 1 ? maxBatchWaitMs : patience;
   return (
-    isRecent(Math.max(lastExpectedAt, lastStartedAt), pace) ||
-    [...expected.values()].some((since) => isRecent(since, within)) ||
-    (consecutive >= many && isRecent(lastExpectedAt))
+    isRecent(Math.max(lastExpectedAt, lastStartedAt), callIntervalMs) ||
+    [...expected.values()].some((checkedAt) => isRecent(checkedAt, maxAgeMs)) ||
+    (consecutive >= longRunLength && isRecent(lastExpectedAt))
   );
 }
 
 /**
- * Waits while changes are expected, and one begins after the other: they will be ready at once. Where Pulumi has as many
- * under way as it may, none begins before one of those is made: that is waited for once, and from then on so many are enough.
+ * Waits while more changes are expected and keep starting, so that they can join the next transaction.
+ *
+ * If Pulumi has reached its `--parallel` limit, no change starts until another finishes. The first such stall is waited
+ * out and recorded as `maxInFlight`. Later waits end as soon as that many changes have started.
  */
 export async function untilBegun(session: ClusterSession): Promise<void> {
-  const end = Date.now() + longest;
-  const coming = session.queue.window;
-  // By the clock alone, what came while this process itself was busy would be missed: it is heard at the next turn.
-  let quiet = 0;
-  let begun = coming.lastStartedAt;
-  coming.waiting += 1;
-  while (areMoreToCome(coming) && quiet < patience && Date.now() < end) {
-    await sleep(pace / 2);
-    quiet = coming.lastStartedAt === begun ? quiet + pace / 2 : 0;
-    begun = coming.lastStartedAt;
+  const deadline = Date.now() + maxBatchWaitMs;
+  const window = session.queue.window;
+  // Count idle time in sleep intervals and not by the clock. Otherwise a blocked event loop would end the wait before
+  // the calls that arrived in the meantime are handled.
+  let idleMs = 0;
+  let lastSeenStart = window.lastStartedAt;
+  window.waiting += 1;
+  while (
+    areMoreChangesExpected(window) &&
+    idleMs < patience &&
+    Date.now() < deadline
+  ) {
+    await sleep(callIntervalMs / 2);
+    idleMs =
+      window.lastStartedAt === lastSeenStart ? idleMs + callIntervalMs / 2 : 0;
+    lastSeenStart = window.lastStartedAt;
   }
-  coming.waiting -= 1;
-  if (quiet >= patience && coming.expected.size > 0 && coming.inFlight >= many)
-    coming.maxInFlight = Math.min(coming.maxInFlight, coming.inFlight);
-  coming.inFlight = 0;
+  window.waiting -= 1;
+  if (
+    idleMs >= patience &&
+    window.expected.size > 0 &&
+    window.inFlight >= longRunLength
+  )
+    window.maxInFlight = Math.min(window.maxInFlight, window.inFlight);
+  window.inFlight = 0;
 }

@@ -1,3 +1,4 @@
+/** Defines a pending change to the CIB, resolves or rejects it, and runs the pre-commit hooks of a batch. */
 import { withTimeoutFallback } from "../../common/deferred";
 import { PacemakerError } from "../../common/errors";
 import type { Cib } from "../../model/cib";
@@ -8,94 +9,97 @@ import { begin, takenBack, type Preparation, type Prepared } from "./preCommit";
 import type { ClusterSession } from "../../session/clusterSession";
 
 /**
- * What to change, given what is there. Pure: it runs again whenever the cluster moved on meanwhile.
+ * Computes the pcs commands for a change from the observed cluster. It must be pure, because it runs again whenever the
+ * CIB changes before the push.
  *
- * @param coming the ids of what the same transaction makes beside it
- * @throws PacemakerError when what is there forbids it; nothing is changed then.
+ * @param createdInBatch the ids of the objects that the same transaction creates
+ * @throws PacemakerError if the cluster's state does not allow the change. Nothing is changed in that case.
  */
 export type Plan = (
   observation: Observation,
-  coming: ReadonlySet<string>,
+  createdInBatch: ReadonlySet<string>,
 ) => readonly PcsCommand[];
 
-/** What else there is to say of a change. */
+/** The optional settings of a change that is passed to `transact`. */
 export interface ChangeOptions {
-  /** Of this change, where it was announced. */
+  /** The batch slot that was reserved for this change, if any. It is released when the change is submitted. */
   readonly announcement?: Announcement;
-  /** What must be done before it is made. It is not done where there is nothing to change. */
+  /** A hook that runs before the change is pushed. It is skipped if the plan returns no commands. */
   readonly preparation?: Preparation | undefined;
-  /** The group that is to hold what is made: nothing is prepared for a member while another one cannot be made. */
+  /** The group of the resource. A member's pre-commit hook is not run if another member of the group was rejected. */
   readonly group?: string | undefined;
-  /** The id of the object that it makes. */
+  /** The id of the CIB object that the change creates. */
   readonly makes?: string;
-  /** The objects that must be there before it can be made, or come with it, and are not there. */
+  /** Returns the ids of the objects that the change depends on and that are missing from the given CIB. */
   readonly needs?: (cib: Cib) => readonly string[];
 }
 
-/** A change that waits for its answer. */
+/** A submitted change, with the callbacks that settle the promise returned by `transact`. */
 export interface Change extends ChangeOptions {
   readonly session: ClusterSession;
-  /** The change in words, for errors: "delete smtp_ip". */
+  /** A description of the change for error messages, such as "delete smtp_ip". */
   readonly what: string;
   readonly plan: Plan;
   readonly resolve: (observation: Observation) => void;
   readonly reject: (error: unknown) => void;
-  /** Its preparation, once it has begun, and what became of it. */
+  /** Set when the pre-commit hook starts. `prepared` holds the result once the hook has finished. */
   preparing?: Promise<Prepared>;
   prepared?: Prepared;
-  /** Whether it waits no longer for what it needs. */
+  /** Set once the change no longer waits for the objects in `needs`. */
   isDue?: true;
-  /** What was observed before it was sent, where no word of it came back. */
+  /** The observation that preceded a push of this change whose outcome is unknown. */
   sentAfter?: Observation;
 }
 
 /**
- * Pulumi makes one resource while it asks about the next: nothing is prepared for a member before those beside it have been
- * looked at, nor where one of them is refused by that.
+ * Registers the running preflight check of a group member. Pulumi creates one resource while it checks the next, so a
+ * member's pre-commit hook waits for the checks of the other members, and is not run if one of them fails.
  *
- * @param looked what forbids the member, if anything
+ * @param check resolves to the error that the check found, or to undefined if it passed
  */
 export function trackMemberCheck(
   session: ClusterSession,
   { resourceId, group }: { resourceId: string; group?: unknown },
-  looked: Promise<unknown>,
+  check: Promise<unknown>,
 ): void {
   if (typeof group !== "string") return;
   const groups = session.transactions.memberChecks;
-  const open = groups.get(group) ?? new Set();
-  groups.set(group, open.add(looked));
-  const refused = refusedIn({ session, group });
-  void looked.then((error) => {
-    open.delete(looked);
-    if (error !== undefined) refused.add(resourceId);
+  const runningChecks = groups.get(group) ?? new Set();
+  groups.set(group, runningChecks.add(check));
+  const rejectedMembers = rejectedMembersOf({ session, group });
+  void check.then((error) => {
+    runningChecks.delete(check);
+    if (error !== undefined) rejectedMembers.add(resourceId);
   });
 }
 
-async function lookedAt({ session, group }: Change): Promise<void> {
+/** Waits for the running preflight checks of the members of the change's group. */
+async function awaitMemberChecks({ session, group }: Change): Promise<void> {
   await Promise.all(session.transactions.memberChecks.get(group ?? "") ?? []);
 }
 
-function refusedIn({
+/** Returns the session's mutable set of rejected members for the change's group. */
+function rejectedMembersOf({
   session,
   group,
 }: Pick<Change, "session" | "group">): Set<string> {
   if (group === undefined) return new Set();
   const groups = session.transactions.refusedMembers;
-  const found = groups.get(group) ?? new Set();
-  groups.set(group, found);
-  return found;
+  const members = groups.get(group) ?? new Set();
+  groups.set(group, members);
+  return members;
 }
 
-/** Answers that the change is made, or that there was nothing to do. */
+/** Resolves a change that was applied or had nothing to do. */
 export function confirm(change: Change, before: Observation): void {
-  refusedIn(change).delete(change.what);
+  rejectedMembersOf(change).delete(change.what);
   change.resolve(before);
 }
 
-/** Answers that the change is not made, once what was done for it is taken back. */
+/** Rejects a change. If its pre-commit hook has started, waits for the hook and rolls it back first. */
 export async function refuse(change: Change, error: unknown): Promise<void> {
   const { preparation, preparing } = change;
-  refusedIn(change).add(change.what);
+  rejectedMembersOf(change).add(change.what);
   await preparing;
   change.reject(
     preparation && preparing ? await takenBack(preparation, error) : error,
@@ -109,7 +113,7 @@ export async function refuseAll(
   await Promise.all(changes.map((change) => refuse(change, error)));
 }
 
-/** Whether nothing is prepared for the one while the other cannot be made. */
+/** Whether `change` has a pre-commit hook that must not run if `other`, a change in the same group, is rejected. */
 export function dependsOn(change: Change, other: Change): boolean {
   return change.preparation !== undefined && isSameGroup(change, other);
 }
@@ -118,81 +122,92 @@ function isSameGroup(a: Change, b: Change): boolean {
   return a.group !== undefined && a.group === b.group;
 }
 
-/** For a sort: those that need something done come last. */
+/** A comparator that sorts changes with a pre-commit hook last. */
 export function preparedLast(a: Change, b: Change): number {
   return (
     Number(a.preparation !== undefined) - Number(b.preparation !== undefined)
   );
 }
 
-/** The queue of the changes that come meanwhile. */
+/** Access to the queue of changes that are submitted while a transaction is running. */
 export interface Arrivals {
-  /** Ends when one has come. */
+  /** Resolves as soon as the queue holds a change. */
   readonly next: () => Promise<void>;
   readonly add: (change: Change) => void;
 }
 
 /**
- * Has done what the changes need before they are made, and answers those for which it cannot be. One for which it takes
- * long goes back into the queue where others would wait for it.
+ * Runs the pre-commit hooks of a batch, and rejects the changes whose hook fails. If a slow hook would delay other
+ * changes, its change leaves the batch and is queued again when the hook finishes.
  *
- * @returns those that are ready
+ * @returns the changes that are ready to be pushed
  */
 export async function prepareAll(
   changes: readonly Change[],
-  arrivals: Arrivals,
+  queue: Arrivals,
 ): Promise<Change[]> {
-  const open = changes.filter(
+  const unprepared = changes.filter(
     ({ preparation, prepared }) => preparation && !prepared?.isDone,
   );
-  const left = new Set<Change>();
-  await Promise.all(open.map(lookedAt));
-  for (const change of open) {
-    const partner = [...refusedIn(change)].find((one) => one !== change.what);
-    if (partner === undefined || change.preparing) continue;
-    left.add(change);
-    change.reject(partnerRefused(change, partner));
+  const excluded = new Set<Change>();
+  await Promise.all(unprepared.map(awaitMemberChecks));
+  for (const change of unprepared) {
+    const rejectedMember = [...rejectedMembersOf(change)].find(
+      (description) => description !== change.what,
+    );
+    if (rejectedMember === undefined || change.preparing) continue;
+    excluded.add(change);
+    change.reject(groupMemberRejectedError(change, rejectedMember));
   }
-  const begun = open.filter((change) => !left.has(change));
-  for (const change of begun)
+  const started = unprepared.filter((change) => !excluded.has(change));
+  for (const change of started)
     change.preparing ??= begin(change.preparation!).then(
       (outcome) => (change.prepared = outcome),
     );
-  const holdsUp = changes.some(
-    (one) =>
-      !open.includes(one) && !begun.every((other) => isSameGroup(one, other)),
+  const delaysOthers = changes.some(
+    (change) =>
+      !unprepared.includes(change) &&
+      !started.every((other) => isSameGroup(change, other)),
   );
-  await allOrEnough(begun, holdsUp, arrivals);
-  for (const change of begun) {
+  await awaitHooks(started, delaysOthers, queue);
+  for (const change of started) {
     const { prepared, preparing } = change;
     if (prepared?.isDone) continue;
-    left.add(change);
+    excluded.add(change);
     if (prepared) await refuse(change, prepared.error);
-    else void preparing!.then(() => arrivals.add(change));
+    else void preparing!.then(() => queue.add(change));
   }
-  return changes.filter((change) => !left.has(change));
+  return changes.filter((change) => !excluded.has(change));
 }
 
-/** Nothing is to be stopped for a member whose group cannot be started anyhow. */
-function partnerRefused(
+/**
+ * Builds the error for a member whose hook is skipped because another member of its group was rejected. A running
+ * service must not be stopped for a group that cannot start anyway.
+ */
+function groupMemberRejectedError(
   { group, what }: Change,
-  partner: string,
+  rejectedMember: string,
 ): PacemakerError {
   return new PacemakerError(
     "conflict",
-    `${what}: ${partner}, of the same group ${group}, could not be made, and its own error says why. Nothing was ` +
+    `${what}: ${rejectedMember}, of the same group ${group}, could not be made, and its own error says why. Nothing was ` +
       `changed for ${what}: what runs goes on running. Fix the cause, and run this again.`,
   );
 }
 
-/** Ends when all are prepared, or when others have waited for them long enough: those beside them, or those that come. */
-async function allOrEnough(
-  open: readonly Change[],
-  holdsUp: boolean,
-  arrivals: Arrivals,
+/**
+ * Waits for the running pre-commit hooks to finish. After `batchWindowMs`, the wait also ends as soon as it delays
+ * another change, either in this batch (`delaysOthers`) or newly queued.
+ */
+async function awaitHooks(
+  changes: readonly Change[],
+  delaysOthers: boolean,
+  queue: Arrivals,
 ): Promise<void> {
-  if (open.length === 0) return;
-  const all = Promise.all(open.map(({ preparing }) => preparing));
-  const come = arrivals.next();
-  await withTimeoutFallback(patience, all, () => (holdsUp ? undefined : come));
+  if (changes.length === 0) return;
+  const allFinished = Promise.all(changes.map(({ preparing }) => preparing));
+  const nextArrival = queue.next();
+  await withTimeoutFallback(patience, allFinished, () =>
+    delaysOthers ? undefined : nextArrival,
+  );
 }

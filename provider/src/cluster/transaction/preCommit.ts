@@ -1,27 +1,28 @@
+/** Pre-commit hooks: work outside the CIB that must be done before a change is pushed. */
 import { PacemakerError } from "../../common/errors";
 
 /**
- * What a change needs done outside of the configuration before it is made, such as a unit that must have stopped. It is
- * done once the change is staged and nothing is known that forbids it.
+ * Work outside the CIB that a change requires, such as stopping a systemd unit. It runs after the change has been
+ * staged and verified, and before it is pushed.
  */
 export interface Preparation {
   readonly run: () => Promise<void>;
   /**
-   * Takes back what was done, where the change is not made after all.
+   * Rolls back the hook's work if the change is not applied.
    *
-   * @returns what a person should know of it, in sentences; empty where nothing was done
+   * @returns sentences that tell the user about the rollback, or an empty string if the hook had done nothing
    */
   readonly undo: () => Promise<string>;
-  /** The same words where it may not be taken back, since the change may have been made. */
+  /** Describes the hook's work to the user. It is called instead of `undo` if the change may have been applied. */
   readonly describe: () => string;
 }
 
-/** What became of a preparation. */
+/** The result of running a pre-commit hook. */
 export type Prepared =
   | { readonly isDone: true }
   | { readonly isDone: false; readonly error: unknown };
 
-/** Starts it; the promise is not rejected. */
+/** Runs a pre-commit hook. The promise never rejects: a failure is returned in the result. */
 export function begin({ run }: Preparation): Promise<Prepared> {
   return run().then(
     () => ({ isDone: true }),
@@ -29,25 +30,28 @@ export function begin({ run }: Preparation): Promise<Prepared> {
   );
 }
 
-/** Why a change was not made, and what became of what was done for it. */
+/**
+ * Rolls back a hook after its change failed, and returns the error with a report of the rollback appended. If the
+ * outcome of the change is unknown, the hook's work is only described and not rolled back.
+ */
 export async function takenBack(
-  preparation: Preparation,
+  hook: Preparation,
   error: unknown,
 ): Promise<unknown> {
   const kind = error instanceof PacemakerError ? error.kind : "cluster";
-  const words = await (kind === "unknown-outcome"
-    ? Promise.resolve(preparation.describe())
-    : preparation.undo().catch((second: unknown) => wordsOf(second)));
-  if (words === "") return error;
+  const report = await (kind === "unknown-outcome"
+    ? Promise.resolve(hook.describe())
+    : hook.undo().catch((undoError: unknown) => errorMessage(undoError)));
+  if (report === "") return error;
   return new PacemakerError(
     kind,
-    `${wordsOf(error)}\n${words}`,
+    `${errorMessage(error)}\n${report}`,
     ...(error instanceof PacemakerError && error.host !== undefined
       ? [error.host]
       : []),
   );
 }
 
-function wordsOf(error: unknown): string {
+function errorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }

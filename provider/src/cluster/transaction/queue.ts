@@ -1,4 +1,4 @@
-/** The state behind `transact`: which changes wait, and for what. */
+/** The state of `transact`: the pending changes and the conditions that they wait for. */
 import { KeyedMutex } from "../../common/keyedMutex";
 import type { Announcement } from "./batchSlots";
 import type { Change } from "./changes";
@@ -18,7 +18,7 @@ export class TransactionQueue {
 
 /** The pace at which Pulumi sends changes. batchWindow.ts uses it to decide how long a transaction waits for more. */
 export class BatchWindow {
-  /** By change that Pulumi has checked but not started: the time of the check. */
+  /** By change key: the time at which Pulumi checked a resource whose change has not started yet. */
   readonly expected = new Map<string, number>();
   /** The time of the latest check. */
   lastExpectedAt = 0;
@@ -44,6 +44,6 @@ export class SessionTransactions {
   readonly refusedMembers = new Map<string, Set<string>>();
   /** By group: the preflight checks of its members that are still running. */
   readonly memberChecks = new Map<string, Set<Promise<unknown>>>();
-  /** The offline nodes at the time of the last transaction, as a list in text. A warning is given when it changes. */
+  /** The comma-separated nodes that were offline at the last transaction. A warning is logged when the list changes. */
   offlineNodes?: string;
 }

@@ -1,33 +1,38 @@
 /**
- * What this process has made, and somebody else's change has taken away again. The older ones of pcs's commands read the whole
- * configuration and write it back: what came in between is gone.
+ * Tracks the objects that this run has created, so that they can be created again if another writer removes them. Older
+ * pcs commands read the whole configuration and write it back, which discards any change made in between.
  */
 import type { Cib } from "../../model/cib";
 import type { Change } from "./changes";
 import type { ClusterSession } from "../../session/clusterSession";
 
+/** A change that creates a CIB object. */
 export interface Maker extends Change {
   readonly makes: string;
 }
 
-/** Notes that what the change makes, and was not there before, is there now. */
+/** Records in the journal that the change created its object, unless the object was already in the earlier CIB. */
 export function noteMade(change: Change, before: Cib): void {
   const { session, makes } = change;
   if (makes === undefined || before.ids.has(makes)) return;
   session.journal.created.set(makes, { ...change, makes });
 }
 
-/** The changes that made what is missing, given to the first who asks. */
+/**
+ * Returns the changes that created the missing objects, and removes them from the journal so that only one caller
+ * replays them.
+ */
 export function takenAway(
   session: ClusterSession,
-  missing: readonly string[],
+  missingIds: readonly string[],
 ): Maker[] {
-  const all = session.journal.created;
-  const found = missing.flatMap((id) => all.get(id) ?? []);
-  for (const { makes } of found) all.delete(makes);
-  return found;
+  const created = session.journal.created;
+  const changes = missingIds.flatMap((id) => created.get(id) ?? []);
+  for (const { makes } of changes) created.delete(makes);
+  return changes;
 }
 
+/** Warns that another writer removed an object, and that it was created again. */
 export function tellTakenAway(session: ClusterSession, id: string): void {
   session.reporter.warn(
     id,

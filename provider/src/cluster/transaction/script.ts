@@ -1,19 +1,19 @@
-/** Scripts for a node's `sh -s`: what their texts are made of, and how what they print is taken apart. */
+/** Helpers that build scripts for `sh -s` on a node and parse their output. */
 
-/** The exit code of a script that could not begin, or not go on, for lack of room. */
+/** The exit code of a script that cannot start or continue because the node is out of disk space. */
 export const unable = 70;
 
-/** Begins a script that works in a folder of its own, `$work`, which goes with it. */
+/** The first lines of a script. They create a private temporary directory, `$work`, which is removed on exit. */
 export const ownFolder = [
   "PATH=/usr/sbin:/usr/bin:/sbin:/bin",
   "umask 077",
   `work=$(mktemp -d) || exit ${unable}`,
   `trap 'rm -rf "$work"' EXIT`,
-  // The shell does not do that when a signal ends it, as when nobody is there any more to print for.
+  // The shell skips the EXIT trap if a signal kills it, such as SIGPIPE after the SSH connection has closed.
   "trap 'exit 129' HUP INT PIPE TERM",
 ];
 
-/** Writes a text into the working folder. `boundary` must be a word that occurs nowhere in it. */
+/** Returns the script lines that write `text` to a file in `$work`. `boundary` must not occur in the text. */
 export function file(name: string, text: string, boundary: string): string[] {
   return [
     `cat >"$work/${name}" <<'${boundary}'`,
@@ -22,14 +22,14 @@ export function file(name: string, text: string, boundary: string): string[] {
   ];
 }
 
-/** What became of one part of a script. */
+/** The exit code and the output of one step of a script. */
 export interface Section {
   readonly name: string;
   readonly code: number;
   readonly output: string;
 }
 
-/** Takes apart what a script printed that begins each part with the boundary, its name and its exit code. */
+/** Splits a script's output into sections. Each section starts with a line of the form "BOUNDARY NAME EXIT_CODE". */
 export function sectionsOf(output: string, boundary: string): Section[] {
   return output
     .split(`${boundary} `)

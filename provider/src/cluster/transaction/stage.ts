@@ -1,3 +1,4 @@
+/** Builds the script that applies pcs commands to a copy of the CIB on a node, and parses the script's output. */
 import { randomBytes } from "node:crypto";
 import { PacemakerError } from "../../common/errors";
 import {
@@ -17,84 +18,88 @@ import { readNodeScript } from "../../common/nodeScripts";
 import { file, ownFolder, sectionsOf, unable } from "./script";
 import { addedErrors, referenceCib } from "./verifyCib";
 
-/** How a staging script begins and ends. */
-const begin = "# Applies commands to a copy of the configuration.\n{\n";
-const end = "exit 0\n}\n";
+/** The first and the last lines of every staging script. */
+const scriptHeader = "# Applies commands to a copy of the configuration.\n{\n";
+const scriptFooter = "exit 0\n}\n";
 
 /**
- * A staging script that goes on with these lines, where nothing was refused: `$work/out` is the difference then, and `$code` 1
- * where there is any. Undefined where the script is another one.
+ * Appends lines to a staging script, or returns undefined if `script` is not a staging script. The lines run only if no
+ * command was rejected. At that point `$work/out` holds the CIB diff, and `$code` is 1 if the diff is not empty.
  */
 export function continued(
   script: string,
   lines: readonly string[],
 ): string | undefined {
-  return script.startsWith(begin)
-    ? `${script.slice(0, -end.length)}${lines.join("\n")}\n${end}`
+  return script.startsWith(scriptHeader)
+    ? `${script.slice(0, -scriptFooter.length)}${lines.join("\n")}\n${scriptFooter}`
     : undefined;
 }
 
 /** The outcome of staging. */
 export type Staged =
-  /** The difference to the CIB that was read, as crm_diff prints it; what comes of it, where that was asked for. */
+  /** Success: the output of crm_diff against the observed CIB, and the simulated actions if they were requested. */
   | { readonly diff: string; readonly foresight?: Foresight }
-  /** One command was refused: the others may be fine without it. */
+  /** The command at this index was rejected. The other commands may succeed without it. */
   | { readonly refusedCommand: number; readonly error: PacemakerError }
-  /** The commands together do not make a valid configuration. */
+  /** Every command succeeded, but the resulting configuration is invalid. */
   | { readonly error: PacemakerError }
-  /** This node cannot stage anything, such as one whose /tmp is full: it says nothing of the commands. */
+  /** The node cannot stage anything, for example because its /tmp is full. The commands may still be valid. */
   | { readonly isUnable: true; readonly error: PacemakerError };
 
 /**
- * A script for `sh` that applies the pcs commands to a copy of the CIB, verifies it and prints the difference.
- * The live cluster is not touched. The script is meant for the shell's standard input, and hands values on by files, so that no
- * secret is in any argv and the CIB may have any size; `boundary` must be a word that occurs nowhere in it. Scripts that name the same
- * runner share it; its name must be hard to guess.
+ * Returns a shell script that applies pcs commands to a copy of the CIB, verifies the result and prints the diff. The
+ * live cluster is not changed. The script is sent on standard input and passes values through files, so no secret
+ * appears in a process's arguments and the CIB can have any size.
  *
- * @param foresees whether to simulate as well what the cluster would do
+ * @param boundary a delimiter that must not occur in the CIB or the commands
+ * @param runnerId identifies the pcs runner (runner.py). Scripts with the same id share it. It must be hard to guess.
+ * @param shouldSimulate whether to also run crm_simulate on the old and the new CIB
  */
 export function stagingScript(
   cib: string,
   commands: readonly PcsCommand[],
   boundary: string,
-  runner = randomBytes(12).toString("hex"),
-  foresees = false,
+  runnerId = randomBytes(12).toString("hex"),
+  shouldSimulate = false,
 ): string {
-  // The braces make the shell read all of it before it runs any: nothing below may eat the rest as its own input.
+  // The braces in `scriptHeader` and `scriptFooter` make the shell read the whole script before it runs any of it, so
+  // no command can consume the rest of the script from standard input.
   const lines = [
     ...ownFolder,
     `section() { printf '%s %s %s\\n' ${boundary} "$1" "$2"; cat "$work/out" "$work/err"; }`,
     `: >"$work/in"`,
     `run() { "$@" >"$work/out" 2>"$work/err" <"$work/in"; code=$?; }`,
-    // Without room, a tool's refusal would say nothing of what it was asked for. Its copies and words take a part of this.
+    // `roomy` exits unless there is disk space for the CIB copies and the tools' output. On a full disk, a tool's
+    // failure would be mistaken for a rejection of the command.
     `roomy() { head -c ${spareBytes + 6 * Buffer.byteLength(cib)} /dev/zero >"$work/room" && rm "$work/room" || exit ${unable}; }`,
     "roomy",
     ...file("old.xml", cib, boundary),
-    ...byRunner(commands, boundary, runner),
+    ...runnerLines(commands, boundary, runnerId),
     ...file("reference.xml", referenceCib(cib), boundary),
     `verify() { run crm_verify --xml-file "$work/$1.xml" -V; }`,
     `check() { verify new; [ "$code" -eq 0 ] || roomy; section verify "$code" >"$work/verdict" || exit ${unable}; }`,
-    // The old CIB has just been verified. See verdict.ts for how the three verdicts are compared.
+    // `compare` runs right after the old CIB was verified. verifyCib.ts compares the three results.
     `compare() { cat "$work/verdict"; section verify-old "$code"; verify reference; section verify-reference "$code"; }`,
     "verified=",
     `if [ "$code" -eq 0 ]; then`,
-    // The runner has verified the result too, and leaves this file only if crm_verify had nothing to say.
+    // The runner also verifies the result, and creates this file only if crm_verify reported nothing.
     `if [ -e "$work/verified" ]; then : >"$work/out"; : >"$work/err"; else check; fi`,
     `if [ "$code" -eq 0 ]; then verified=yes; section verify 0; else`,
     "verify old",
-    // The runner skips some checks of pcs. If the old CIB was clean, ordinary pcs calls repeat the change and may name the mistake.
+    // The runner skips some of pcs's checks. If the old CIB was valid, repeat the change with ordinary pcs calls, which
+    // may name the mistake.
     `if [ "$code" -eq 0 ]; then code=1; else verified=yes; compare; code=0; fi`,
     "fi",
     "fi",
     `if [ "$code" -ne 0 ]; then`,
     `cp "$work/old.xml" "$work/new.xml"`,
-    // Everybody on the node may see arguments: pcs gets its own from a file, where what starts it is Python.
+    // Every user on the node can see a process's arguments. If pcs is a Python script, pass them in a file instead.
     "case $python in",
     `*python*) ordinary() { run $python "$work/runner.py" --ordinary "$pcs" "$work/new.xml" "$work/commands.json" "$1"; } ;;`,
     '*) ordinary() { shift; run "$@"; } ;;',
     "esac",
     ...commands.flatMap((command, index) => [
-      ...applied(command, index, boundary),
+      ...commandLines(command, index, boundary),
       `if [ "$code" -ne 0 ]; then roomy; section command-${index} "$code"; exit 0; fi`,
     ]),
     "fi",
@@ -102,7 +107,7 @@ export function stagingScript(
     "check",
     `if [ "$code" -eq 0 ]; then cat "$work/verdict"; else verify old; compare; fi`,
     "fi",
-    // The runner has compared them already, where its work is what counts.
+    // If the runner's result was used, the runner has already computed the diff.
     `if [ -n "$verified" ] && mv "$work/difference" "$work/out" 2>/dev/null; then`,
     `: >"$work/err"`,
     `[ -s "$work/out" ] && code=1 || code=0`,
@@ -110,61 +115,69 @@ export function stagingScript(
     `run crm_diff --original "$work/old.xml" --new "$work/new.xml" --no-version`,
     "fi",
     `section diff "$code"`,
-    ...(foresees ? [simulated("old"), simulated("new")].flat() : []),
+    ...(shouldSimulate
+      ? [simulationLines("old"), simulationLines("new")].flat()
+      : []),
   ];
-  return `${begin}${lines.join("\n")}\n${end}`;
+  return `${scriptHeader}${lines.join("\n")}\n${scriptFooter}`;
 }
 
-function simulated(copy: "old" | "new"): string[] {
+/** Returns the script lines that run crm_simulate on the old or the new copy of the CIB. */
+function simulationLines(copy: "old" | "new"): string[] {
   return [
     `run crm_simulate --xml-file "$work/${copy}.xml" --run --output-as=xml`,
     `section simulate-${copy} "$code"`,
   ];
 }
 
-/** A script for `sh` that starts the runner of that name, where none runs, and ends when it is ready to work. */
-export function warmingScript(boundary: string, runner: string): string {
+/**
+ * Returns a shell script that starts the pcs runner with this id, unless it is running, and waits until it is ready.
+ */
+export function warmingScript(boundary: string, runnerId: string): string {
   const lines = [
     "{",
     ...ownFolder,
     `: >"$work/old.xml"`,
-    ...byRunner([], boundary, runner),
+    ...runnerLines([], boundary, runnerId),
     "exit 0",
     "}",
   ];
   return `${lines.join("\n")}\n`;
 }
 
-/** What staging may need beside copies of the CIB, in bytes: the runner, and what the tools print. */
+/** The disk space that staging needs in addition to the copies of the CIB, for the runner and the tools' output. */
 const spareBytes = 512 * 1024;
 
-/** How a shell says that it found no such program, or could not run it. */
-const notFound = [126, 127];
+/** The shell's exit codes for a program that is not executable (126) or not found (127). */
+const cannotRunExitCodes = [126, 127];
 
-/** Where the runner ends before it has answered, it has failed. Whoever asked may have gone, and nobody listens then. */
-const supervise = [
+/**
+ * A shell script that runs the pcs runner and cleans up after it. If the runner exits without answering, the script
+ * reports a failure to the client. That write has a timeout, because the client may have exited.
+ */
+const supervisorScript = [
   "home=$1 pcs=$2 work=$3",
   "shift 3",
   `echo $$ >"$home/pid"`,
   `"$@" "$work/runner.py" "$home" "$pcs"`,
-  // The last one who asked, if any did after the one for whom it was started.
+  // `asker` holds the working directory of the latest client. The default is the client that started the runner.
   'asker=$(cat "$home/asker" 2>/dev/null)',
   "work=${asker:-$work}",
-  // By now another one may have made the folder anew.
+  // Remove the runner's directory only if a newer runner has not recreated it.
   `[ "$(cat "$home/pid" 2>/dev/null)" != $$ ] || rm -rf "$home"`,
   `[ ! -p "$work/answer" ] || timeout 10 sh -c "echo 1 >\\"\\$0\\"" "$work/answer"`,
 ].join("\n");
 
 /**
- * All commands by the runner of that name: one is started where none runs. `code` is not 0 afterwards where that did not
- * work.
+ * Returns the script lines that send all commands to the pcs runner, and start the runner first if necessary.
+ * Afterwards, `$code` is 0 only if every command succeeded.
  */
-function byRunner(
+function runnerLines(
   commands: readonly PcsCommand[],
   boundary: string,
-  runner: string,
+  runnerId: string,
 ): string[] {
-  const seconds = 20 + 4 * commands.length;
+  const timeoutSeconds = 20 + 4 * commands.length;
   return [
     ...file("commands.json", JSON.stringify(commands), boundary),
     ...file(
@@ -174,28 +187,29 @@ function byRunner(
         .join("\n"),
       boundary,
     ),
-    // A copy of its own: a runner that answers too late may still write there.
+    // The runner gets its own copy of the CIB, because it may still write to the file after it has timed out.
     `cp "$work/old.xml" "$work/ahead.xml"`,
     "pcs=$(command -v pcs)",
-    // Of the start script's own first line: the interpreter, with its options.
+    // Read the interpreter and its options from the shebang line of pcs.
     `python=$(sed -n '1s/^#! *//p' "$pcs")`,
-    `home=$(dirname "$work")/pacemaker-${runner}`,
+    `home=$(dirname "$work")/pacemaker-${runnerId}`,
     "start() {",
     `rm -rf "$home"`,
     `mkdir "$home" && mkfifo "$home/requests" || return`,
-    `setsid /bin/sh -c '${supervise}' sh "$home" "$pcs" "$work" $python >/dev/null &`,
+    `setsid /bin/sh -c '${supervisorScript}' sh "$home" "$pcs" "$work" $python >/dev/null &`,
     "}",
     "ask() {",
-    // Where it could not be started, the folder may be somebody else's. One of our own, once entered, stays that.
+    // If the runner failed to start, the directory may belong to another user. Check the owner after `cd`, so that the
+    // directory cannot be swapped after the check.
     `cd "$home" && [ -O . ] && [ ! -L requests ] && [ -p requests ] || return`,
     `echo "$work" >asker`,
-    // Open at both ends, so that nobody who opens them waits for another one.
-    `{ echo "$work" >&4; timeout ${seconds} head -n 1 <&3; } 3<>"$work/answer" 4<>requests`,
+    // Open both FIFOs for reading and writing, so that opening them does not block until the other side does.
+    `{ echo "$work" >&4; timeout ${timeoutSeconds} head -n 1 <&3; } 3<>"$work/answer" 4<>requests`,
     "}",
     `mkfifo "$work/answer"`,
     "code=",
     "case $python in *python*)",
-    // Anybody can make a folder beside ours, once its name has been seen: only one of our own counts.
+    // Any user who has seen the directory's name can create it, so reuse the directory only if we own it.
     `{ [ -O "$home" ] && [ ! -L "$home" ] && [ -p "$home/requests" ] && kill -0 "$(cat "$home/pid")"; } || start`,
     "code=$(ask) ;;",
     "esac </dev/null 2>/dev/null",
@@ -204,7 +218,7 @@ function byRunner(
   ];
 }
 
-/** Reads what the script printed. */
+/** Parses the output of a staging script. */
 export function readStaged(
   output: string,
   commands: readonly PcsCommand[],
@@ -231,11 +245,11 @@ export function readStaged(
     const refused = sections.get(`command-${index}`);
     if (refused)
       return {
-        ...(notFound.includes(refused.code)
+        ...(cannotRunExitCodes.includes(refused.code)
           ? ({ isUnable: true } as const)
           : { refusedCommand: index }),
         error: refuse(
-          `${node} refused "${formatCommand(command)}" (exit code ${refused.code}):\n${indent(wordsAbout(command, refused.output))}`,
+          `${node} refused "${formatCommand(command)}" (exit code ${refused.code}):\n${indent(redactCommandOutput(command, refused.output))}`,
         ),
       };
   }
@@ -243,13 +257,18 @@ export function readStaged(
   const reference = sections.get("verify-reference");
   const verified = sections.get("verify");
   const diff = sections.get("diff");
-  const isWhole =
+  const isDiffComplete =
     diff?.code !== 1 || /<\/diff>|<diff[^>]*\/>/.test(diff.output);
-  if (!verified || !diff || (verified.code !== 0 && !reference) || !isWhole)
+  if (
+    !verified ||
+    !diff ||
+    (verified.code !== 0 && !reference) ||
+    !isDiffComplete
+  )
     return {
       isUnable: true,
       error: refuse(
-        // A difference holds the values of options, which may be secrets.
+        // Do not print a partial diff: it contains option values, which may be secrets.
         `the change could not be prepared on ${node}: the script ended early and printed\n` +
           indent(
             diff
@@ -258,8 +277,8 @@ export function readStaged(
           ),
       ),
     };
-  // Fencing has no device for a moment while the only one is replaced, and what runs goes on. A change that enables fencing
-  // needs a device first.
+  // Fencing may briefly have no device while the only device is replaced, and running resources are not affected. But a
+  // change that sets the fencing property needs a device first.
   const setsFencing = commands
     .flat()
     .some((word) =>
@@ -272,10 +291,10 @@ export function readStaged(
   if (errors !== undefined)
     return {
       error: refuse(
-        `crm_verify on ${node} refuses the changed configuration (exit code ${verified.code}):\n${indent(wordsOf(errors))}`,
+        `crm_verify on ${node} refuses the changed configuration (exit code ${verified.code}):\n${indent(shortenToolOutput(errors))}`,
       ),
     };
-  // crm_diff exits with 1 where it found a difference.
+  // crm_diff exits with 1 if it found a difference, so only higher codes are failures.
   if (diff.code > 1)
     return {
       isUnable: true,
@@ -283,28 +302,35 @@ export function readStaged(
         `crm_diff on ${node} failed (exit code ${diff.code}):\n${indent(diff.output)}`,
       ),
     };
-  const foresight = (copy: "old" | "new"): SimulatedAction[] | undefined => {
+  const simulatedActions = (
+    copy: "old" | "new",
+  ): SimulatedAction[] | undefined => {
     const simulation = sections.get(`simulate-${copy}`);
     if (simulation && simulation.code !== 0)
       throw refuse(
         `crm_simulate on ${node} failed (exit code ${simulation.code}):\n${indent(simulation.output)}`,
       );
-    return simulation && parseSimulatedActions(xmlOf(simulation.output));
+    return (
+      simulation && parseSimulatedActions(extractXmlResult(simulation.output))
+    );
   };
-  const [without, withChange] = [foresight("old"), foresight("new")];
+  const [withoutChange, withChange] = [
+    simulatedActions("old"),
+    simulatedActions("new"),
+  ];
   return {
     diff: diff.code === 0 ? "" : diff.output,
-    ...(without && withChange
-      ? { foresight: { before: without, after: withChange } }
+    ...(withoutChange && withChange
+      ? { foresight: { before: withoutChange, after: withChange } }
       : {}),
   };
 }
 
 /**
- * What a person reads of a tool's words: not the way to a mistake of its own, which is its authors' to read, and not the whole
- * configuration, which Pacemaker 2.1 prints where it refuses one.
+ * Shortens a tool's output for an error message. A Python traceback is reduced to its last line, and XML lines are
+ * dropped, because Pacemaker 2.1 prints the whole configuration when it rejects one.
  */
-function wordsOf(output: string): string {
+function shortenToolOutput(output: string): string {
   const lines = output.trimEnd().split("\n");
   const start = lines.findIndex((line) =>
     line.startsWith("Traceback (most recent call last)"),
@@ -320,49 +346,59 @@ function wordsOf(output: string): string {
   ].join("\n");
 }
 
-/** Without what the tool said beside it. */
-function xmlOf(output: string): string {
-  const end = "</pacemaker-result>";
-  return output.slice(0, output.indexOf(end) + end.length);
+/** Returns the XML result of a Pacemaker tool, without any messages that follow it. */
+function extractXmlResult(output: string): string {
+  const closingTag = "</pacemaker-result>";
+  return output.slice(0, output.indexOf(closingTag) + closingTag.length);
 }
 
-/** The lines that run the command on the copy; of what may be a secret, none stands in an argument. */
-function applied(
+/**
+ * Returns the script lines that run one command on the CIB copy without the runner. Values that may be secrets are
+ * never passed as process arguments.
+ */
+function commandLines(
   command: PcsCommand,
   index: number,
   boundary: string,
 ): string[] {
   if (command[0] !== cibadminWord) {
-    const words = `pcs -f "$work/new.xml" ${quoteArgv(command)}`;
+    const commandLine = `pcs -f "$work/new.xml" ${quoteArgv(command)}`;
     return [
       ...(command.secrets
         ? [
             `case $python in *python*) ;; *) section bare-${index} 0; exit 0 ;; esac`,
           ]
         : []),
-      `ordinary ${index} ${words}`,
+      `ordinary ${index} ${commandLine}`,
     ];
   }
-  const at = command.indexOf("--xml-text");
-  const given = at < 0 ? undefined : command[at + 1];
-  const words =
-    given === undefined
+  const xmlOptionIndex = command.indexOf("--xml-text");
+  const xmlText = xmlOptionIndex < 0 ? undefined : command[xmlOptionIndex + 1];
+  const argv =
+    xmlText === undefined
       ? command
-      : [...command.slice(0, at), "--xml-pipe", ...command.slice(at + 2)];
+      : [
+          ...command.slice(0, xmlOptionIndex),
+          "--xml-pipe",
+          ...command.slice(xmlOptionIndex + 2),
+        ];
   return [
-    ...(given === undefined ? [] : file("in", given, boundary)),
-    `run env CIB_file="$work/new.xml" ${quoteArgv(words)}`,
+    ...(xmlText === undefined ? [] : file("in", xmlText, boundary)),
+    `run env CIB_file="$work/new.xml" ${quoteArgv(argv)}`,
     `: >"$work/in"`,
   ];
 }
 
-/** A tool's words about a command; where they repeat what may be a secret, that they do. */
-function wordsAbout({ secrets = [] }: PcsCommand, output: string): string {
-  // Nobody's secret is that short, and hiding it would hide every other word.
-  const isSaid = secrets.some(
+/** Returns a command's output for an error message, or a placeholder if the output contains one of its secrets. */
+function redactCommandOutput(
+  { secrets = [] }: PcsCommand,
+  output: string,
+): string {
+  // Ignore values of one or two characters. They are not real secrets, and would match almost any output.
+  const containsSecret = secrets.some(
     (value) => value.length > 2 && output.includes(value),
   );
-  return isSaid
+  return containsSecret
     ? "(its words are left out: they hold the value of an option, which may be a secret)"
-    : wordsOf(output);
+    : shortenToolOutput(output);
 }

@@ -1,3 +1,4 @@
+/** Stages a change, and fails over to another node if the chosen node cannot do it. */
 import { PacemakerError } from "../../common/errors";
 import type { PcsCommand } from "../../pcs/commands";
 import { isLost, loseMember } from "../nodes/nodeSet";
@@ -5,29 +6,30 @@ import { observe, stage, type Observation } from "../cibReader";
 import type { Staged } from "./stage";
 import type { ClusterSession } from "../../session/clusterSession";
 
-/** What was staged, and what it was staged on. */
+/** A staging result, with the observation that it is based on. */
 export interface StagedOn {
   readonly observation: Observation;
   readonly staged: Staged;
 }
 
 /**
- * Looks, plans and stages; where a node is lost meanwhile, or has no room for it, another one does all of it again.
+ * Observes the cluster, plans the commands and stages them. If the node is lost or cannot stage, for example because
+ * its disk is full, all three steps are repeated on another node.
  *
- * @param look how to look first
- * @param commandsOf the plan, which may throw what it likes
- * @returns undefined where there is nothing to do
- * @throws PacemakerError when no node can do it; nothing was changed then.
+ * @param observeFirst reads the cluster for the first attempt. Later attempts use `observe`.
+ * @param planCommands returns the commands to stage. Its errors are passed on unchanged.
+ * @returns undefined if there are no commands
+ * @throws PacemakerError if no node can stage the change. Nothing was changed in that case.
  */
 export async function stageAnywhere(
   session: ClusterSession,
-  look: (session: ClusterSession) => Promise<Observation>,
-  commandsOf: (observation: Observation) => readonly PcsCommand[],
+  observeFirst: (session: ClusterSession) => Promise<Observation>,
+  planCommands: (observation: Observation) => readonly PcsCommand[],
 ): Promise<StagedOn | undefined> {
   const failures: PacemakerError[] = [];
-  let observation = await look(session);
+  let observation = await observeFirst(session);
   for (;;) {
-    const commands = commandsOf(observation);
+    const commands = planCommands(observation);
     if (commands.length === 0) return undefined;
     try {
       const staged = await stage(session, observation, commands);
@@ -38,17 +40,17 @@ export async function stageAnywhere(
       failures.push(error as PacemakerError);
     }
     if (failures.length >= session.connection.hosts.length)
-      throw onAll(failures);
-    // Staging works on a copy: whatever became of it, another member can do it from the start.
+      throw combineFailures(failures);
+    // Staging only changes a copy of the CIB, so it is safe to start again on another node.
     loseMember(session, observation.member);
     observation = await observe(session);
   }
 }
 
-/** A node that is asked twice says the same. */
-function onAll(failures: readonly PacemakerError[]): PacemakerError {
+/** Combines the failures of all attempts into one error. Duplicates, from a node that was tried twice, are dropped. */
+function combineFailures(failures: readonly PacemakerError[]): PacemakerError {
   const [first, ...others] = [
-    ...new Map(failures.map((one) => [one.message, one])).values(),
+    ...new Map(failures.map((failure) => [failure.message, failure])).values(),
   ];
   if (others.length === 0) return first!;
   return new PacemakerError(

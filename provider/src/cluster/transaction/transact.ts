@@ -1,3 +1,4 @@
+/** Applies changes to the CIB in batched transactions: observe, plan, stage on a copy, verify, and push. */
 import { deferred } from "../../common/deferred";
 import { PacemakerError } from "../../common/errors";
 import {
@@ -37,20 +38,20 @@ import {
 import type { ClusterSession } from "../../session/clusterSession";
 import type { TransactionQueue } from "./queue";
 
-/** How often a change is planned anew because somebody else changed the configuration at the same time. */
-const plans = 10;
+/** How many times a change is planned before it fails because other writers keep changing the configuration. */
+const maxPlanAttempts = 10;
 
-/** How often a staged change is offered again because only what it is not about had moved. */
-const offers = 50;
+/** How many times the same diff is pushed if only unrelated parts of the CIB have changed in the meantime. */
+const maxPushAttempts = 50;
 
 /**
- * Brings the cluster to what the plan says: observe, stage on a copy, verify, compare-and-swap. Changes that arrive while
- * another is under way travel together in the next transaction: all of them happen at once, and one that is refused does
- * not hold up the others.
+ * Applies a change to the CIB: observes the cluster, stages the plan's commands on a copy, verifies the copy, and
+ * pushes the diff as a compare-and-swap. Changes that are submitted while a transaction runs are batched into the next
+ * one. They take effect together, and a rejected change does not block the others.
  *
- * @param what the change in words, for errors: "delete smtp_ip"
- * @returns what was observed before the change
- * @throws PacemakerError (conflict) when others kept changing the configuration, or what the plan throws.
+ * @param what a description of the change for error messages, such as "delete smtp_ip"
+ * @returns the observation from before the change
+ * @throws PacemakerError (conflict) if other writers kept changing the configuration. Errors of the plan are passed on.
  */
 export function transact(
   session: ClusterSession,
@@ -58,12 +59,13 @@ export function transact(
   plan: Plan,
   options: ChangeOptions = {},
 ): Promise<Observation> {
-  const { change, made } = begin(session, what, plan, options);
+  const { change, made: applied } = createChange(session, what, plan, options);
   enqueue(change);
-  return made;
+  return applied;
 }
 
-function begin(
+/** Creates a change and the promise for its result, and releases the batch slot that was reserved for it. */
+function createChange(
   session: ClusterSession,
   what: string,
   plan: Plan,
@@ -71,33 +73,39 @@ function begin(
 ): { readonly change: Change; readonly made: Promise<Observation> } {
   session.transactions.hasBegun = true;
   options.announcement?.end();
-  const { promise: made, ...answer } = deferred<Observation>();
-  return { change: { ...options, session, what, plan, ...answer }, made };
+  const { promise: applied, ...callbacks } = deferred<Observation>();
+  return {
+    change: { ...options, session, what, plan, ...callbacks },
+    made: applied,
+  };
 }
 
-/** A change that waits for what it needs. */
+/** A handle to a change that is blocked until the objects that it needs exist. */
 export interface Waiting {
-  /** What was observed before it was made. */
+  /** Resolves once the change is applied, to the observation from before the change. */
   readonly made: Promise<Observation>;
-  /** Whether it waits, and is no part of a transaction. */
+  /** Whether the change is still blocked, and is therefore not part of a transaction. */
   readonly isHeldBack: () => boolean;
-  /** What it needs is there. */
+  /** Queues the change. Call this once the objects that it needs exist. */
   readonly begin: () => void;
-  /** It is waited for no longer. */
+  /** Rejects the change with the given error if it is still blocked. */
   readonly giveUp: (error: unknown) => void;
 }
 
-/** The same for a change that needs what is not there yet: it travels with what makes that, where this process does. */
+/**
+ * Like `transact`, for a change that depends on objects that do not exist yet. If this session creates them, the change
+ * joins the same transaction. Otherwise the caller starts or abandons it through the returned handle.
+ */
 export function transactWith(
   session: ClusterSession,
   what: string,
   plan: Plan,
   options: ChangeOptions & Required<Pick<ChangeOptions, "needs">>,
 ): Waiting {
-  const { change, made } = begin(session, what, plan, options);
+  const { change, made: applied } = createChange(session, what, plan, options);
   holdBack(change);
   return {
-    made,
+    made: applied,
     isHeldBack: () => isHeldBack(change),
     begin() {
       change.isDue = true;
@@ -110,39 +118,40 @@ export function transactWith(
 }
 
 /**
- * Stages a change and does not make it.
+ * Stages and verifies a change on a copy of the CIB, without pushing it.
  *
- * @param alone whether nothing else may come before the change that would let the whole configuration be accepted: where
- *   something may, only what refuses one of its commands counts
- * @throws PacemakerError when the plan or the tools refuse it, or no node can stage.
+ * @param mustVerify whether the resulting configuration must pass crm_verify. Pass false if other changes may come
+ *   first and make it valid. Then only a rejected command is an error.
+ * @throws PacemakerError if the plan or the tools reject the change, or if no node can stage it.
  */
 export async function rehearse(
   session: ClusterSession,
   plan: Plan,
-  alone = true,
+  mustVerify = true,
 ): Promise<void> {
-  const found = await stageAnywhere(session, observeRecent, (observation) =>
+  const staging = await stageAnywhere(session, observeRecent, (observation) =>
     plan(observation, new Set()),
   );
-  if (!found || !("error" in found.staged)) return;
-  if (alone || "refusedCommand" in found.staged) throw found.staged.error;
+  if (!staging || !("error" in staging.staged)) return;
+  if (mustVerify || "refusedCommand" in staging.staged)
+    throw staging.staged.error;
 }
 
 /**
- * Makes again what this process has made and somebody else's change has taken away.
+ * Recreates those of the missing objects that this run created and another writer has removed.
  *
- * @returns whether any of what is missing was that
+ * @returns whether this run had created any of the missing objects
  */
 export async function madeAgain(
   session: ClusterSession,
-  missing: readonly string[],
+  missingIds: readonly string[],
 ): Promise<boolean> {
-  const changes = takenAway(session, missing);
+  const changes = takenAway(session, missingIds);
   await Promise.all(
     changes.map(async ({ what, plan, group, makes }) => {
-      // By now, somebody may have put it back.
-      const ifMissing: Plan = (observation, coming) =>
-        observation.cib.ids.has(makes) ? [] : plan(observation, coming);
+      // Another writer may have restored the object in the meantime.
+      const ifMissing: Plan = (observation, createdInBatch) =>
+        observation.cib.ids.has(makes) ? [] : plan(observation, createdInBatch);
       const options = { group, makes };
       const { cib } = await transact(session, what, ifMissing, options);
       if (!cib.ids.has(makes)) tellTakenAway(session, makes);
@@ -151,6 +160,7 @@ export async function madeAgain(
   return changes.length > 0;
 }
 
+/** Adds a change to the queue, and starts processing the queue if no transaction is running. */
 function enqueue(change: Change): void {
   const { queue } = change.session;
   if (queue.pending) {
@@ -158,11 +168,11 @@ function enqueue(change: Change): void {
     for (const notify of queue.arrivalWaiters.splice(0)) notify();
   } else {
     queue.pending = [change];
-    void drain(queue, queue.pending);
+    void drainQueue(queue, queue.pending);
   }
 }
 
-function arrivalsOf(queue: TransactionQueue): Arrivals {
+function changeQueueOf(queue: TransactionQueue): Arrivals {
   return {
     add: enqueue,
     next: () =>
@@ -173,104 +183,115 @@ function arrivalsOf(queue: TransactionQueue): Arrivals {
   };
 }
 
-async function drain(
+/** Runs transactions until the queue is empty. Each transaction takes all pending changes of one session. */
+async function drainQueue(
   queue: TransactionQueue,
   pending: Change[],
 ): Promise<void> {
   while (pending.length > 0) {
     const { session } = pending[0]!;
     await Promise.all([untilBegun(session), gather(session)]);
-    const together = pending.filter((change) => change.session === session);
+    const batch = pending.filter((change) => change.session === session);
     pending.splice(
       0,
       pending.length,
-      ...pending.filter((change) => !together.includes(change)),
+      ...pending.filter((change) => !batch.includes(change)),
     );
-    await commit(session, together);
+    await commit(session, batch);
   }
   delete queue.pending;
 }
 
 /**
- * Makes the changes in one transaction, with those that waited for them, and answers each.
+ * Applies the changes in one transaction, together with any blocked changes that they unblock, and settles each.
  *
- * @param isAlone whether those that wait go on waiting
+ * @param skipBlocked whether to leave the blocked changes out of this transaction
  */
 async function commit(
   session: ClusterSession,
   changes: readonly Change[],
-  isAlone = false,
+  skipBlocked = false,
 ): Promise<void> {
-  const travelling = new Set(changes);
+  const inTransaction = new Set(changes);
   try {
-    await attempt(session, changes, travelling, isAlone);
+    await runTransaction(session, changes, inTransaction, skipBlocked);
   } catch (error) {
-    // Those that have their answer already are not changed by a second one.
-    await refuseAll([...travelling], error);
+    // Rejecting a change that is already settled has no effect on its result.
+    await refuseAll([...inTransaction], error);
   }
 }
 
-/** @param travelling those that wait for this one's answer: of what waited for one of the changes, some join them */
-async function attempt(
+/**
+ * Plans, stages and pushes a batch, and retries if another writer changes the CIB or the node is lost. If staging
+ * rejects the batch, splits it so that only the faulty changes fail.
+ *
+ * @param inTransaction is kept up to date with the changes in the batch, including blocked changes that join it. The
+ *   caller rejects them if this function throws.
+ */
+async function runTransaction(
   session: ClusterSession,
   changes: readonly Change[],
-  travelling: Set<Change>,
-  isAlone: boolean,
+  inTransaction: Set<Change>,
+  skipBlocked: boolean,
 ): Promise<void> {
   if (changes.length === 0) return;
-  let uncertain: PacemakerError | undefined;
-  let unsent = 0;
+  let unknownOutcome: PacemakerError | undefined;
+  let connectFailures = 0;
   let remaining = [...changes];
-  let look = observeRecent;
-  for (let tries = 0; tries < plans;) {
+  let observeCluster = observeRecent;
+  for (let tries = 0; tries < maxPlanAttempts;) {
     let planned: Planned[] = [];
-    let found: StagedOn | undefined;
+    let staging: StagedOn | undefined;
     try {
-      found = await stageAnywhere(session, look, (observation) => {
+      staging = await stageAnywhere(session, observeCluster, (observation) => {
         planned = planTogether(
-          isAlone
+          skipBlocked
             ? remaining
             : [...new Set([...remaining, ...heldBack(session)])],
           observation,
         );
-        if (planned.length > 0) nameOfflineNodes(session, observation);
+        if (planned.length > 0) warnOfOfflineNodes(session, observation);
         remaining = planned.map(({ change }) => change);
-        travelling.clear();
-        for (const change of remaining) travelling.add(change);
+        inTransaction.clear();
+        for (const change of remaining) inTransaction.add(change);
         return planned.flatMap(({ commands }) => commands);
       });
     } catch (error) {
-      throw uncertain ? stillUncertain(uncertain, error) : error;
+      throw unknownOutcome ? unverifiedPushError(unknownOutcome, error) : error;
     }
-    look = observe;
-    if (!found) return;
-    const { observation, staged } = found;
+    observeCluster = observe;
+    if (!staging) return;
+    const { observation, staged } = staging;
     if ("error" in staged) {
       if (remaining.length === 1) return refuseAll(remaining, staged.error);
       if ("refusedCommand" in staged) {
-        // It may be refused only for what travels beside it, such as a group that goes with its last member: the others
-        // first, and then what is left to do of it. What must be prepared goes last: it may be left alone then.
+        // The command may fail only because of another change in the batch, such as one that deletes a group along with
+        // its last member. Commit the others first, then plan the rejected change again. Changes of the same group with
+        // a pre-commit hook go last, so that their hooks are skipped if it fails again.
         const refused = ownerOf(planned, staged.refusedCommand);
         const others = remaining.filter((change) => change !== refused);
-        const waiting = others.filter((one) => dependsOn(one, refused));
+        const dependents = others.filter((change) =>
+          dependsOn(change, refused),
+        );
         for (const batch of [
-          others.filter((one) => !waiting.includes(one)),
+          others.filter((change) => !dependents.includes(change)),
           [refused],
-          waiting,
+          dependents,
         ])
           await commit(session, batch, true);
       } else {
-        // Which of them it is shows when each travels alone.
+        // crm_verify does not show which change is at fault, so commit each change separately.
         for (const change of [...remaining].sort(preparedLast))
           await commit(session, [change], true);
       }
       return;
     }
-    const ready = await prepareAll(remaining, arrivalsOf(session.queue));
-    if (ready.length < remaining.length) return commit(session, ready, isAlone);
+    const ready = await prepareAll(remaining, changeQueueOf(session.queue));
+    if (ready.length < remaining.length)
+      return commit(session, ready, skipBlocked);
     tries += 1;
     try {
-      const pushed = await offer(session, observation, staged.diff);
+      const pushed = await pushWithRetry(session, observation, staged.diff);
       if (pushed) {
         for (const change of remaining) {
           noteMade(change, observation.cib);
@@ -278,73 +299,83 @@ async function attempt(
         }
         return;
       }
-      uncertain = undefined;
+      unknownOutcome = undefined;
     } catch (error) {
-      // Nothing was sent: another member can do it.
+      // The connection failed before the patch was sent, so it is safe to retry on another node.
       if (
         error instanceof PacemakerError &&
         error.kind === "connect" &&
-        (unsent += 1) < session.connection.hosts.length
+        (connectFailures += 1) < session.connection.hosts.length
       ) {
         loseMember(session, observation.member);
         continue;
       }
-      // The patch fits one version only, so a second one cannot repeat what a lost one did: look again, and where
-      // nothing is left to do, it had arrived.
-      const lost =
+      // A patch applies to one CIB version only, so a retry cannot apply the change twice. After an unknown outcome,
+      // observe and plan again: if nothing is left to do, the first patch was applied.
+      const isOutcomeUnknown =
         error instanceof PacemakerError && error.kind === "unknown-outcome";
-      if (lost) for (const change of remaining) change.sentAfter = observation;
-      if (!lost || uncertain) throw error;
-      uncertain = error;
+      if (isOutcomeUnknown)
+        for (const change of remaining) change.sentAfter = observation;
+      if (!isOutcomeUnknown || unknownOutcome) throw error;
+      unknownOutcome = error;
       loseMember(session, observation.member);
     }
   }
   throw new PacemakerError(
     "conflict",
     `${remaining.map(({ what }) => what).join(", ")}: the cluster's configuration was changed by somebody else each of ` +
-      `the ${plans} times that this change was ready. Nothing was changed by it. See who writes ("pcs status", the ` +
+      `the ${maxPlanAttempts} times that this change was ready. Nothing was changed by it. See who writes ("pcs status", the ` +
       `cluster's log) and run it again.`,
   );
 }
 
-/** The change was sent, no word of it came back, and looking for it failed as well. */
-function stillUncertain(lost: PacemakerError, error: unknown): PacemakerError {
+/** Builds the error for a push whose outcome is unknown, if the attempt to check the outcome failed too. */
+function unverifiedPushError(
+  pushError: PacemakerError,
+  error: unknown,
+): PacemakerError {
   return new PacemakerError(
     "unknown-outcome",
-    `${lost.message}\nIt could not be checked again: ${error instanceof Error ? error.message : String(error)}`,
-    lost.host,
+    `${pushError.message}\nIt could not be checked again: ${error instanceof Error ? error.message : String(error)}`,
+    pushError.host,
   );
 }
 
 /**
- * Pushes. Where others have written since, but nothing that the difference is about, the same difference is offered to
- * the new version: staging it again takes so long that somebody who writes steadily would always be there first.
+ * Pushes a diff. If other writers have changed only unrelated parts of the CIB, pushes the same diff against the new
+ * version. Staging again is so slow that a frequent writer would always win the race.
+ *
+ * @returns the observation that the diff was applied to, or undefined if the change must be planned again
  */
-async function offer(
+async function pushWithRetry(
   session: ClusterSession,
   planned: Observation,
   diff: string,
 ): Promise<Observation | undefined> {
   let observation = planned;
-  for (let attempt = 0; attempt < offers; attempt += 1) {
+  for (let attempt = 0; attempt < maxPushAttempts; attempt += 1) {
     if (await push(session, observation, diff)) return observation;
     observation =
       (await sameConfiguration(observation).catch(() => undefined)) ??
-      // Where the member is lost, another one is looked for.
+      // `observe` fails over to another node if this one was lost.
       (await observe(session));
-    const [now, then] = [observation.cib, planned.cib];
-    // A higher admin_epoch says that an administrator replaced the whole configuration.
+    const [currentCib, plannedCib] = [observation.cib, planned.cib];
+    // A different admin_epoch means that an administrator has replaced the whole configuration.
     if (
-      now.version.adminEpoch !== then.version.adminEpoch ||
-      sectionsRelevantToDiff(now, diff) !== sectionsRelevantToDiff(then, diff)
+      currentCib.version.adminEpoch !== plannedCib.version.adminEpoch ||
+      sectionsRelevantToDiff(currentCib, diff) !==
+        sectionsRelevantToDiff(plannedCib, diff)
     )
       return undefined;
   }
   return undefined;
 }
 
-/** Once in an operation: what is changed now reaches an offline node only when it comes back. */
-function nameOfflineNodes(
+/**
+ * Warns of offline nodes, which receive a change only when they rejoin. The warning is repeated only if the list of
+ * offline nodes changes.
+ */
+function warnOfOfflineNodes(
   session: ClusterSession,
   { status }: Observation,
 ): void {
@@ -353,12 +384,12 @@ function nameOfflineNodes(
     .map((node) => node.name);
   const offline = nodes.join(", ");
   if (offline !== "" && session.transactions.offlineNodes !== offline) {
-    const stale = keptOn(session, nodes);
+    const staleResourceIds = keptOn(session, nodes);
     session.reporter.warn(
       "cluster",
       `offline: ${offline}. The others do the work.` +
-        (stale.length > 0
-          ? ` The outputs of ${stale.join(", ")} are of the time before: "pulumi up --refresh" looks again.`
+        (staleResourceIds.length > 0
+          ? ` The outputs of ${staleResourceIds.join(", ")} are of the time before: "pulumi up --refresh" looks again.`
           : ""),
     );
   }

@@ -6,23 +6,24 @@
  * version reports an error, and how it reports a missing fencing device.
  */
 
-/** One run of crm_verify. */
+/** The exit code and the output of one run of crm_verify. */
 export interface Verdict {
   readonly code: number;
   readonly output: string;
 }
 
+/** The results of crm_verify for the CIB before the change, the CIB after it, and the reference CIB. */
 export interface Verdicts {
   readonly old: Verdict;
   readonly changed: Verdict;
-  /** For the result of `referenceCib`. */
+  /** The result for the CIB that `referenceCib` returns. */
   readonly reference: Verdict;
 }
 
 /** CRM_EX_CONFIG: crm_verify has checked the CIB, and found errors or warnings. */
 const exitConfig = 78;
 
-/** A CIB with the schema and the nodes of this one, fencing enabled, and no fencing device. */
+/** Returns a CIB with the schema and the nodes of the given CIB, fencing enabled, and no fencing device. */
 export function referenceCib(cib: string): string {
   const [root = "<cib"] = /<cib\b[^>]*?(?=\/?>)/.exec(cib) ?? [];
   const nodes = cib.match(/<node\s[^>]*?(?=\/?>)/g) ?? [];
@@ -34,7 +35,8 @@ export function referenceCib(cib: string): string {
 }
 
 /**
- * Returns what crm_verify says of the changed CIB and not of the old one, or undefined if the change adds no error.
+ * Returns the messages that crm_verify prints for the changed CIB but not for the old one, or undefined if the change
+ * adds no error.
  *
  * @param mayLackDevice whether the change may leave fencing enabled without a device
  */
@@ -43,7 +45,7 @@ export function addedErrors(
   mayLackDevice: boolean,
 ): string | undefined {
   if (changed.code === 0) return undefined;
-  // It crashed or could not read the CIB, so the CIB was not checked.
+  // crm_verify crashed or could not read the CIB, so the CIB was not checked.
   if (changed.code !== exitConfig && changed.code !== old.code)
     return changed.output;
   const lines = linesOf(changed);
@@ -53,9 +55,9 @@ export function addedErrors(
     lines.some((line) => ["error", "crit"].includes(severityOf(line))) ||
     lines.at(-1) === referenceLines.at(-1);
   if (!hasErrors) return undefined;
-  const known = new Set(linesOf(old));
+  const oldLines = new Set(linesOf(old));
   const added = [...new Set(lines)].filter(
-    (line) => !known.has(line) && severityOf(line) !== "warning",
+    (line) => !oldLines.has(line) && severityOf(line) !== "warning",
   );
   const isAllowed = (line: string): boolean =>
     mayLackDevice && referenceLines.includes(line);
@@ -66,7 +68,10 @@ function linesOf({ output }: Verdict): string[] {
   return output.split("\n").filter((line) => line.trim() !== "");
 }
 
-/** Up to Pacemaker 2.1.6, the name of the function that logs comes before the severity. Schema errors have no severity. */
+/**
+ * Returns the severity of a line of crm_verify output, or "" if it has none, as with schema errors. Up to Pacemaker
+ * 2.1.6, the name of the logging function precedes the severity.
+ */
 function severityOf(line: string): string {
   return /^(?:\(\S+\)\s+)?(crit|error|warning): /.exec(line)?.[1] ?? "";
 }
