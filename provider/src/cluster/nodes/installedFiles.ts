@@ -1,10 +1,13 @@
-/** What `healthCheck` and `reportCrashes` have installed on the nodes. Any login user can ask. */
+/** Inspects the files that `healthCheck` and `reportCrashes` install on the nodes. This needs no privileges. */
 import { createHash } from "node:crypto";
 import { healthCheckAgentFiles } from "../../postfix/healthCheck/agentFiles";
 import { reachEach, type Member } from "./nodeSet";
 import type { ClusterSession } from "../../session/clusterSession";
 
-/** Returns the nodes where a file of the agent is missing or is not that of this version. Nodes that do not answer are left out. */
+/**
+ * Returns the nodes where a file of the health check agent is missing or differs from this version's. Unreachable nodes
+ * are omitted.
+ */
 export async function nodesWithOtherAgent(
   session: ClusterSession,
   check: string,
@@ -15,20 +18,20 @@ export async function nodesWithOtherAgent(
       return `${hash}  ${path}\n`;
     })
     .join("");
-  const found = await Promise.all(
-    reachEach(session).map(async (reaching) => {
-      const reach = await reaching;
-      if (!("member" in reach)) return [];
-      const { host, node } = reach.member;
+  const outdated = await Promise.all(
+    reachEach(session).map(async (connecting) => {
+      const result = await connecting;
+      if (!("member" in result)) return [];
+      const { host, node } = result.member;
       const argv = ["/usr/bin/sha256sum", "--check", "--status"];
       const { code } = await host.exec(argv, { stdin, reads: true });
       return code === 0 ? [] : [node];
     }),
   );
-  return found.flat();
+  return outdated.flat();
 }
 
-/** The paths of the node's own systemd drop-ins, by one command for all units. */
+/** Returns the paths of the systemd drop-ins under /etc/systemd/system on a node, using one command for all units. */
 export async function dropInsOn({ host }: Member): Promise<Set<string>> {
   const argv = [
     "/usr/bin/find",
@@ -38,7 +41,7 @@ export async function dropInsOn({ host }: Member): Promise<Set<string>> {
     "-name",
     "*.conf",
   ];
-  // find goes on after a folder that it may not read, and ours are readable.
+  // Ignore the exit code: find continues past directories that it cannot read, and our directories are readable.
   const { stdout } = await host.exec(argv, { reads: true });
   return new Set(stdout.split("\n"));
 }

@@ -1,3 +1,4 @@
+/** Connects to a cluster's hosts, chooses the node that runs commands, and fails over to another if it is lost. */
 import type { Connection } from "../../common/connection";
 import { PacemakerError, type ErrorKind } from "../../common/errors";
 import {
@@ -16,23 +17,24 @@ import { refusal, refuseHidden } from "./refusal";
 import { checkPacemakerVersion } from "./version";
 import type { ClusterSession } from "../../session/clusterSession";
 
-/** A cluster node that answers over ssh. */
+/** A cluster node that is reachable over SSH. */
 export interface Member {
   readonly host: Host;
-  /** Pacemaker's name for it. */
+  /** The node's name in Pacemaker. */
   readonly node: string;
 }
 
-/** How a host of the connection was reached, or why it was not. */
+/** The result of connecting to one host: its cluster node, or the error. */
 export type Reach =
   | { readonly address: string; readonly member: Member }
   | {
       readonly address: string;
       readonly error: PacemakerError;
-      /** Where the login worked: its Pacemaker did not answer. */
+      /** Set if the SSH login succeeded but the node's name could not be read from Pacemaker. */
       readonly host?: Host;
     };
 
+/** Opens an SSH connection to one address of a connection. */
 export type OpenHost = (
   connection: Connection,
   address: string,
@@ -47,7 +49,7 @@ export class NodeSet {
   /** The cluster's node names, as the first host reported them. Every other host must belong to the same cluster. */
   nodeNames?: readonly string[];
   /** The node that runs commands, once a choice has been started. */
-  chosen?: Promise<Chosen>;
+  chosen?: Promise<ChosenNode>;
   /** The node that was chosen last. */
   member?: Member;
   /** Whether a login to any host has succeeded. */
@@ -70,8 +72,8 @@ export class NodeSet {
   }
 }
 
-/** The member that does the work, and the status by which it was chosen. */
-interface Chosen {
+/** The node that was chosen to run commands, and the status that was read to choose it. */
+interface ChosenNode {
   readonly member: Member;
   readonly status: ClusterStatus;
 }
@@ -79,30 +81,36 @@ interface Chosen {
 const crmMon = "/usr/sbin/crm_mon";
 const crmNode = "/usr/sbin/crm_node";
 
-/** How long a host may keep us waiting before the next one is asked as well, in milliseconds. */
-const longestHeadStart = 2500;
+/** The maximum time to wait for one host before the next host is tried in parallel. */
+const maxHeadStartMs = 2500;
 
-/** All hosts are asked within this time, however many there are, in milliseconds: a dead cluster is known in half a minute. */
-const allAsked = 10_000;
+/**
+ * Every host is tried within this time, however many there are, so an unreachable cluster is reported in about half a
+ * minute.
+ */
+const tryAllHostsWithinMs = 10_000;
 
-/** How long a member that answered before may take to read, in milliseconds, before another one is asked as well. */
-const patience = 4000;
+/** How long a read on the chosen node may take before it is also started on another node. */
+const slowReadMs = 4000;
 
-/** Behind another jump host, the same private addresses are other nodes. */
-function wayTo({ hosts, port = 22, proxy }: Connection): unknown[] {
-  return [[...hosts].sort(), port, ...(proxy ? [wayTo(proxy)] : [])];
+/**
+ * Returns the addresses, port and jump hosts that identify a cluster. Jump hosts are included because the same private
+ * addresses can be different nodes behind a different jump host.
+ */
+function routeOf({ hosts, port = 22, proxy }: Connection): unknown[] {
+  return [[...hosts].sort(), port, ...(proxy ? [routeOf(proxy)] : [])];
 }
 
 /**
- * Reaches every host of the connection at once, and learns its node's name. None of the promises is rejected: each host
- * has its own outcome, as soon as it is known.
+ * Connects to all hosts in parallel and reads their node names. Returns one promise per host. The promises never
+ * reject: a failure is returned in the result.
  */
 export function reachEach(session: ClusterSession): Promise<Reach>[] {
   return session.connection.hosts.map(async (address): Promise<Reach> => {
     let host: Host | undefined;
     try {
       host = await session.nodes.open(session.connection, address);
-      return { address, member: await memberAt(session, address, host) };
+      return { address, member: await identifyNode(session, address, host) };
     } catch (error) {
       return {
         address,
@@ -114,77 +122,81 @@ export function reachEach(session: ClusterSession): Promise<Reach>[] {
 }
 
 /**
- * The member with that node name, where the connection's hosts include it. Hosts that are down are not waited for.
+ * Returns the node with the given name, or undefined if no reachable host is that node. It returns as soon as the node
+ * answers, without waiting for hosts that are down.
  *
- * @param reached the hosts, where somebody has begun to reach them
+ * @param attempts the result of `connectToAllHosts`, if the caller has already started connecting
  */
 export async function memberOn(
   session: ClusterSession,
   node: string,
-  reached = reachEach(session),
+  attempts = reachEach(session),
 ): Promise<Member | undefined> {
   return new Promise((resolve) => {
-    const reaching = reached.map(async (one) => {
-      const reach = await one;
-      if ("member" in reach && reach.member.node === node)
-        resolve(reach.member);
+    const pending = attempts.map(async (attempt) => {
+      const result = await attempt;
+      if ("member" in result && result.member.node === node)
+        resolve(result.member);
     });
-    void Promise.all(reaching).then(() => resolve(undefined));
+    void Promise.all(pending).then(() => resolve(undefined));
   });
 }
 
 /**
- * Runs work that only reads on the chosen member. On another one as well where that one keeps us waiting, and then the
- * first answer counts; on another one instead where it is lost or fell out of the partition.
+ * Runs read-only work on the chosen node. If that node is slow, also runs the work on another node and returns the
+ * first result. If the node is lost or has left the quorate partition, retries on another node.
  *
- * @param work is given the status as well where that was just read, to choose the member.
+ * @param work also receives the cluster status if it was just read in order to choose the node
  */
 export async function onMember<Result>(
   session: ClusterSession,
-  work: (member: Member, seen?: ClusterStatus) => Promise<Result>,
-  membersLeft = session.connection.hosts.length,
+  work: (member: Member, freshStatus?: ClusterStatus) => Promise<Result>,
+  attemptsLeft = session.connection.hosts.length,
 ): Promise<Result> {
-  const isNew = session.nodes.chosen === undefined;
-  const { member, status } = await chosenMember(session);
-  const reading = work(member, isNew ? status : undefined);
-  const others = (): Promise<Result> => {
+  const isNewChoice = session.nodes.chosen === undefined;
+  const { member, status } = await getChosenNode(session);
+  const reading = work(member, isNewChoice ? status : undefined);
+  const retryOnAnotherNode = (): Promise<Result> => {
     loseMember(session, member);
-    return onMember(session, work, membersLeft - 1);
+    return onMember(session, work, attemptsLeft - 1);
   };
-  if (membersLeft <= 1) return reading;
-  if (await endsWithin(reading, patience))
+  if (attemptsLeft <= 1) return reading;
+  if (await settlesWithin(reading, slowReadMs))
     return reading.catch((error: unknown) => {
-      if (isLost(error)) return others();
+      if (isLost(error)) return retryOnAnotherNode();
       throw error;
     });
-  return Promise.any([reading, others()]).catch(
+  return Promise.any([reading, retryOnAnotherNode()]).catch(
     ({ errors }: AggregateError) => {
       throw errors[0];
     },
   );
 }
 
-/** Whether it ends, in whatever way, within so many milliseconds. */
-async function endsWithin(
+/** Whether the promise resolves or rejects within the given time. */
+async function settlesWithin(
   work: Promise<unknown>,
-  milliseconds: number,
+  timeoutMs: number,
 ): Promise<boolean> {
   let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<boolean>((resolve) => {
-    timer = setTimeout(() => resolve(false), milliseconds);
+  const timedOut = new Promise<boolean>((resolve) => {
+    timer = setTimeout(() => resolve(false), timeoutMs);
   });
-  const ended = work.then(
+  const settled = work.then(
     () => true,
     () => true,
   );
   try {
-    return await Promise.race([ended, late]);
+    return await Promise.race([settled, timedOut]);
   } finally {
     clearTimeout(timer);
   }
 }
 
-/** Whether the host was lost or is no member just now, and not the work refused. */
+/**
+ * Whether the error means that the node is unreachable or outside the quorate partition, as opposed to a failure of the
+ * command itself.
+ */
 export function isLost(error: unknown): boolean {
   return (
     error instanceof PacemakerError &&
@@ -192,16 +204,17 @@ export function isLost(error: unknown): boolean {
   );
 }
 
-/** The next time, another member is chosen where there is one. */
+/** Moves a node to the end of the order of preference, so that the next command uses another node if there is one. */
 export function loseMember(session: ClusterSession, member: Member): void {
   session.nodes.setBack.add(member.host.address);
-  // Somebody else may have lost it before, and another one is chosen already.
+  // A concurrent caller may already have replaced this node. Keep the new choice in that case.
   if (session.nodes.member === member) delete session.nodes.chosen;
 }
 
-function chosenMember(session: ClusterSession): Promise<Chosen> {
+/** Returns the chosen node, and chooses one first if necessary. A failed choice is not cached. */
+function getChosenNode(session: ClusterSession): Promise<ChosenNode> {
   if (session.nodes.chosen) return session.nodes.chosen;
-  const chosen = chooseMember(session);
+  const chosen = chooseNode(session);
   session.nodes.chosen = chosen;
   chosen.then(
     ({ member }) => (session.nodes.member = member),
@@ -212,20 +225,23 @@ function chosenMember(session: ClusterSession): Promise<Chosen> {
   return chosen;
 }
 
-/** The first host, in order of preference, that is a member of the quorate partition. A slow one is not waited for. */
-async function chooseMember(session: ClusterSession): Promise<Chosen> {
+/** Chooses a node of the quorate partition. Hosts are tried in order of preference, without waiting for a slow host. */
+async function chooseNode(session: ClusterSession): Promise<ChosenNode> {
   const { setBack } = session.nodes;
-  const all = session.connection.hosts;
+  const allHosts = session.connection.hosts;
   const hosts = [
-    ...all.filter((address) => !setBack.has(address)),
-    ...all.filter((address) => setBack.has(address)),
+    ...allHosts.filter((address) => !setBack.has(address)),
+    ...allHosts.filter((address) => setBack.has(address)),
   ];
-  const headStart = Math.min(longestHeadStart, allAsked / hosts.length);
+  const headStartMs = Math.min(
+    maxHeadStartMs,
+    tryAllHostsWithinMs / hosts.length,
+  );
   try {
     return await firstSuccessful(
       hosts,
-      headStart,
-      (address) => probe(session, address),
+      headStartMs,
+      (address) => probeHost(session, address),
       () => false,
     );
   } catch (error) {
@@ -236,54 +252,59 @@ async function chooseMember(session: ClusterSession): Promise<Chosen> {
         asPacemakerError(error.errors[index]),
       ]),
     );
-    throw noMember(all, errors);
+    throw noMember(allHosts, errors);
   }
 }
 
-async function probe(
+/** Connects to a host and reads its status. Throws unless the host is in the quorate partition of this cluster. */
+async function probeHost(
   session: ClusterSession,
   address: string,
-): Promise<Chosen> {
+): Promise<ChosenNode> {
   const host = await session.nodes.open(session.connection, address);
   session.nodes.isReached = true;
-  const member = await memberAt(session, address, host);
+  const member = await identifyNode(session, address, host);
   const status = await readStatus(member);
-  refuseOtherCluster(session, member, status);
+  assertSameCluster(session, member, status);
   return { member, status };
 }
 
-/** A host by mistake in the list must not have done to its cluster what is meant for ours. */
-function refuseOtherCluster(
+/**
+ * Throws if the host shares no node name with the cluster that was seen first. A host that is listed by mistake must
+ * not cause changes to another cluster.
+ */
+function assertSameCluster(
   session: ClusterSession,
   { host }: Member,
   { nodes }: ClusterStatus,
 ): void {
   const names = nodes.map((node) => node.name);
-  const known = (session.nodes.nodeNames ??= names);
-  if (!names.some((name) => known.includes(name)))
+  const knownNames = (session.nodes.nodeNames ??= names);
+  if (!names.some((name) => knownNames.includes(name)))
     throw new PacemakerError(
       "configuration",
-      `${host.label} belongs to another cluster (${names.join(", ")}) than the other hosts (${known.join(", ")}). ` +
+      `${host.label} belongs to another cluster (${names.join(", ")}) than the other hosts (${knownNames.join(", ")}). ` +
         `connection.hosts must name the nodes of one cluster.`,
       host.address,
     );
 }
 
-async function memberAt(
+/** Pairs a connected host with its Pacemaker node name, which is cached by address. */
+async function identifyNode(
   session: ClusterSession,
   address: string,
   host: Host,
 ): Promise<Member> {
   let name = session.nodes.names.get(address);
   if (!name) {
-    name = nodeName(host);
+    name = readNodeName(host);
     session.nodes.names.set(address, name);
     name.catch(() => session.nodes.names.delete(address));
   }
   return { host, node: await name };
 }
 
-async function nodeName(host: Host): Promise<string> {
+async function readNodeName(host: Host): Promise<string> {
   const result = await host.exec([crmNode, "--name"], {
     rights: "cluster",
     reads: true,
@@ -293,7 +314,7 @@ async function nodeName(host: Host): Promise<string> {
   throw await refusal({ host, node: host.address }, "crm_node --name", result);
 }
 
-/** The status as the member sees it, also where its partition has no quorum. */
+/** Reads the cluster status as the node sees it, even if its partition has no quorum. */
 export async function readView(member: Member): Promise<ClusterStatus> {
   const text = await read(member, [
     crmMon,
@@ -302,40 +323,47 @@ export async function readView(member: Member): Promise<ClusterStatus> {
   ]).catch(async (error: unknown) => {
     if (error instanceof PacemakerError && error.kind === "cluster") {
       await checkPacemakerVersion(member.host, "");
-      // Pacemaker 3.0's crm_mon crashes on a configuration of which an ACL hides a part.
+      // In Pacemaker 3.0, crm_mon crashes if an ACL hides part of the configuration.
       await refuseHidden(member);
     }
     throw error;
   });
   await checkPacemakerVersion(member.host, text);
-  return parseWhole(member, text);
+  return parseCrmMonOutput(member, text);
 }
 
-/** @throws PacemakerError (quorum) where it is not in the quorate partition. */
+/**
+ * Reads the cluster status from a node.
+ *
+ * @throws PacemakerError (quorum) if the node is not in the quorate partition.
+ */
 export async function readStatus(member: Member): Promise<ClusterStatus> {
   const status = await readView(member);
   const self = status.nodes.find((node) => node.name === member.node);
-  const why =
+  const cause =
     status.dc === undefined
       ? "no designated controller is elected there"
       : !status.quorate
-        ? `its partition has no quorum${status.quorumPolicy === "ignore" ? noQuorumIgnored : ""}`
+        ? `its partition has no quorum${status.quorumPolicy === "ignore" ? quorumIgnoredNote : ""}`
         : !self
           ? "the cluster does not list it as a node"
           : !self.online || self.pending
             ? "it is still joining the cluster"
             : undefined;
-  if (why !== undefined)
+  if (cause !== undefined)
     throw new PacemakerError(
       "quorum",
-      `${member.node} (${member.host.label}) is not in the quorate partition: ${why}. ` +
+      `${member.node} (${member.host.label}) is not in the quorate partition: ${cause}. ` +
         `See "pcs status" and "pcs quorum status" there.`,
       member.host.address,
     );
   return status;
 }
 
-/** Runs a command that only reads. */
+/**
+ * Runs a Pacemaker command on a node and returns its standard output, or throws if it fails. The command counts as
+ * read-only unless `options` says otherwise.
+ */
 export async function read(
   member: Member,
   argv: readonly string[],
@@ -350,26 +378,30 @@ export async function read(
   throw await refusal(member, argv.join(" "), result);
 }
 
-const noQuorumIgnored =
+const quorumIgnoredNote =
   ", and yet it goes on (no-quorum-policy=ignore): what is changed there is lost or undone once the others are back";
 
-/** Where ACLs hide the configuration from the user, crm_mon shows a cluster without nodes or controller, and succeeds. */
-async function parseWhole(
+/**
+ * Parses the XML of crm_mon. If it shows no DC, checks for ACLs first: when they hide the configuration, crm_mon
+ * succeeds and shows a cluster with no nodes and no DC.
+ */
+async function parseCrmMonOutput(
   member: Member,
   text: string,
 ): Promise<ClusterStatus> {
   const hasController = /<current_dc [^>]*present="true"/.test(text);
   if (!hasController) await refuseHidden(member);
-  const why = findCrmMonError(text);
-  if (why !== undefined)
+  const cause = findCrmMonError(text);
+  if (cause !== undefined)
     throw new PacemakerError(
       "quorum",
-      `Pacemaker does not answer on ${member.node} (${member.host.label}): ${why}. See "pcs status" there.`,
+      `Pacemaker does not answer on ${member.node} (${member.host.label}): ${cause}. See "pcs status" there.`,
       member.host.address,
     );
   return parse(member, "crm_mon", text, parseStatus);
 }
 
+/** Parses a tool's output, and wraps a parser error in a PacemakerError that names the tool and the node. */
 export function parse<Result>(
   member: Member,
   tool: string,
@@ -395,6 +427,7 @@ export function parse<Result>(
   }
 }
 
+/** Builds the error for a connection in which no host is usable, listing the failure of each host. */
 export function noMember(
   hosts: readonly string[],
   errors: ReadonlyMap<string, PacemakerError>,
@@ -402,10 +435,15 @@ export function noMember(
   const causes = hosts.map((address) => errors.get(address)!);
   if (causes.length === 1) return causes[0]!;
   const kinds = new Set(causes.map((cause) => cause.kind));
-  // What a person must mend weighs more than a host that is down.
-  const order: ErrorKind[] = ["trust", "auth", "configuration", "rights"];
+  // For the error kind, prefer a problem that the user must fix over a host that is down.
+  const kindsByPriority: ErrorKind[] = [
+    "trust",
+    "auth",
+    "configuration",
+    "rights",
+  ];
   const kind =
-    order.find((candidate) => kinds.has(candidate)) ??
+    kindsByPriority.find((candidate) => kinds.has(candidate)) ??
     (kinds.has("quorum") ? "quorum" : causes[0]!.kind);
   return new PacemakerError(
     kind,
@@ -416,6 +454,7 @@ export function noMember(
   );
 }
 
+/** Returns a PacemakerError unchanged, and wraps any other error in one of kind "cluster". */
 export function asPacemakerError(error: unknown): PacemakerError {
   if (error instanceof PacemakerError) return error;
   return new PacemakerError(
@@ -426,4 +465,4 @@ export function asPacemakerError(error: unknown): PacemakerError {
 
 /** Identifies a cluster by its hosts, without the credentials. */
 export const clusterKey = (connection: Connection): string =>
-  JSON.stringify(wayTo(connection));
+  JSON.stringify(routeOf(connection));

@@ -1,3 +1,4 @@
+/** Finds the nodes on which a systemd unit can be stopped and disabled, and reports the nodes on which it cannot. */
 import { PacemakerError } from "../../common/errors";
 import type { ClusterStatus } from "../../model/status";
 import { reachEach, type Member, type Reach } from "./nodeSet";
@@ -5,11 +6,13 @@ import type { Warn } from "../../common/reporter";
 import type { ClusterSession } from "../../session/clusterSession";
 
 /**
- * The members that can be worked on. A node that the cluster knows to be offline is left out and named, unless only its
- * Pacemaker is down: there, the unit would run beside the cluster's. A cluster node that is none of the connection's
- * hosts is named too.
+ * Returns the nodes on which a resource's unit can be stopped and disabled, and those to retry in a later run.
  *
- * @throws PacemakerError when a host cannot be reached although its node is, or may be, online, or is none of the cluster.
+ * Offline nodes are skipped with a warning. A node that is offline only because its Pacemaker is stopped is included,
+ * since the unit could run there outside the cluster's control. Online nodes that are missing from `connection.hosts`
+ * also cause a warning.
+ *
+ * @throws PacemakerError if a host is unreachable although its node may be online, or if a host is not in the cluster.
  */
 export async function onlineMembers(
   session: ClusterSession,
@@ -26,22 +29,22 @@ export async function onlineMembers(
           `${status.nodes.map(({ name }) => name).join(", ")}. Correct connection.hosts. Nothing was changed.`,
         host.address,
       );
-  const named = new Set(members.map((member) => member.node));
-  const others = status.nodes.filter((node) => !named.has(node.name));
+  const reachedNames = new Set(members.map((member) => member.node));
+  const others = status.nodes.filter((node) => !reachedNames.has(node.name));
   const othersOnline = others.filter((node) => node.online);
   const unreached = othersOnline.filter(({ isRemote }) => !isRemote);
   if (lost.length > 0 && unreached.length > 0)
     throw new PacemakerError(
       lost[0]!.error.kind,
       `${resource}: its unit must be stopped and disabled on every node, but ` +
-        lost.map((one) => one.error.message).join("\n") +
+        lost.map((host) => host.error.message).join("\n") +
         `\nThe cluster says that ${unreached.map((node) => node.name).join(", ")} is online.`,
       lost[0]!.address,
     );
-  const stranded = members.filter(({ isStranded }) => isStranded);
+  const partitioned = members.filter(({ isStranded }) => isStranded);
   const offline = [
     ...others.filter((node) => !node.online).map((node) => node.name),
-    ...stranded.map(({ node }) => node),
+    ...partitioned.map(({ node }) => node),
   ];
   if (offline.length > 0)
     tell(
@@ -57,13 +60,14 @@ export async function onlineMembers(
     );
   return {
     members: members.filter(({ isStranded }) => !isStranded),
-    // A node that is no host of the connection is not reached by the next run either.
-    pendingNodes: lost.length > 0 ? offline : stranded.map(({ node }) => node),
+    // If every host answered, the other offline nodes are not in `connection.hosts`, so a later run cannot reach them.
+    pendingNodes:
+      lost.length > 0 ? offline : partitioned.map(({ node }) => node),
   };
 }
 
 interface ReachedNode extends Member {
-  /** It answers, but is in no partition with the others: what it runs is its own partition's affair. */
+  /** Whether the node runs Pacemaker but is outside our partition. Its own partition then controls its services. */
   readonly isStranded: boolean;
 }
 
@@ -73,8 +77,8 @@ interface LostHost {
 }
 
 /**
- * Reaches the nodes. Once every node that is online has answered, the others are no longer waited for. They come in the order
- * of the connection's hosts, whichever answered first.
+ * Connects to all hosts. Once every online node has answered, the remaining hosts get only a short grace period. The
+ * results are in the order of `connection.hosts`.
  */
 async function reachNodes(
   session: ClusterSession,
@@ -89,28 +93,34 @@ async function reachNodes(
     });
   const online = nodes.filter((node) => node.online && !node.pending);
   await new Promise<void>((resolve) => {
-    const settle = async (reaching: Promise<Reach>): Promise<void> => {
-      const reach = await reaching;
-      const { address } = reach;
+    const recordResult = async (connecting: Promise<Reach>): Promise<void> => {
+      const result = await connecting;
+      const { address } = result;
       const member =
-        "member" in reach ? reach.member : await withoutPacemaker(reach, nodes);
+        "member" in result
+          ? result.member
+          : await identifyStoppedNode(result, nodes);
       if (member) {
-        const known = nodes.find(({ name }) => name === member.node);
+        const nodeStatus = nodes.find(({ name }) => name === member.node);
         const isStranded =
-          "member" in reach &&
-          known !== undefined &&
-          (!known.online || known.pending);
+          "member" in result &&
+          nodeStatus !== undefined &&
+          (!nodeStatus.online || nodeStatus.pending);
         members.set(address, { ...member, isStranded });
         lost.delete(address);
-      } else if ("error" in reach) {
-        lost.set(address, { address, error: reach.error });
+      } else if ("error" in result) {
+        lost.set(address, { address, error: result.error });
       }
-      const found = new Set([...members.values()].map(({ node }) => node));
-      if (online.every(({ name }) => found.has(name)))
-        // Those that answer quickly as well, such as a node without Pacemaker, are taken along.
-        setTimeout(resolve, graceForOthers);
+      const reachedNames = new Set(
+        [...members.values()].map(({ node }) => node),
+      );
+      if (online.every(({ name }) => reachedNames.has(name)))
+        // Wait briefly for other hosts that answer quickly, such as a node whose Pacemaker is stopped.
+        setTimeout(resolve, gracePeriodMs);
     };
-    void Promise.all(reachEach(session).map(settle)).then(() => resolve());
+    void Promise.all(reachEach(session).map(recordResult)).then(() =>
+      resolve(),
+    );
   });
   return {
     members: session.connection.hosts.flatMap(
@@ -120,25 +130,25 @@ async function reachNodes(
   };
 }
 
-/** In milliseconds. */
-const graceForOthers = 300;
+/** How long to wait for the remaining hosts after every online node has answered. */
+const gracePeriodMs = 300;
 
-/** The node whose ssh answers and whose Pacemaker is down: its host name says which of the offline ones it is. */
-async function withoutPacemaker(
-  reach: Extract<Reach, { error: PacemakerError }>,
+/** Identifies a host that accepts SSH but whose Pacemaker is stopped, by matching its host name to an offline node. */
+async function identifyStoppedNode(
+  result: Extract<Reach, { error: PacemakerError }>,
   nodes: ClusterStatus["nodes"],
 ): Promise<Member | undefined> {
-  const { host, error } = reach;
+  const { host, error } = result;
   if (!host || error.kind !== "quorum") return undefined;
   try {
     const { stdout } = await host.exec(["/bin/uname", "-n"], { reads: true });
     const name = stdout.trim();
     const node = nodes.find(
-      (one) =>
-        !one.online &&
-        (one.name === name ||
-          one.name === name.split(".")[0] ||
-          one.name.startsWith(`${name}.`)),
+      (candidate) =>
+        !candidate.online &&
+        (candidate.name === name ||
+          candidate.name === name.split(".")[0] ||
+          candidate.name.startsWith(`${name}.`)),
     );
     return node && { host, node: node.name };
   } catch {

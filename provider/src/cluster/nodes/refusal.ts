@@ -1,3 +1,4 @@
+/** Turns the failure of a Pacemaker command into an error with a remedy, and detects ACLs that hide the CIB. */
 import { PacemakerError, type ErrorKind } from "../../common/errors";
 import type { ExecResult } from "../../ssh";
 import { indent } from "../../common/reporter";
@@ -5,32 +6,35 @@ import type { Member } from "./nodeSet";
 
 const cibadmin = "/usr/sbin/cibadmin";
 
-/** Pacemaker's exit codes ("crm_error"): https://clusterlabs.org/projects/pacemaker/doc/ */
-const insufficientPrivileges = 4;
-const timedOut = 124;
-const notConnected = 102;
+/** Pacemaker's exit codes, as listed by `crm_error`: https://clusterlabs.org/projects/pacemaker/doc/ */
+const exitInsufficientPrivileges = 4;
+const exitTimeout = 124;
+const exitNotConnected = 102;
 
-const notInGroup =
+const notInGroupRemedy =
   "The ssh user may not use the cluster: put it into the group haclient, or let it use sudo.";
 
-/** As `failure`. Where it is a matter of rights, the node is asked who we are there: group or ACL decide. */
+/**
+ * Builds the error for a failed Pacemaker command. If permission was denied, runs `id` on the node to tell whether the
+ * SSH user is missing from the haclient group or is restricted by an ACL.
+ */
 export async function refusal(
   member: Member,
-  what: string,
+  command: string,
   result: ExecResult,
 ): Promise<PacemakerError> {
-  const error = failure(member, what, result);
-  if (result.code !== insufficientPrivileges) return error;
-  const who = await member.host
+  const error = failure(member, command, result);
+  if (result.code !== exitInsufficientPrivileges) return error;
+  const idResult = await member.host
     .exec(["/usr/bin/id"], { reads: true })
     .catch(() => undefined);
-  const user = /^uid=\d+\(([^)]+)\)/.exec(who?.stdout ?? "")?.[1];
-  if (user === undefined || !/\(haclient\)/.test(who?.stdout ?? ""))
+  const user = /^uid=\d+\(([^)]+)\)/.exec(idResult?.stdout ?? "")?.[1];
+  if (user === undefined || !/\(haclient\)/.test(idResult?.stdout ?? ""))
     return error;
   return new PacemakerError(
     "rights",
     error.message.replace(
-      notInGroup,
+      notInGroupRemedy,
       `${user} is in the group haclient, so it is an ACL of the cluster that forbids it ("pcs acl" shows them). ` +
         `Give it a role that may: "pcs acl role create pulumi write xpath /cib", then "pcs acl user create ${user} pulumi" ` +
         `("pcs acl role assign pulumi to user ${user}" where it has roles already); or let it use sudo.`,
@@ -39,49 +43,54 @@ export async function refusal(
   );
 }
 
-/** Refuses what an ACL hides from the user, or parts of it: what is hidden would be taken for absent. */
+/**
+ * Throws if an ACL hides all or part of the CIB from the SSH user. Hidden objects would be mistaken for missing ones.
+ */
 export async function refuseHidden(member: Member): Promise<void> {
   const argv = [cibadmin, "--query", "--no-children"];
   const header = await member.host.exec(argv, {
     rights: "cluster",
     reads: true,
   });
-  const isCut =
+  const isPartlyHidden =
     header.code === 0 && /<cib\b(?![^>]*\bepoch=)/.test(header.stdout);
-  if (header.code !== insufficientPrivileges && !isCut) return;
+  if (header.code !== exitInsufficientPrivileges && !isPartlyHidden) return;
   throw await refusal(member, argv.join(" "), {
     ...header,
-    code: insufficientPrivileges,
-    ...(isCut ? { stderr: "a part of the configuration is hidden" } : {}),
+    code: exitInsufficientPrivileges,
+    ...(isPartlyHidden
+      ? { stderr: "a part of the configuration is hidden" }
+      : {}),
   });
 }
 
+/** Builds the error for a failed command, with the error kind and the remedy that match its exit code. */
 function failure(
   member: Member,
-  what: string,
+  command: string,
   result: ExecResult,
 ): PacemakerError {
-  const where = `${member.node === member.host.address ? "" : `${member.node}, `}${member.host.label}`;
-  const words = result.stderr.trim() || result.stdout.trim() || "no output";
-  const [kind, advice]: [ErrorKind, string] =
-    result.code === notConnected
+  const location = `${member.node === member.host.address ? "" : `${member.node}, `}${member.host.label}`;
+  const output = result.stderr.trim() || result.stdout.trim() || "no output";
+  const [kind, remedy]: [ErrorKind, string] =
+    result.code === exitNotConnected
       ? [
           "quorum",
           `Pacemaker does not run on that node: "pcs cluster start" starts it.`,
         ]
-      : result.code === insufficientPrivileges
-        ? ["rights", notInGroup]
+      : result.code === exitInsufficientPrivileges
+        ? ["rights", notInGroupRemedy]
         : result.code === 127
           ? [
               "configuration",
               `Pacemaker's command line tools are expected in /usr/sbin: is it a cluster node?`,
             ]
-          : result.code === timedOut
+          : result.code === exitTimeout
             ? ["timeout", `See "pcs status" there.`]
             : ["cluster", `See "pcs status" there.`];
   return new PacemakerError(
     kind,
-    `${what} failed on ${where} with exit code ${result.code}:\n${indent(words)}\n${advice}`,
+    `${command} failed on ${location} with exit code ${result.code}:\n${indent(output)}\n${remedy}`,
     member.host.address,
   );
 }

@@ -1,4 +1,4 @@
-/** Refuses a Pacemaker that is older than 2.1: its crm_simulate, for one, prints no XML. */
+/** Rejects Pacemaker versions before 2.1, in which crm_simulate cannot print XML, among other limits. */
 import { PacemakerError } from "../../common/errors";
 import type { Host } from "../../ssh";
 
@@ -7,14 +7,14 @@ const oldestVersion = "2.1";
 /** The version of the tools' XML output in Pacemaker 2.1.0. */
 const oldestApiVersion = "2.9";
 
-/** The command that prints the version of a node's Pacemaker. It needs no rights and no running cluster. */
-const showVersion = ["/usr/sbin/crm_mon", "--version"];
+/** The command that prints a node's Pacemaker version. It needs neither privileges nor a running cluster. */
+const showVersionCommand = ["/usr/sbin/crm_mon", "--version"];
 
 /**
- * Checks the version by what `crm_mon --output-as=xml` printed. The node is asked for its version only where that output is
- * from an older crm_mon and names no DC, or is no status at all: before 2.0.3, crm_mon does not know the option.
+ * Throws if Pacemaker is too old, judging by the output of `crm_mon --output-as=xml`. It also runs `crm_mon --version`
+ * if that output has an old API version or is not XML at all: before 2.0.3, crm_mon does not know the option.
  *
- * @param status empty where crm_mon failed
+ * @param status the output of crm_mon, or an empty string if crm_mon failed
  */
 export async function checkPacemakerVersion(
   host: Host,
@@ -24,49 +24,50 @@ export async function checkPacemakerVersion(
   const root = /<pacemaker-result\b[^>]*>/.exec(status)?.[0];
   const api = / api-version="([^"]*)"/.exec(root ?? "")?.[1];
   if (root !== undefined && !isOlder(api, oldestApiVersion)) return;
-  // Where this fails too, the caller's own error says more.
+  // Ignore a failure of this command, because the caller's own error is more informative.
   const result = await host
-    .exec(showVersion, { reads: true })
+    .exec(showVersionCommand, { reads: true })
     .catch(() => undefined);
   refuseOldPacemaker(host, { status, version: result?.stdout });
 }
 
-/** What crm_mon printed on a node. */
-interface Printed {
-  /** For `--output-as=xml`. */
+/** The output of crm_mon on a node. */
+interface CrmMonOutput {
+  /** The output of `crm_mon --output-as=xml`. */
   readonly status: string;
-  /** For `--version`. */
+  /** The output of `crm_mon --version`. */
   readonly version?: string | undefined;
 }
 
 /**
- * Pacemaker elects the node with the oldest version as the DC, so the DC's version is that of the whole cluster.
+ * Checks the versions of the node and of the DC. Pacemaker elects the node with the oldest version as the DC, so the
+ * DC's version covers the whole cluster.
  *
- * @throws PacemakerError (configuration) where the node or its DC is too old.
+ * @throws PacemakerError (configuration) if the node or the DC is too old.
  */
 export function refuseOldPacemaker(
   host: Host,
-  { status, version = "" }: Printed,
+  { status, version = "" }: CrmMonOutput,
 ): void {
   const dc = /<current_dc [^>]*>/.exec(status)?.[0] ?? "";
-  const old = [
+  const unsupportedVersion = [
     /^Pacemaker (\d[\d.]*)/m.exec(version)?.[1],
     / version="(\d[\d.]*)/.exec(dc)?.[1],
-  ].find((found) => isOlder(found, oldestVersion));
-  if (old !== undefined)
+  ].find((candidate) => isOlder(candidate, oldestVersion));
+  if (unsupportedVersion !== undefined)
     throw new PacemakerError(
       "configuration",
-      `the cluster of ${host.label} runs Pacemaker ${old}, and pulumi-pacemaker needs ${oldestVersion} or later. ` +
+      `the cluster of ${host.label} runs Pacemaker ${unsupportedVersion}, and pulumi-pacemaker needs ${oldestVersion} or later. ` +
         `Upgrade Pacemaker on every node.`,
       host.address,
     );
 }
 
-/** A version that is not known is not older. */
-function isOlder(version: string | undefined, than: string): boolean {
+/** Whether `version` is lower than `minimum`. Returns false if the version is unknown. */
+function isOlder(version: string | undefined, minimum: string): boolean {
   return (
     version !== undefined &&
     /^\d/.test(version) &&
-    version.localeCompare(than, "en", { numeric: true }) < 0
+    version.localeCompare(minimum, "en", { numeric: true }) < 0
   );
 }

@@ -1,7 +1,8 @@
+/** Reads the quorum votes from Corosync. */
 import { parseVotes, type Votes } from "../../model/votes";
 import type { Member } from "./nodeSet";
 
-/** Asks a node for the votes; undefined where it does not tell them. */
+/** Runs corosync-quorumtool on a node and returns the votes, or undefined if the output does not contain them. */
 export async function votesOf(member: Member): Promise<Votes | undefined> {
   const { stdout } = await member.host.exec(
     ["/usr/sbin/corosync-quorumtool", "-s"],

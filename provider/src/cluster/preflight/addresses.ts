@@ -1,4 +1,4 @@
-/** Which addresses another machine has already. */
+/** Detects IP addresses that are already in use by a machine outside the cluster. */
 import { managedIpAddress } from "../../model/addresses";
 import {
   parseAddresses,
@@ -12,50 +12,56 @@ import { observeShared } from "../cibReader";
 import { lookedAt } from "./agents";
 import type { ClusterSession } from "../../session/clusterSession";
 
-/** All at once: it takes a second, however many they are. Where there is neither Python nor ping, none answers. */
-const echoAll =
+/**
+ * A shell command that pings its arguments in parallel and prints those that answer, which takes one second in total.
+ * It prints nothing if the node has neither Python nor ping.
+ */
+const pingAllCommand =
   `${runPython} - "$@" 2>/dev/null || ` +
   `{ for ip; do ping -c1 -W1 -n -- "$ip" >/dev/null 2>&1 && echo "$ip" & done; wait; }`;
 
 /**
- * Those of the addresses that answer, though neither the cluster's configuration nor a node has them.
+ * Returns the addresses that answer a ping, although no cluster resource manages them and no node has them.
  *
- * @throws PacemakerError where no node can be asked.
+ * @throws PacemakerError if no node is reachable.
  */
 export async function takenElsewhere(
   session: ClusterSession,
   addresses: readonly string[],
 ): Promise<string[]> {
   const { member, cib, status } = await observeShared(session);
-  const held = [...cib.primitives.values()].flatMap(
-    (one) => managedIpAddress(one) ?? [],
+  const managed = [...cib.primitives.values()].flatMap(
+    (primitive) => managedIpAddress(primitive) ?? [],
   );
-  const asked = without(addresses, held);
-  if (asked.length === 0) return [];
+  const candidates = excludeAddresses(addresses, managed);
+  if (candidates.length === 0) return [];
   const { stdout } = await member.host.exec(
-    ["/bin/sh", "-c", echoAll, "ping", ...asked],
+    ["/bin/sh", "-c", pingAllCommand, "ping", ...candidates],
     { reads: true, stdin: readNodeScript(__dirname, "echo.py") },
   );
-  const answering = stdout.split("\n").filter((ip) => asked.includes(ip));
+  const answering = stdout.split("\n").filter((ip) => candidates.includes(ip));
   if (answering.length === 0) return [];
-  // What a node has already, Pacemaker finds there, and takes over.
+  // An address that is already on a node is not a conflict: Pacemaker's probe finds it there and takes it over.
   const nodes = status.nodes.filter(
     ({ online, isRemote }) => online && !isRemote,
   );
-  const looked = await lookedAt(
+  const addressesByNode = await lookedAt(
     session,
     nodes.map(({ name }) => name),
-    addressesOn,
+    readNodeAddresses,
   );
-  // One that could not be asked may have it.
-  if (nodes.some(({ name }) => !looked.has(name))) return [];
-  return without(answering, [...looked.values()].flat());
+  // A node that did not answer may have the address, so no conflict can be proved.
+  if (nodes.some(({ name }) => !addressesByNode.has(name))) return [];
+  return excludeAddresses(answering, [...addressesByNode.values()].flat());
 }
 
-const without = (all: readonly string[], some: readonly string[]): string[] =>
-  all.filter((ip) => !some.some((one) => sameAddress(one, ip)));
+const excludeAddresses = (
+  addresses: readonly string[],
+  excluded: readonly string[],
+): string[] =>
+  addresses.filter((ip) => !excluded.some((other) => sameAddress(other, ip)));
 
-async function addressesOn({ host }: Member): Promise<string[]> {
+async function readNodeAddresses({ host }: Member): Promise<string[]> {
   const { stdout } = await host.exec(
     [
       "/usr/bin/env",

@@ -1,3 +1,4 @@
+/** Runs a resource agent's own validation on each node where the resource may run. */
 import { withTimeoutFallback } from "../../common/deferred";
 import { PacemakerError } from "../../common/errors";
 import { parseAgentValidation, type AgentValidation } from "../../model/agent";
@@ -15,66 +16,71 @@ import type { ClusterSession } from "../../session/clusterSession";
 
 const crmResource = "/usr/sbin/crm_resource";
 
-/** How long a node that cannot be reached holds up the look at the others, in milliseconds. */
-const patience = 5000;
+/** How long to wait for a connection to a node before it is skipped. */
+const nodeTimeoutMs = 5000;
 
-/** An agent with the options that it is to be given. */
+/** An OCF resource agent and the options to validate. */
 export interface Configured {
   readonly resource: string;
   readonly group?: string | undefined;
-  /** "IPaddr2" of "ocf:heartbeat:IPaddr2". */
+  /** The parts of the agent's name: "ocf:heartbeat:IPaddr2" has the provider "heartbeat" and the type "IPaddr2". */
   readonly provider: string;
   readonly type: string;
   readonly options: Readonly<Record<string, string>>;
-  /** What the verdict depends on: those with an equal one are asked for once, as long as this process lives. */
+  /** A cache key for the options that affect the result. Each key is validated once per node, agent and session. */
   readonly alike: string;
 }
 
 /**
- * Asks the agent itself, on every node where the resource may come to run, whether it could work with the options there:
- * IPaddr2 looks for the interface, and for the network of the address. A node that a location constraint forbids is left
- * out, and so is one that is offline; one that does not answer is named.
+ * Runs the agent's `validate-all` action on every node where the resource may run. IPaddr2, for example, checks the
+ * interface and the network of the address. Offline nodes and nodes that a location constraint bans are skipped.
+ * Unreachable nodes cause a warning.
  *
- * @param wayOut what a person could change in the program
- * @throws PacemakerError (conflict) with what the agent says, by node.
+ * @param remedy the change to the program that the error message suggests
+ * @throws PacemakerError (conflict) with the agent's message for each node that rejects the options.
  */
 export async function refuseWhereInvalid(
   session: ClusterSession,
   observation: Observation,
-  configured: Configured,
-  wayOut: string,
+  request: Configured,
+  remedy: string,
 ): Promise<void> {
-  const { resource, group, provider, type } = configured;
+  const { resource, group, provider, type } = request;
   const { nodes, placement } = nodesInQuestion(observation, resource, group);
-  const looked = await lookedAt(session, nodes, (member) =>
-    askOnce(session, member, configured),
+  const resultsByNode = await lookedAt(session, nodes, (member) =>
+    validateCached(session, member, request),
   );
-  const wrong = [...looked].filter(([, verdict]) => verdict?.isValid === false);
-  const unseen = nodes.filter((node) => !looked.has(node));
-  if (wrong.length > 0)
+  const failures = [...resultsByNode].filter(
+    ([, validation]) => validation?.isValid === false,
+  );
+  const uncheckedNodes = nodes.filter((node) => !resultsByNode.has(node));
+  if (failures.length > 0)
     throw new PacemakerError(
       "conflict",
       `${resource}: the agent ocf:${provider}:${type} could not start it on ` +
-        `${wrong.map(([node]) => node).join(", ")}:\n` +
-        wrong
-          .map(([node, verdict]) => indent(`${node}: ${inWords(verdict!)}`))
+        `${failures.map(([node]) => node).join(", ")}:\n` +
+        failures
+          .map(([node, validation]) =>
+            indent(`${node}: ${describeValidationFailure(validation!)}`),
+          )
           .join("\n") +
-        `\n${wrong.some(([, verdict]) => verdict!.isMissing) ? "Install the agent there (the package resource-agents has it)" : wayOut}, ` +
+        `\n${failures.some(([, validation]) => validation!.isMissing) ? "Install the agent there (the package resource-agents has it)" : remedy}, ` +
         `or keep it from these nodes ("pcs constraint location ${placed(placement, group ?? resource)} avoids NODE"). ` +
         `Nothing was changed.`,
     );
-  warnOfUnseen(session, resource, unseen);
+  warnOfUnseen(session, resource, uncheckedNodes);
 }
 
+/** Warns that a preflight check could not run on the given nodes, if there are any. */
 export function warnOfUnseen(
   session: ClusterSession,
   resource: string,
-  unseen: readonly string[],
+  uncheckedNodes: readonly string[],
 ): void {
-  if (unseen.length > 0)
+  if (uncheckedNodes.length > 0)
     session.reporter.warn(
       resource,
-      `whether it could start on ${unseen.join(", ")} could not be checked: no answer by ssh. ` +
+      `whether it could start on ${uncheckedNodes.join(", ")} could not be checked: no answer by ssh. ` +
         `Fix that, or add the node to connection.hosts.`,
     );
 }
@@ -83,7 +89,7 @@ const placementOf = (cib: Cib): Placement => cib.memo(parsePlacementOf, cib);
 
 const parsePlacementOf = (cib: Cib): Placement => parsePlacement(cib.text);
 
-/** The nodes that are online, and where no location constraint forbids the resource. */
+/** Returns the online nodes from which no location constraint bans the resource, and the parsed placement rules. */
 export function nodesInQuestion(
   { cib, status }: Observation,
   resource: string,
@@ -91,7 +97,12 @@ export function nodesInQuestion(
 ): { nodes: string[]; placement: Placement } {
   const placement = placementOf(cib);
   const subjects = [resource, ...(group === undefined ? [] : [group])].flatMap(
-    (id) => [id, ...resourceAndAncestors(placement, id).map((one) => one.id)],
+    (id) => [
+      id,
+      ...resourceAndAncestors(placement, id).map(
+        (resourceOrAncestor) => resourceOrAncestor.id,
+      ),
+    ],
   );
   const banned = bannedNodes({ placement, now: Date.now() }, subjects);
   const nodes = status.nodes
@@ -101,59 +112,68 @@ export function nodesInQuestion(
   return { nodes, placement };
 }
 
-/** What is not there yet, pcs takes by a pattern only. */
+/**
+ * Returns the argument that selects a resource in `pcs constraint location`. pcs accepts a resource that does not exist
+ * yet only as a pattern.
+ */
 export function placed({ objects }: Placement, id: string): string {
   return objects.has(id) ? id : `'regexp%^${id}$'`;
 }
 
-function inWords({ isMissing, reason }: AgentValidation): string {
+function describeValidationFailure({
+  isMissing,
+  reason,
+}: AgentValidation): string {
   if (reason !== "") return reason.replaceAll("\n", "; ");
   return isMissing ? "it is not installed" : "it does not say why";
 }
 
-/** By node, what those say that answer in time. */
+/** Runs a query on the named nodes in parallel and returns the results by node. Unreachable nodes are omitted. */
 export async function lookedAt<Answer>(
   session: ClusterSession,
   nodes: readonly string[],
-  asked: (member: Member) => Promise<Answer>,
+  query: (member: Member) => Promise<Answer>,
 ): Promise<ReadonlyMap<string, Answer>> {
-  const reached = reachEach(session);
-  const looking = nodes.map(async (node) => {
+  const attempts = reachEach(session);
+  const queries = nodes.map(async (node) => {
     const member = await withTimeoutFallback(
-      patience,
-      memberOn(session, node, reached),
+      nodeTimeoutMs,
+      memberOn(session, node, attempts),
       () => undefined,
     );
     if (!member) return [];
     try {
-      return [[node, await asked(member)] as const];
+      return [[node, await query(member)] as const];
     } catch (error) {
       if (isLost(error)) return [];
       throw error;
     }
   });
-  return new Map((await Promise.all(looking)).flat());
+  return new Map((await Promise.all(queries)).flat());
 }
 
-function askOnce(
+function validateCached(
   session: ClusterSession,
   member: Member,
-  configured: Configured,
+  request: Configured,
 ): Promise<AgentValidation | undefined> {
-  const { provider, type, alike } = configured;
+  const { provider, type, alike } = request;
 
   const key = JSON.stringify([member.node, provider, type, alike]);
   return session.nodeCache.agentValidations.get(key, () =>
-    ask(member, configured),
+    runAgentValidation(member, request),
   );
 }
 
-/** Whatever the agent, crm_resource first has systemd list all its units, which takes a second of each node. */
+/**
+ * An environment that cuts crm_resource off from D-Bus. Otherwise it lists all systemd units first, whatever the agent,
+ * which takes a second on each node.
+ */
 const withoutSystemd = {
   DBUS_SYSTEM_BUS_ADDRESS: "unix:path=/nonexistent",
 };
 
-async function ask(
+async function runAgentValidation(
   { host }: Member,
   { provider, type, options }: Configured,
 ): Promise<AgentValidation | undefined> {

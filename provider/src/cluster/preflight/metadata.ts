@@ -1,3 +1,4 @@
+/** Checks a resource's options against the metadata of its agent on the nodes. */
 import { PacemakerError } from "../../common/errors";
 import {
   validateAgentOptions,
@@ -12,22 +13,24 @@ import type { ClusterSession } from "../../session/clusterSession";
 
 const crmResource = "/usr/sbin/crm_resource";
 
-/** An agent with the options that it is to be given. */
+/** A resource agent and the options to check against its metadata. */
 export interface Described {
   readonly resource: string;
   readonly group?: string | undefined;
-  /** As pcs spells it: "ocf:heartbeat:Filesystem". */
+  /** The agent's full name, as pcs writes it, such as "ocf:heartbeat:Filesystem". */
   readonly agent: string;
   readonly options: Readonly<Record<string, string>>;
-  /** Whether it is deleted first: then pcs judges all of it, and not only what changes. */
+  /**
+   * Whether the resource is deleted and created again. pcs then validates all options, and not only the changed ones.
+   */
   readonly isMadeAnew?: boolean;
 }
 
 /**
- * Compares the options with what the agent says of itself on every node where the resource may come to run. The agent is not
- * run with them, so that no value stands in an argument.
+ * Checks the options against the agent's metadata on every node where the resource may run. The options are not passed
+ * to the agent, so no value appears in a process's arguments.
  *
- * @throws PacemakerError (conflict) with what is wrong, by node.
+ * @throws PacemakerError (conflict) that lists the problems by node.
  */
 export async function refuseUnlessDescribed(
   session: ClusterSession,
@@ -35,55 +38,64 @@ export async function refuseUnlessDescribed(
   { resource, group, agent, options, isMadeAnew }: Described,
 ): Promise<void> {
   const { nodes, placement } = nodesInQuestion(observation, resource, group);
-  const found = observation.cib.primitives.get(resource);
-  const isKept = found?.agent === agent && isMadeAnew !== true;
-  const present = isKept ? found.options : undefined;
-  const looked = await lookedAt(session, nodes, (member) =>
-    metadataOn(session, member, agent),
+  const existing = observation.cib.primitives.get(resource);
+  const isKept = existing?.agent === agent && isMadeAnew !== true;
+  const currentOptions = isKept ? existing.options : undefined;
+  const metadataByNode = await lookedAt(session, nodes, (member) =>
+    cachedAgentMetadata(session, member, agent),
   );
-  const wrong = [...looked].flatMap(([node, metadata]) => {
+  const problems = [...metadataByNode].flatMap(([node, metadata]) => {
     const mistakes = metadata
       ? validateAgentOptions(
           metadata,
           options,
           agent.startsWith("stonith:"),
-          present,
+          currentOptions,
         )
       : ["it is not installed"];
     return mistakes.map((mistake) => `${node}: ${mistake}`);
   });
-  if (wrong.length > 0) {
-    const isMissing = [...looked.values()].includes(undefined);
+  if (problems.length > 0) {
+    const isMissing = [...metadataByNode.values()].includes(undefined);
     throw new PacemakerError(
       "conflict",
       `${resource}: the agent ${agent} cannot be used as declared:\n` +
-        wrong.map((line) => indent(line)).join("\n") +
-        `\n${isMissing ? `Install the agent there, or keep the resource from these nodes ("pcs constraint location ${placed(placement, group ?? resource)} avoids NODE")` : `Correct "options" ("pcs ${describe(agent)}" shows what the agent takes)`}. ` +
+        problems.map((line) => indent(line)).join("\n") +
+        `\n${isMissing ? `Install the agent there, or keep the resource from these nodes ("pcs constraint location ${placed(placement, group ?? resource)} avoids NODE")` : `Correct "options" ("pcs ${describeSubcommand(agent)}" shows what the agent takes)`}. ` +
         `Nothing was changed.`,
       undefined,
-      // Each node that lacks it has one line, and any other line is a mistake.
+      // Each node without the agent adds exactly one line, so equal counts mean that a missing agent is the only
+      // problem.
       {
         isOfMissing:
-          wrong.length ===
-          [...looked.values()].filter((one) => one === undefined).length,
+          problems.length ===
+          [...metadataByNode.values()].filter(
+            (metadata) => metadata === undefined,
+          ).length,
       },
     );
   }
   warnOfUnseen(
     session,
     resource,
-    nodes.filter((node) => !looked.has(node)),
+    nodes.filter((node) => !metadataByNode.has(node)),
   );
 }
 
-/** "stonith describe fence_ipmilan", or of any other agent "resource describe ocf:heartbeat:Filesystem". */
-function describe(agent: string): string {
+/**
+ * Returns the pcs subcommand that documents an agent, such as "stonith describe fence_ipmilan" or "resource describe
+ * ocf:heartbeat:Filesystem".
+ */
+function describeSubcommand(agent: string): string {
   return agent.startsWith("stonith:")
     ? agent.replace(":", " describe ")
     : `resource describe ${agent}`;
 }
 
-/** The options among these that the agent takes over without a restart, as any node that answers describes it. */
+/**
+ * Returns those of the named options that the agent can reload without a restart, according to its metadata on the
+ * first online node. Returns an empty list if that node is unreachable.
+ */
 export async function reloadable(
   session: ClusterSession,
   { status }: Observation,
@@ -92,32 +104,36 @@ export async function reloadable(
 ): Promise<string[]> {
   const [node] = status.nodes.filter(({ online }) => online);
   if (!node || names.length === 0) return [];
-  const looked = await lookedAt(session, [node.name], (member) =>
-    metadataOn(session, member, agent),
+  const metadataByNode = await lookedAt(session, [node.name], (member) =>
+    cachedAgentMetadata(session, member, agent),
   );
-  const metadata = looked.get(node.name);
+  const metadata = metadataByNode.get(node.name);
   return names.filter((name) => metadata?.get(name)?.isReloadable === true);
 }
 
-type Asked = Promise<AgentMetadata | undefined>;
+type MetadataResult = Promise<AgentMetadata | undefined>;
 
-function metadataOn(
+/** Returns the agent's metadata on a node, or undefined if the agent is not installed. The result is cached. */
+function cachedAgentMetadata(
   session: ClusterSession,
   member: Member,
   agent: string,
-): Asked {
+): MetadataResult {
   return session.nodeCache.agentMetadata.get(`${member.node} ${agent}`, () =>
-    ask(member, agent),
+    readAgentMetadata(member, agent),
   );
 }
 
-async function ask({ host }: Member, agent: string): Asked {
+async function readAgentMetadata(
+  { host }: Member,
+  agent: string,
+): MetadataResult {
   const { code, stdout, stderr } = await host.exec(
     [crmResource, "--show-metadata", agent],
     { reads: true },
   );
   if (code === 0) return parseAgentMetadata(stdout);
-  // CRM_EX_NOSUCH; whoever may not ask, or is not answered, has not learnt that it lacks.
+  // Only CRM_EX_NOSUCH means that the agent is missing. A permission error or a timeout does not show that.
   if (code === 105) return undefined;
   throw new PacemakerError(
     "cluster",

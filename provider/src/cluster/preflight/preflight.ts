@@ -1,34 +1,39 @@
+/** Runs a preflight check with a timeout, and turns an unreachable cluster into a warning. */
 import { withTimeoutFallback } from "../../common/deferred";
 import { PacemakerError, type ErrorKind } from "../../common/errors";
 import { asPacemakerError } from "../nodes/nodeSet";
 import { observeShared } from "../cibReader";
 import type { ClusterSession } from "../../session/clusterSession";
 
-/** These say that nobody could be asked, and not what the cluster holds. */
-const unanswered: readonly ErrorKind[] = [
+/** The error kinds that mean that the cluster could not be queried. They say nothing about the declared resource. */
+const unreachableErrorKinds: readonly ErrorKind[] = [
   ...["configuration", "connect", "auth", "trust", "rights"],
   ...["quorum", "timeout", "unknown-outcome"],
 ] as ErrorKind[];
 
-/** Whether the error says that nobody could be asked. */
+/** Whether the error means that the cluster could not be queried. */
 export function isUnanswered(error: unknown): boolean {
-  return error instanceof PacemakerError && unanswered.includes(error.kind);
+  return (
+    error instanceof PacemakerError &&
+    unreachableErrorKinds.includes(error.kind)
+  );
 }
 
 /**
- * How long a cluster that cannot be reached holds up a preview, in milliseconds, and how long the whole look may take once a
- * node has let us in: every node is asked then, busy ones too. The change itself waits as long as it takes.
+ * `first` is how long an unreachable cluster may delay a preview. `whole` is how long the check may take once a login
+ * has succeeded. It is longer because every node is queried, including busy ones. These limits do not apply to the
+ * change itself.
  */
-const patience = { first: 5000, whole: 30_000 };
+const timeoutsMs = { first: 5000, whole: 30_000 };
 
-/** How long a look may take once a node has let us in, and what is said of one that takes longer. */
+/** The timeout of a preflight check once a login has succeeded. `late` builds the error for exceeding it. */
 export interface Bound {
   readonly milliseconds: number;
   readonly late: (seconds: number) => PacemakerError;
 }
 
-const ofNodes: Bound = {
-  milliseconds: patience.whole,
+const defaultTimeout: Bound = {
+  milliseconds: timeoutsMs.whole,
   late: (seconds) =>
     new PacemakerError(
       "timeout",
@@ -36,26 +41,26 @@ const ofNodes: Bound = {
     ),
 };
 
-/** The usual bound with another length, for a look that runs programs on the nodes. */
+/** Returns the default timeout, or one of the given length for a check that runs programs on the nodes. */
 export const boundOf = (seconds: number | undefined): Bound =>
   seconds === undefined
-    ? ofNodes
-    : { ...ofNodes, milliseconds: seconds * 1000 };
+    ? defaultTimeout
+    : { ...defaultTimeout, milliseconds: seconds * 1000 };
 
 /**
- * Looks at the cluster, and returns why it forbids what is declared. Where nobody can be asked, a warning says so once, and
- * nothing is returned: the change itself meets the reason.
+ * Runs a preflight check and returns its error, or undefined if it passes. If the cluster cannot be queried, logs one
+ * warning and returns undefined: the create or update reports the problem later.
  */
 export async function whyForbidden(
   session: ClusterSession,
-  examine: () => Promise<void>,
-  bound = ofNodes,
+  check: () => Promise<void>,
+  timeout = defaultTimeout,
 ): Promise<PacemakerError | undefined> {
-  const looked = examine().then(() => undefined, asPacemakerError);
-  const answered = observeShared(session).catch(() => undefined);
-  const late = await endOf(
-    answered,
-    patience.first,
+  const checkResult = check().then(() => undefined, asPacemakerError);
+  const firstObservation = observeShared(session).catch(() => undefined);
+  const connectTimeoutError = await awaitError(
+    firstObservation,
+    timeoutsMs.first,
     (seconds) =>
       new PacemakerError(
         "timeout",
@@ -63,9 +68,9 @@ export async function whyForbidden(
       ),
   );
   const error =
-    late && !session.nodes.isReached
-      ? late
-      : await endOf(looked, bound.milliseconds, bound.late);
+    connectTimeoutError && !session.nodes.isReached
+      ? connectTimeoutError
+      : await awaitError(checkResult, timeout.milliseconds, timeout.late);
   if (!error || !isUnanswered(error)) return error;
   if (session.reporter.isFirst("preflight without answer"))
     session.reporter.warn(
@@ -76,14 +81,14 @@ export async function whyForbidden(
   return undefined;
 }
 
-/** The error that the work ends with, or, where it takes longer, that one. */
-async function endOf(
+/** Returns the PacemakerError that `work` resolves to, if any, or the timeout error if `work` takes too long. */
+async function awaitError(
   work: Promise<unknown>,
-  milliseconds: number,
-  late: (seconds: number) => PacemakerError,
+  timeoutMs: number,
+  timeoutError: (seconds: number) => PacemakerError,
 ): Promise<PacemakerError | undefined> {
-  const found = await withTimeoutFallback(milliseconds, work, () =>
-    late(milliseconds / 1000),
+  const result = await withTimeoutFallback(timeoutMs, work, () =>
+    timeoutError(timeoutMs / 1000),
   );
-  return found instanceof PacemakerError ? found : undefined;
+  return result instanceof PacemakerError ? result : undefined;
 }

@@ -1,3 +1,4 @@
+/** Checks declared cluster properties against the metadata of the Pacemaker that is installed. */
 import { PacemakerError } from "../../common/errors";
 import {
   expectedOptionValue,
@@ -10,8 +11,11 @@ import type { Member } from "../nodes/nodeSet";
 import type { Observation } from "../cibReader";
 import type { ClusterSession } from "../../session/clusterSession";
 
-/** Pacemaker says it of itself from 2.1.8 on; before, each of its daemons did. */
-const script = [
+/**
+ * Prints the metadata of the cluster properties. crm_attribute does that from Pacemaker 2.1.8 on. In earlier versions,
+ * each daemon prints its own.
+ */
+const listOptionsScript = [
   "/usr/sbin/crm_attribute --list-options=cluster --all --output-as=xml 2>/dev/null ||",
   "for daemon in schedulerd controld based; do",
   "for folder in /usr/libexec/pacemaker /usr/lib/pacemaker; do",
@@ -19,23 +23,27 @@ const script = [
   "done; done; true",
 ].join(" ");
 
-function clusterOptions(
+function readClusterOptions(
   session: ClusterSession,
   member: Member,
 ): Promise<AgentMetadata> {
   return session.nodeCache.clusterOptions.get(member.node, async () => {
-    const { stdout } = await member.host.exec(["/bin/sh", "-c", script], {
-      reads: true,
-    });
+    const { stdout } = await member.host.exec(
+      ["/bin/sh", "-c", listOptionsScript],
+      {
+        reads: true,
+      },
+    );
     return parseClusterOptionMetadata(stdout);
   });
 }
 
 /**
- * Compares properties with what Pacemaker says of its own on a node. Where it says nothing, pcs has the only word. What the cluster has
- * already is no mistake of the program's: Pacemaker ignores what it does not know, such as what an older version left.
+ * Checks cluster properties against Pacemaker's metadata on a node. If there is no metadata, validation is left to pcs.
+ * A value that the cluster already has is accepted, because Pacemaker ignores unknown properties, such as those left by
+ * an older version.
  *
- * @throws PacemakerError (conflict) that names each one that is unknown, or has a value that it cannot have.
+ * @throws PacemakerError (conflict) that names each property that is unknown or has an invalid value.
  */
 export async function refuseUnknownProperties(
   session: ClusterSession,
@@ -43,14 +51,14 @@ export async function refuseUnknownProperties(
   what: string,
   properties: Readonly<Record<string, string>>,
 ): Promise<void> {
-  const options = await clusterOptions(session, member);
+  const options = await readClusterOptions(session, member);
   if (options.size === 0) return;
-  const present = unconditionalValues(propertySets(cib));
+  const currentValues = unconditionalValues(propertySets(cib));
   const mistakes = Object.entries(properties).flatMap(([name, value]) => {
-    if (sameValue(name, present[name], value)) return [];
-    const found = options.get(name);
-    if (!found) return [`${name} is no property: check the spelling`];
-    const expected = expectedOptionValue(name, found, value);
+    if (sameValue(name, currentValues[name], value)) return [];
+    const option = options.get(name);
+    if (!option) return [`${name} is no property: check the spelling`];
+    const expected = expectedOptionValue(name, option, value);
     return expected === undefined
       ? []
       : [`${name} is ${value}, but must be ${expected}`];

@@ -1,46 +1,48 @@
+/** Finds the other units that are affected when a service's unit and its wrappers are stopped and disabled. */
 import { PacemakerError } from "../../common/errors";
 import { fullUnitName, wrappedInstances, type Unit } from "../../model/unit";
 import type { Warn } from "../../common/reporter";
 import { inspect } from "./inspect";
 import type { Member } from "../nodes/nodeSet";
 
-/** A unit that starts the service, itself or as its wrapper, and what others lose with it. */
+/** The service's unit or one of its wrappers, with the effects that stopping and disabling it has on other units. */
 export interface Starter extends Unit {
-  /** The units that run, and that systemd stops when it is stopped. */
+  /** The active units that systemd stops when this unit is stopped. */
   readonly ends: readonly string[];
-  /** The units that nothing else would start at boot. */
+  /** The units that would no longer start at boot if this unit were disabled. */
   readonly strands: readonly string[];
-  /** It is not stopped: others would go down with it. */
+  /** Whether this unit is left running, because stopping it would stop other units. */
   readonly staysUp?: boolean;
 }
 
 /**
- * Finds what others lose when the unit is stopped and disabled on a node.
+ * Returns the unit with the other units that are affected if it is stopped and disabled on a node.
  *
- * @param ours the names of what is stopped anyhow: the service itself and its wrapper
- * @param managed the names of what the cluster's other resources start
+ * @param ownUnits the names of the units that are stopped anyway: the service and its wrapper
+ * @param managed the names of the units that other cluster resources start
  */
 export async function withLosses(
   member: Member,
   unit: Unit,
-  ours: ReadonlySet<string>,
+  ownUnits: ReadonlySet<string>,
   managed: Iterable<string>,
 ): Promise<Starter> {
   const [ends, strands] = await Promise.all([
-    unit.isActive ? endedBy(member, unit, ours) : [],
+    unit.isActive ? endedBy(member, unit, ownUnits) : [],
     unit.isEnabled
-      ? strandedBy(member, unit, new Set([...ours, ...managed]))
+      ? findOrphanedInstances(member, unit, new Set([...ownUnits, ...managed]))
       : [],
   ]);
   return { ...unit, ends, strands };
 }
 
-/** Nobody misses these: a target is only a name for others, and what triggers the service has nothing else to do. */
+/** Matches the unit types that are not reported as affected, because they run no process of their own. */
 export const uncounted = /\.(target|slice|scope|device)$/;
 
 /**
- * Whether it runs for that unit alone and comes back with it, as nfs-mountd does with nfs-server. An instance is a service of its own; and
- * what a wrapper starts beside its instances does not come back with one of these.
+ * Whether the second unit exists only for `unit` and starts again with it, as nfs-mountd does with nfs-server. An
+ * instance is not a helper, but a service of its own. A wrapper has no helpers, because starting one of its instances
+ * does not start the wrapper's other dependencies.
  */
 const isHelperOf = (unit: Unit, { names, startedBy }: Unit): boolean =>
   wrappedInstances(unit).length === 0 &&
@@ -48,42 +50,47 @@ const isHelperOf = (unit: Unit, { names, startedBy }: Unit): boolean =>
   startedBy.every((name) => unit.names.includes(name)) &&
   !names.some((name) => name.startsWith(`${unit.name}@`));
 
-/** The active units that systemd stops with it, directly or because they depend on one that it stops. */
+/**
+ * Returns the active units that systemd stops together with `unit`, directly or transitively. The unit's helpers and
+ * the socket, timer and path units that trigger it are omitted.
+ */
 export async function endedBy(
   member: Member,
   unit: Unit,
-  ours: ReadonlySet<string>,
+  ownUnits: ReadonlySet<string>,
 ): Promise<string[]> {
-  const seen = new Set([...unit.names, ...unit.triggeredBy, ...ours]);
-  const ended: string[] = [];
-  const follow = async ({ stops }: Unit): Promise<void> => {
-    const next = stops.filter((name) => !seen.has(name));
-    for (const name of next) seen.add(name);
+  const visited = new Set([...unit.names, ...unit.triggeredBy, ...ownUnits]);
+  const stoppedUnits: string[] = [];
+  const visit = async ({ stops }: Unit): Promise<void> => {
+    const next = stops.filter((name) => !visited.has(name));
+    for (const name of next) visited.add(name);
     await Promise.all(
       next.map(async (name) => {
         const dependent = await inspect(member, name);
         if (!dependent.isActive) return;
         if (!uncounted.test(name) && !isHelperOf(unit, dependent))
-          ended.push(name);
-        await follow(dependent);
+          stoppedUnits.push(name);
+        await visit(dependent);
       }),
     );
   };
-  await follow(unit);
-  return ended.sort();
+  await visit(unit);
+  return stoppedUnits.sort();
 }
 
-/** The other instances of a wrapper that only it starts. */
-async function strandedBy(
+/** Returns the instances that only this wrapper starts, except those in `excluded`. */
+async function findOrphanedInstances(
   member: Member,
   wrapper: Unit,
-  known: ReadonlySet<string>,
+  excluded: ReadonlySet<string>,
 ): Promise<string[]> {
   const others = wrappedInstances(wrapper)
     .map(fullUnitName)
-    .filter((name) => !known.has(name));
-  const found = await Promise.all(others.map((name) => inspect(member, name)));
-  return found
+    .filter((name) => !excluded.has(name));
+  const instances = await Promise.all(
+    others.map((name) => inspect(member, name)),
+  );
+  return instances
     .filter(({ loadState }) => loadState === "loaded")
     .filter(({ startedBy }) =>
       startedBy.every((name) => wrapper.names.includes(name)),
@@ -92,30 +99,36 @@ async function strandedBy(
     .sort();
 }
 
-/** What is found on one node. */
+/** The units that start the service on one node, with their effects on other units. */
 export interface Starters {
   readonly member: Member;
   readonly starters: readonly Starter[];
 }
 
 /**
- * Leaves running what others go down with, and says so; refuses where they would go down all the same.
+ * Returns the starter units by node. A wrapper whose stop would also stop other units is marked `staysUp`, with a
+ * warning.
  *
- * @param stopsOn whether the unit is to be stopped there, where it runs
- * @param managerOf the cluster's resource that runs a unit, by its full name
- * @throws PacemakerError (conflict) that names what would be lost, and what to do first.
+ * @param stopsOn whether the unit will be stopped on the given node if it is running
+ * @param managerOf returns the id of the cluster resource that manages a unit, given the unit's full name
+ * @throws PacemakerError (conflict) if stopping the unit itself would stop other units, or if disabling a wrapper would
+ *   keep other instances from starting at boot. The message includes a remedy.
  */
 export function sparing(
   resource: string,
   unit: string,
-  found: readonly Starters[],
+  startersByNode: readonly Starters[],
   stopsOn: (node: string) => boolean,
   tell: Warn,
   managerOf: (name: string) => string | undefined,
 ): Map<Member, readonly Starter[]> {
-  const stranded = on(found, (starter) => starter.name !== unit, "strands");
-  if (stranded) {
-    const { name, others, nodes } = stranded;
+  const bootConflict = summarizeAffected(
+    startersByNode,
+    (starter) => starter.name !== unit,
+    "strands",
+  );
+  if (bootConflict) {
+    const { name, others, nodes } = bootConflict;
     throw new PacemakerError(
       "conflict",
       `${resource}: ${name} must not start ${unit} at boot, but it is all that starts ${others.join(", ")} there (${nodes.join(", ")}). ` +
@@ -125,66 +138,81 @@ export function sparing(
   }
   const isStopped = (starter: Starter, { node }: Member): boolean =>
     starter.isActive && stopsOn(node);
-  const ended = on(
-    found,
+  const stopConflict = summarizeAffected(
+    startersByNode,
     (starter, member) => starter.name === unit && isStopped(starter, member),
     "ends",
   );
-  if (ended) {
-    const ids = ended.others.flatMap((name) => managerOf(name) ?? []);
-    const byHand = ended.others.filter((name) => managerOf(name) === undefined);
-    const ways = [
-      // Stopped by hand, it would have failed, and run again a moment later.
+  if (stopConflict) {
+    const ids = stopConflict.others.flatMap((name) => managerOf(name) ?? []);
+    const unmanagedUnits = stopConflict.others.filter(
+      (name) => managerOf(name) === undefined,
+    );
+    const remedies = [
+      // A managed unit that is stopped with systemctl counts as failed, and Pacemaker restarts it. Disable its
+      // resource.
       ...(ids.length > 0
         ? [`"pcs resource disable ${ids.join(" ")}" until this is done`]
         : []),
-      ...(byHand.length > 0 ? [`"systemctl stop ${byHand.join(" ")}"`] : []),
+      ...(unmanagedUnits.length > 0
+        ? [`"systemctl stop ${unmanagedUnits.join(" ")}"`]
+        : []),
     ];
     throw new PacemakerError(
       "conflict",
-      `${resource}: Pacemaker alone must start ${unit}, so it has to be stopped on ${ended.nodes.join(", ")} first, and with it ` +
-        `systemd stops ${ended.others.join(", ")} there. Stop that by hand (${ways.join(", ")}), or ` +
+      `${resource}: Pacemaker alone must start ${unit}, so it has to be stopped on ${stopConflict.nodes.join(", ")} first, and with it ` +
+        `systemd stops ${stopConflict.others.join(", ")} there. Stop that by hand (${remedies.join(", ")}), or ` +
         `have it depend on ${unit} no more. Nothing was changed.`,
     );
   }
-  const spares = (starter: Starter, member: Member): boolean =>
+  const mustKeepRunning = (starter: Starter, member: Member): boolean =>
     starter.name !== unit &&
     starter.ends.length > 0 &&
     isStopped(starter, member);
-  const spared = on(found, spares, "ends");
-  if (spared)
+  const keptRunning = summarizeAffected(
+    startersByNode,
+    mustKeepRunning,
+    "ends",
+  );
+  if (keptRunning)
     tell(
       resource,
-      `${spared.name} is left running on ${spared.nodes.join(", ")}: ${spared.others.join(", ")} would stop with it. ` +
-        `A restart of ${spared.name}, such as an upgrade's, starts ${unit} there beside the cluster.`,
+      `${keptRunning.name} is left running on ${keptRunning.nodes.join(", ")}: ${keptRunning.others.join(", ")} would stop with it. ` +
+        `A restart of ${keptRunning.name}, such as an upgrade's, starts ${unit} there beside the cluster.`,
     );
   return new Map(
-    found.map(({ member, starters }) => [
+    startersByNode.map(({ member, starters }) => [
       member,
       starters.map((starter) =>
-        spares(starter, member) ? { ...starter, staysUp: true } : starter,
+        mustKeepRunning(starter, member)
+          ? { ...starter, staysUp: true }
+          : starter,
       ),
     ]),
   );
 }
 
-/** What is lost by the starters that are meant: the first one's name, and the nodes and units of all. */
-function on(
-  found: readonly Starters[],
-  isMeant: (starter: Starter, member: Member) => boolean,
-  which: "ends" | "strands",
+/**
+ * Summarizes one effect of the matching starters: the name of the first starter, and the affected nodes and units of
+ * all of them. Returns undefined if no unit is affected.
+ */
+function summarizeAffected(
+  startersByNode: readonly Starters[],
+  matches: (starter: Starter, member: Member) => boolean,
+  effect: "ends" | "strands",
 ): { name: string; nodes: string[]; others: string[] } | undefined {
-  const lost = found.flatMap(({ member, starters }) =>
+  const affected = startersByNode.flatMap(({ member, starters }) =>
     starters
-      .filter((starter) => isMeant(starter, member))
-      .filter((starter) => starter[which].length > 0)
+      .filter((starter) => matches(starter, member))
+      .filter((starter) => starter[effect].length > 0)
       .map((starter) => ({ member, starter })),
   );
-  if (lost.length === 0) return undefined;
-  const unique = (all: readonly string[]): string[] => [...new Set(all)].sort();
+  if (affected.length === 0) return undefined;
+  const unique = (names: readonly string[]): string[] =>
+    [...new Set(names)].sort();
   return {
-    name: lost[0]!.starter.name,
-    nodes: unique(lost.map(({ member }) => member.node)),
-    others: unique(lost.flatMap(({ starter }) => starter[which])),
+    name: affected[0]!.starter.name,
+    nodes: unique(affected.map(({ member }) => member.node)),
+    others: unique(affected.flatMap(({ starter }) => starter[effect])),
   };
 }

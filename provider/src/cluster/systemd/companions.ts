@@ -1,4 +1,6 @@
-/** What systemd does to other units when the service is started, or disabled so that Pacemaker alone starts it. */
+/**
+ * Warns of the side effects on other units when a service is started, or is disabled so that only Pacemaker starts it.
+ */
 import {
   parseInstallSection,
   type InstallSection,
@@ -9,38 +11,41 @@ import { activeAmong, inspect, systemctl } from "./inspect";
 import { uncounted } from "./bootLinks";
 import type { Member } from "../nodes/nodeSet";
 
-/** What would start the service on a node: its wrappers, and last its unit. */
+/** The units that can start the service on a node: its wrappers first, and its own unit last. */
 export interface Starting {
   readonly member: Member;
   readonly starters: readonly Unit[];
 }
 
-/** By what is to be said of it: other units, and the nodes. */
-type Found = Map<string, Set<string>>;
+/** By unit name: the nodes on which that unit is affected. */
+type NodesByUnit = Map<string, Set<string>>;
 
 /**
- * Tells which other units stop where the service starts, and which do not start at boot any more, or go by a name that is
- * no longer there, once it is disabled.
+ * Warns of units that stop when the service starts (`Conflicts=`), and of the units (`Also=`) and aliases (`Alias=`)
+ * that are disabled together with it.
  *
- * @param known the names of what is stopped and disabled anyhow; and whether Pacemaker runs it already, so that what
- *   conflicts with it has been stopped
+ * `ours` holds the units that are stopped and disabled anyway. `isRun` is true if Pacemaker already manages the
+ * service, in which case conflicting units have already been stopped.
  */
 export async function tellCompanions(
   resource: string,
   unit: string,
-  starting: readonly Starting[],
+  startersByNode: readonly Starting[],
   { ours, isRun }: { ours: ReadonlySet<string>; isRun: boolean },
   tell: Warn,
 ): Promise<void> {
-  const stopped: Found = new Map();
-  const disabled: Found = new Map();
-  const unnamed: Found = new Map();
+  const stopped: NodesByUnit = new Map();
+  const disabled: NodesByUnit = new Map();
+  const lostAliases: NodesByUnit = new Map();
   await Promise.all(
-    starting.map(async ({ member, starters }) => {
-      const note = (found: Found, name: string) =>
-        found.set(name, (found.get(name) ?? new Set()).add(member.node));
+    startersByNode.map(async ({ member, starters }) => {
+      const record = (nodesByUnit: NodesByUnit, name: string) =>
+        nodesByUnit.set(
+          name,
+          (nodesByUnit.get(name) ?? new Set()).add(member.node),
+        );
       const isOther = (name: string) => !ours.has(name);
-      const others = (isRun ? [] : starters.at(-1)!.conflicts)
+      const conflicting = (isRun ? [] : starters.at(-1)!.conflicts)
         .filter(isOther)
         .filter((name) => !uncounted.test(name));
       const enabled = starters.filter(({ isEnabled }) => isEnabled);
@@ -49,48 +54,48 @@ export async function tellCompanions(
       );
       const also = installs.flatMap((install) => install.also);
       await Promise.all([
-        activeAmong(member, others).then((names) =>
-          names.forEach((name) => note(stopped, name)),
+        activeAmong(member, conflicting).then((names) =>
+          names.forEach((name) => record(stopped, name)),
         ),
         ...also.filter(isOther).map(async (name) => {
-          if ((await inspect(member, name)).isEnabled) note(disabled, name);
+          if ((await inspect(member, name)).isEnabled) record(disabled, name);
         }),
       ]);
-      installs.forEach(({ aliases }, at) => {
+      installs.forEach(({ aliases }, index) => {
         for (const name of aliases)
-          if (enabled[at]!.names.includes(name)) note(unnamed, name);
+          if (enabled[index]!.names.includes(name)) record(lostAliases, name);
       });
     }),
   );
   if (stopped.size > 0)
     tell(
       resource,
-      `where Pacemaker starts ${unit}, systemd stops ${namesIn(stopped)}, which conflicts with it and runs on ` +
-        `${nodesIn(stopped)}: have only one of the two enabled and in the cluster.`,
+      `where Pacemaker starts ${unit}, systemd stops ${formatUnitNames(stopped)}, which conflicts with it and runs on ` +
+        `${formatNodeNames(stopped)}: have only one of the two enabled and in the cluster.`,
     );
   if (disabled.size > 0)
     tell(
       resource,
-      `disabling ${unit} disables ${namesIn(disabled)} with it on ${nodesIn(disabled)} (Also= in its [Install] section): that ` +
-        `starts at boot no more. "systemctl enable ${namesIn(disabled, " ")}" there afterwards brings it back, unless it starts ${unit}.`,
+      `disabling ${unit} disables ${formatUnitNames(disabled)} with it on ${formatNodeNames(disabled)} (Also= in its [Install] section): that ` +
+        `starts at boot no more. "systemctl enable ${formatUnitNames(disabled, " ")}" there afterwards brings it back, unless it starts ${unit}.`,
     );
-  if (unnamed.size > 0)
+  if (lostAliases.size > 0)
     tell(
       resource,
-      `while ${unit} is disabled, systemd does not know it as ${namesIn(unnamed)} (Alias= in its [Install] section): use its own ` +
-        `name in scripts and in other units on ${nodesIn(unnamed)}.`,
+      `while ${unit} is disabled, systemd does not know it as ${formatUnitNames(lostAliases)} (Alias= in its [Install] section): use its own ` +
+        `name in scripts and in other units on ${formatNodeNames(lostAliases)}.`,
     );
 }
 
-const namesIn = (found: Found, between = ", "): string =>
-  [...found.keys()].sort().join(between);
+const formatUnitNames = (nodesByUnit: NodesByUnit, separator = ", "): string =>
+  [...nodesByUnit.keys()].sort().join(separator);
 
-const nodesIn = (found: Found): string =>
-  [...new Set([...found.values()].flatMap((nodes) => [...nodes]))]
+const formatNodeNames = (nodesByUnit: NodesByUnit): string =>
+  [...new Set([...nodesByUnit.values()].flatMap((nodes) => [...nodes]))]
     .sort()
     .join(", ");
 
-/** What its files say; nothing where they cannot be read, since this is only told of. */
+/** Reads the [Install] section of a unit. It is empty if the unit files cannot be read, since only warnings use it. */
 export async function installOf(
   member: Member,
   { names: [name = ""] }: Unit,

@@ -1,3 +1,4 @@
+/** Stops and disables a service's systemd units on the nodes, so that only Pacemaker starts the service. */
 import { posix } from "node:path";
 import { PacemakerError } from "../../common/errors";
 import { indent } from "../../common/reporter";
@@ -8,103 +9,106 @@ import type { Touched } from "./restore";
 import type { UnitOnNodes } from "./findUnit";
 import type { ClusterSession } from "../../session/clusterSession";
 
-/** How long a unit may take to stop, in seconds: systemd's own default is 90. */
-const stopSeconds = 120;
+/** How long a unit may take to stop. systemd's own default is 90 seconds. */
+const stopTimeoutSeconds = 120;
 
 /**
- * Debian's systemctl also brings the links for SysV's init in line, by Perl scripts that each make systemd read all its
- * units again. systemd follows none of these links for a unit with a file of its own, as all are that it calls enabled.
+ * An environment that stops Debian's systemctl from also updating the SysV init links. That runs Perl scripts, each of
+ * which makes systemd reload all units. systemd ignores those links for a unit that has its own unit file, as every
+ * unit does that it reports as enabled.
  */
 const withoutSysV = { SYSTEMCTL_SKIP_SYSV: "1" };
 
 /**
- * The file of a unit that lies outside of systemd's folders and is linked into them: "systemctl disable" takes that link away as
- * well, and then nobody can start the unit any more.
+ * Returns the path of a unit file that is outside systemd's directories and linked into them, or undefined for an
+ * ordinary unit. `systemctl disable` removes that link too, after which the unit cannot be started.
  */
-async function linkedFile(
+async function findLinkedUnitFile(
   { host }: Member,
   name: string,
 ): Promise<string | undefined> {
   const link = `/etc/systemd/system/${name.replace(/@.*$/, "@")}.service`;
-  const read = async (...options: string[]): Promise<string> => {
+  const readLink = async (...options: string[]): Promise<string> => {
     const argv = ["/bin/readlink", ...options, "--", link];
     return (await host.exec(argv, { reads: true })).stdout.trim();
   };
-  const file = await read("-f");
-  const isUsual =
+  const file = await readLink("-f");
+  const standardLocation =
     /^(\/dev\/null|\/(etc|run|lib|usr\/lib|usr\/local\/lib)\/systemd\/.*)?$/;
-  if (isUsual.test(file)) return undefined;
-  // As it is written: on the way to the file, there may be a link to its version of today.
-  return posix.resolve("/etc/systemd/system", await read());
+  if (standardLocation.test(file)) return undefined;
+  // Return the link's direct target. The fully resolved path may go through a symlink to the current version.
+  return posix.resolve("/etc/systemd/system", await readLink());
 }
 
-/** Links a unit's file into systemd's folders; where it is linked already, this changes nothing. */
-const link = ({ host }: Member, file: string) =>
+/** Links a unit file into systemd's directories. It has no effect if the link exists. */
+const linkUnitFile = ({ host }: Member, file: string) =>
   host.exec([systemctl, "link", file], { rights: "root" });
 
-/** The nodes where the unit, or its wrapper, runs without Pacemaker, and would be stopped; by unit. */
+/** Returns, by unit name, the nodes on which the unit or its wrapper runs outside Pacemaker and would be stopped. */
 export function straysOf(
   { starters }: UnitOnNodes,
   runsOn: ReadonlySet<string>,
 ): Map<string, string[]> {
   const nodes = new Map<string, string[]>();
-  for (const [{ node }, found] of starters)
-    for (const unit of found)
-      if (isStray(unit, node, runsOn) && unit.staysUp !== true)
+  for (const [{ node }, nodeStarters] of starters)
+    for (const unit of nodeStarters)
+      if (runsOutsideCluster(unit, node, runsOn) && unit.staysUp !== true)
         nodes.set(unit.name, [...(nodes.get(unit.name) ?? []), node].sort());
   return nodes;
 }
 
-const isStray = (
+const runsOutsideCluster = (
   { isActive }: Starter,
   node: string,
   runsOn: ReadonlySet<string>,
 ): boolean => isActive && !runsOn.has(node);
 
 /**
- * Stops and disables the units on every node, so that Pacemaker alone starts them. On the nodes where Pacemaker runs the
- * resource already, they are only disabled.
+ * Stops and disables the unit and its wrappers on every node, so that only Pacemaker starts the service. On the nodes
+ * where Pacemaker already runs the resource, they are only disabled.
  *
- * @param held why Pacemaker would start nothing, where it would not: then what runs elsewhere is the operator's, and only disabled
- * @param touched is given what is done, before it is done
- * @throws PacemakerError when a unit could not be stopped or disabled; nothing more is done to any then.
+ * @param holdReason why Pacemaker would not start the resource now, if that is so. Running units are then only
+ *   disabled, and the operator decides when to stop them.
+ * @param changes receives each change before it is attempted, so that the caller can roll it back
+ * @throws PacemakerError if a unit could not be stopped or disabled. It is thrown after all attempts have finished.
  */
 export async function disableUnit(
   session: ClusterSession,
   resource: string,
   { unit, starters }: UnitOnNodes,
   runsOn: ReadonlySet<string>,
-  held?: string,
-  touched: Touched[] = [],
+  holdReason?: string,
+  changes: Touched[] = [],
 ): Promise<void> {
-  const units = [...starters].flatMap(([member, found]) =>
-    found.map((before) => ({ member, before })),
+  const units = [...starters].flatMap(([member, nodeStarters]) =>
+    nodeStarters.map((before) => ({ member, before })),
   );
   const outcomes = await Promise.allSettled(
     units.map(async ({ member, before }) => {
       const { name } = before;
-      const strays = isStray(before, member.node, runsOn);
-      const stop = strays && held === undefined && before.staysUp !== true;
-      if (strays && held !== undefined)
+      const isOutsideCluster = runsOutsideCluster(before, member.node, runsOn);
+      const shouldStop =
+        isOutsideCluster && holdReason === undefined && before.staysUp !== true;
+      if (isOutsideCluster && holdReason !== undefined)
         session.reporter.warn(
           resource,
-          `${name} runs on ${member.node} without Pacemaker, which would not start it now (${held}); left so. Stop it ` +
+          `${name} runs on ${member.node} without Pacemaker, which would not start it now (${holdReason}); left so. Stop it ` +
             `there before Pacemaker acts on it again.`,
         );
-      if (!before.isEnabled && !stop) return;
+      if (!before.isEnabled && !shouldStop) return;
       const argv = [
         systemctl,
         ...(before.isEnabled ? ["disable"] : ["stop"]),
-        ...(before.isEnabled && stop ? ["--now"] : []),
+        ...(before.isEnabled && shouldStop ? ["--now"] : []),
         `${name}.service`,
       ];
       const environment = before.isScript ? {} : { environment: withoutSysV };
       const file = before.isEnabled
-        ? await linkedFile(member, name)
+        ? await findLinkedUnitFile(member, name)
         : undefined;
-      // Whoever may not link it again must not lose it.
+      // Test that we are allowed to recreate the link before `systemctl disable` removes it.
       if (file !== undefined) {
-        const { code, stderr } = await link(member, file);
+        const { code, stderr } = await linkUnitFile(member, file);
         if (code !== 0)
           throw new PacemakerError(
             "cluster",
@@ -114,23 +118,23 @@ export async function disableUnit(
             member.host.address,
           );
       }
-      touched.push({
+      changes.push({
         ...{ member, name, ...environment },
-        ...{ wasEnabled: before.isEnabled, wasStopped: stop },
+        ...{ wasEnabled: before.isEnabled, wasStopped: shouldStop },
       });
       const result = await member.host
         .exec(argv, {
           rights: "root",
-          timeoutSeconds: stopSeconds,
+          timeoutSeconds: stopTimeoutSeconds,
           ...environment,
         })
         .catch((error: unknown) => {
-          // What became of it shows in the next look.
+          // If the connection was lost, the inspection below shows whether the command took effect.
           if (!isLost(error)) throw error;
           return { code: -1, stdout: "", stderr: (error as Error).message };
         });
       if (file !== undefined) {
-        const { code } = await link(member, file);
+        const { code } = await linkUnitFile(member, file);
         if (code !== 0)
           session.reporter.warn(
             resource,
@@ -139,7 +143,7 @@ export async function disableUnit(
           );
       }
       const after = await inspect(member, name);
-      if (after.isEnabled || (stop && after.isActive))
+      if (after.isEnabled || (shouldStop && after.isActive))
         throw new PacemakerError(
           "cluster",
           `${resource}: ${name} on ${member.node} (${member.host.label}) is still ` +

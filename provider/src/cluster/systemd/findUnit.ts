@@ -1,3 +1,4 @@
+/** Resolves a declared systemd unit on the nodes, and checks that Pacemaker can take it over safely. */
 import { PacemakerError } from "../../common/errors";
 import type { Cib } from "../../model/cib";
 import { managesAnyUnit, listUnitManagers } from "../../model/managers";
@@ -20,46 +21,48 @@ import { warnOfOutsideStarts } from "./outsideStarts";
 import { tellStoppedWith } from "./stoppedWith";
 import type { ClusterSession } from "../../session/clusterSession";
 
+/** A declared systemd unit, as it was resolved on the cluster's nodes. */
 export interface UnitOnNodes {
-  /** The unit that Pacemaker shall run, without ".service". */
+  /** The unit that Pacemaker will run, without ".service". */
   readonly unit: string;
-  /** The real name of what was declared: another one where that is a wrapper of the unit. */
+  /** The primary name of the declared unit. It differs from `unit` if the declared unit is a wrapper. */
   readonly declared: string;
-  /** All that is started and stopped with it: its names, its wrapper's, and its instances' where it is a wrapper. */
+  /** The names of all units that start and stop with it: its own, its wrapper's and, for a wrapper, its instances'. */
   readonly names: ReadonlySet<string>;
-  /** The nodes that are offline, where all this is still to be done. */
+  /** The offline nodes, on which the unit must still be stopped and disabled. */
   readonly pendingNodes: readonly string[];
-  /** The units that would start it behind Pacemaker's back, itself included, by member. */
+  /** By node: the units that could start the service outside Pacemaker's control, including the unit itself. */
   readonly starters: ReadonlyMap<Member, readonly Starter[]>;
 }
 
-interface Found {
+/** The result of resolving the declared unit on one node. */
+interface NodeUnit {
   readonly member: Member;
-  /** What was declared. */
+  /** The unit that the program declares. */
   readonly first: Unit;
-  /** What it stands for, where it is a wrapper that is to be followed. */
+  /** The instances that the declared unit starts, if it is a wrapper and `followWrapper` is set. */
   readonly instances: readonly string[];
-  /** What Pacemaker shall run. */
+  /** The unit that Pacemaker will run. */
   readonly unit: Unit;
 }
 
-/** The configuration and the status at one moment. */
-interface Seen {
+/** The parts of an observation that the checks in this file need. */
+interface ObservedCluster {
   readonly cib: Pick<Cib, "primitives" | "memo">;
   readonly status: ClusterStatus;
 }
 
 /**
- * Finds the unit on every node that can be reached, and what others lose when it is stopped and disabled there.
+ * Resolves the unit on every reachable node, and finds the other units that are affected by stopping and disabling it.
  *
- * @param followWrapper register the instance that an empty wrapper stands for
- * @param tell takes what a person should know; who only looks says nothing
- * @throws PacemakerError when a node that is online cannot be reached, the unit is missing on one, nodes differ, or others
- *   would go down with it.
+ * @param followWrapper whether to resolve a wrapper unit to the instance that it starts
+ * @param tell receives the warnings. Pass `ignoreWarning` to also skip the queries that only warnings need.
+ * @throws PacemakerError if an online node is unreachable, the unit is missing on a node or differs between nodes,
+ *   another resource manages it, or stopping it would stop other units.
  */
 export async function findUnit(
   session: ClusterSession,
-  seen: Seen,
+  observation: ObservedCluster,
   resource: string,
   declared: string,
   followWrapper: boolean,
@@ -67,12 +70,12 @@ export async function findUnit(
 ): Promise<UnitOnNodes> {
   const { members, pendingNodes } = await onlineMembers(
     session,
-    seen.status,
+    observation.status,
     resource,
     tell,
   );
-  const found = await Promise.all(
-    members.map(async (member): Promise<Found> => {
+  const nodeUnits = await Promise.all(
+    members.map(async (member): Promise<NodeUnit> => {
       const first = await inspectByAnyName(member, declared);
       const instances = followWrapper ? wrappedInstances(first) : [];
       const unit =
@@ -80,15 +83,15 @@ export async function findUnit(
       return { member, first, unit, instances };
     }),
   );
-  refuseUnusable(resource, declared, found);
-  const { first, unit } = found[0]!;
+  assertUnitUsable(resource, declared, nodeUnits);
+  const { first, unit } = nodeUnits[0]!;
   if (first.name !== shortUnitName(declared))
     tell(
       resource,
       `its unit "${declared}" is another name of ${first.name}.service, and that is the one that Pacemaker runs. Such a name ` +
         `may be gone while the unit is disabled: better set unit to "${first.name}".`,
     );
-  for (const { member, unit } of found) {
+  for (const { member, unit } of nodeUnits) {
     const targets = unit.startedBy.filter((name) => name.endsWith(".target"));
     if (unit.isStatic && targets.length > 0)
       tell(
@@ -98,67 +101,83 @@ export async function findUnit(
           `"ln -s /dev/null /etc/systemd/system/${targets[0]}.wants/${fullUnitName(unit.name)}" there does.`,
       );
   }
-  const starting = await Promise.all(
-    found.map(async (one) => ({
-      member: one.member,
-      starters: await startersOf(one),
+  const startersByNode = await Promise.all(
+    nodeUnits.map(async (nodeUnit) => ({
+      member: nodeUnit.member,
+      starters: await findStarterUnits(nodeUnit),
     })),
   );
   if (tell !== ignoreWarning)
-    await warnOfOutsideStarts(resource, starting, tell);
-  const { names, managed } = await namesOf(session, seen, resource, members, [
-    ...starting.flatMap(({ starters }) => starters),
-    ...found.map((one) => one.unit),
-  ]);
-  const known = { unit: unit.name, names };
-  await tellStoppedWith(resource, found, { ours: names, managed }, tell);
-  refuseSecondManager(seen.cib, resource, known);
-  warnOfLikelyManagers(seen.cib, resource, known, tell);
-  await refuseToEnd(resource, unit.name, seen, members, names);
-  const [losing] = await Promise.all([
+    await warnOfOutsideStarts(resource, startersByNode, tell);
+  const { names, managed } = await collectUnitNames(
+    session,
+    observation,
+    resource,
+    members,
+    [
+      ...startersByNode.flatMap(({ starters }) => starters),
+      ...nodeUnits.map((nodeUnit) => nodeUnit.unit),
+    ],
+  );
+  const knownUnit = { unit: unit.name, names };
+  await tellStoppedWith(resource, nodeUnits, { ours: names, managed }, tell);
+  refuseSecondManager(observation.cib, resource, knownUnit);
+  warnOfLikelyManagers(observation.cib, resource, knownUnit, tell);
+  await assertOldUnitStopsAlone(
+    resource,
+    unit.name,
+    observation,
+    members,
+    names,
+  );
+  const [startersWithEffects] = await Promise.all([
     Promise.all(
-      starting.map(async ({ member, starters }) => ({
+      startersByNode.map(async ({ member, starters }) => ({
         member,
         starters: await Promise.all(
-          starters.map((one) => withLosses(member, one, names, managed)),
+          starters.map((starter) =>
+            withLosses(member, starter, names, managed),
+          ),
         ),
       })),
     ),
-    // Who only looks asks no node for words that nobody hears.
+    // Skip these queries if the caller discards the warnings.
     tell === ignoreWarning
       ? undefined
       : tellCompanions(
           resource,
           unit.name,
-          starting,
-          { ours: names, isRun: isManagedBy(seen.cib, resource, names) },
+          startersByNode,
+          { ours: names, isRun: isManagedBy(observation.cib, resource, names) },
           tell,
         ),
   ]);
   return {
-    ...known,
+    ...knownUnit,
     declared: first.name,
     pendingNodes,
     starters: sparing(
       resource,
       unit.name,
-      losing,
-      stopsOn(resource, seen, names),
+      startersWithEffects,
+      createStopPredicate(resource, observation, names),
       tell,
       (name) =>
-        listUnitManagers(seen.cib, resource).find(
-          (one) => one.kind === "unit" && managesAnyUnit(one, new Set([name])),
+        listUnitManagers(observation.cib, resource).find(
+          (manager) =>
+            manager.kind === "unit" && managesAnyUnit(manager, new Set([name])),
         )?.id,
     ),
   };
 }
 
-function refuseUnusable(
+/** Throws if the declared unit wraps several instances, is not loaded on a node, or differs between the nodes. */
+function assertUnitUsable(
   resource: string,
   declared: string,
-  found: readonly Found[],
+  nodeUnits: readonly NodeUnit[],
 ): void {
-  const ambiguous = found.find(({ instances }) => instances.length > 1);
+  const ambiguous = nodeUnits.find(({ instances }) => instances.length > 1);
   if (ambiguous)
     throw new PacemakerError(
       "cluster",
@@ -167,7 +186,7 @@ function refuseUnusable(
         `that Pacemaker shall run. Nothing was changed.`,
       ambiguous.member.host.address,
     );
-  const missing = found.filter(({ unit }) => unit.loadState !== "loaded");
+  const missing = nodeUnits.filter(({ unit }) => unit.loadState !== "loaded");
   if (missing.length > 0)
     throw new PacemakerError(
       "cluster",
@@ -183,12 +202,12 @@ function refuseUnusable(
       undefined,
       { isOfMissing: true },
     );
-  const names = new Set(found.map(({ unit }) => unit.name));
+  const names = new Set(nodeUnits.map(({ unit }) => unit.name));
   if (names.size > 1)
     throw new PacemakerError(
       "cluster",
       `${resource}: the unit behind "${declared}" is not the same on every node: ` +
-        found
+        nodeUnits
           .map(({ member, unit }) => `${unit.name} on ${member.node}`)
           .join(", ") +
         `. Install the same version everywhere, or give "unit". Nothing was changed.`,
@@ -200,24 +219,30 @@ const isService = (name: string): boolean => name.endsWith(".service");
 const isWrapperOf = (wrapper: Unit, { name }: Unit): boolean =>
   wrappedInstances(wrapper).includes(name);
 
-/** The wrappers that start the unit, and the unit. */
-async function startersOf({ member, first, unit }: Found): Promise<Unit[]> {
-  const starting = await Promise.all(
+/** Returns the wrappers that start the unit, followed by the unit itself. */
+async function findStarterUnits({
+  member,
+  first,
+  unit,
+}: NodeUnit): Promise<Unit[]> {
+  const candidates = await Promise.all(
     unit.startedBy
       .filter(isService)
       .map((name) =>
         first.names.includes(name) ? first : inspect(member, name),
       ),
   );
-  // What does work of its own, and has the unit started beside that, is none of ours.
-  const wrappers = starting.filter((one) => isWrapperOf(one, unit));
+  // A service that does its own work and also starts the unit is not a wrapper, and must not be disabled.
+  const wrappers = candidates.filter((candidate) =>
+    isWrapperOf(candidate, unit),
+  );
   return [...wrappers, unit];
 }
 
-/** The names of what is started and stopped with the units, and of what the cluster's other resources manage. */
-async function namesOf(
+/** Returns the names of the units that start and stop with the service, and of those that other resources manage. */
+async function collectUnitNames(
   session: ClusterSession,
-  { cib }: Seen,
+  { cib }: ObservedCluster,
   resource: string,
   members: readonly Member[],
   units: readonly Unit[],
@@ -228,39 +253,42 @@ async function namesOf(
   return unitsOfOthers(session, cib, members, resource, names);
 }
 
-/** Another unit is stopped by Pacemaker where it runs: others must not go down with it. */
-async function refuseToEnd(
+/**
+ * If the resource switches to a different unit, Pacemaker stops the old one. Throws if systemd would stop other units
+ * together with it.
+ */
+async function assertOldUnitStopsAlone(
   resource: string,
   unit: string,
-  { cib, status }: Seen,
+  { cib, status }: ObservedCluster,
   members: readonly Member[],
   names: ReadonlySet<string>,
 ): Promise<void> {
   const { agent = "" } = cib.primitives.get(resource) ?? {};
-  const [, old] = /^systemd:(.+)$/.exec(agent) ?? [];
+  const [, oldUnit] = /^systemd:(.+)$/.exec(agent) ?? [];
   const runsOn = status.resources.get(resource)?.nodes ?? [];
-  if (old === undefined || shortUnitName(old) === unit) return;
-  const ended = await Promise.all(
+  if (oldUnit === undefined || shortUnitName(oldUnit) === unit) return;
+  const stoppedByNode = await Promise.all(
     members
       .filter(({ node }) => runsOn.includes(node))
       .map(async (member) => ({
         node: member.node,
-        others: await endedBy(member, await inspect(member, old), names),
+        others: await endedBy(member, await inspect(member, oldUnit), names),
       })),
   );
-  const [lost] = ended.filter(({ others }) => others.length > 0);
-  if (lost)
+  const [conflict] = stoppedByNode.filter(({ others }) => others.length > 0);
+  if (conflict)
     throw new PacemakerError(
       "conflict",
-      `${resource}: to run ${unit}, Pacemaker first stops ${old} on ${lost.node}, and with it systemd stops ` +
-        `${lost.others.join(", ")} there. Remove ${resource} and declare a resource for each of them, or stop what shall ` +
-        `not run any more ("systemctl stop ${lost.others.join(" ")}"). Nothing was changed.`,
+      `${resource}: to run ${unit}, Pacemaker first stops ${oldUnit} on ${conflict.node}, and with it systemd stops ` +
+        `${conflict.others.join(", ")} there. Remove ${resource} and declare a resource for each of them, or stop what shall ` +
+        `not run any more ("systemctl stop ${conflict.others.join(" ")}"). Nothing was changed.`,
     );
 }
 
-/** Whether the resource runs the unit, or its wrapper, already. */
+/** Whether the resource already manages the unit or its wrapper. */
 function isManagedBy(
-  { primitives }: Seen["cib"],
+  { primitives }: ObservedCluster["cib"],
   resource: string,
   names: ReadonlySet<string>,
 ): boolean {
@@ -269,15 +297,18 @@ function isManagedBy(
   return unit !== undefined && names.has(fullUnitName(unit));
 }
 
-/** Whether the unit, or its wrapper, is to be stopped on a node, where it runs: Pacemaker's own is not. */
-function stopsOn(
+/**
+ * Returns a predicate for the nodes on which a running unit or wrapper will be stopped. It is not stopped on a node
+ * where Pacemaker runs it, nor anywhere if the resource is unmanaged or the cluster is in maintenance mode.
+ */
+function createStopPredicate(
   resource: string,
-  { cib, status }: Seen,
+  { cib, status }: ObservedCluster,
   names: ReadonlySet<string>,
 ): (node: string) => boolean {
-  const isKnown = cib.primitives.has(resource);
+  const existsInCib = cib.primitives.has(resource);
   const { nodes = [], managed } = status.resources.get(resource) ?? {};
-  const isHeld = isKnown && (status.maintenance || managed === false);
-  const isOurs = isManagedBy(cib, resource, names);
-  return (node) => !isHeld && !(isOurs && nodes.includes(node));
+  const isUnmanaged = existsInCib && (status.maintenance || managed === false);
+  const managesUnit = isManagedBy(cib, resource, names);
+  return (node) => !isUnmanaged && !(managesUnit && nodes.includes(node));
 }

@@ -1,3 +1,4 @@
+/** Queries systemd on a node for the state and the names of units. */
 import { PacemakerError } from "../../common/errors";
 import {
   fullUnitName,
@@ -15,43 +16,46 @@ import type { ClusterSession } from "../../session/clusterSession";
 
 export const systemctl = "/usr/bin/systemctl";
 
-/** Where systemd looks for units, and drop-ins of units. */
+/** The directories in which systemd looks for unit files and drop-ins. */
 const unitFolders = [
   ...["/etc/systemd/system", "/run/systemd/system"],
   ...["/usr/local/lib/systemd/system", "/usr/lib/systemd/system"],
   "/lib/systemd/system",
 ];
 
-/** What systemd says of a unit on a node. */
+/** Reads the state and the dependencies of a unit on a node. */
 export async function inspect(member: Member, name: string): Promise<Unit> {
   const unit = fullUnitName(name);
-  const text = await show(member, unitProperties, [unit]);
-  const found = parseUnit(unit, text);
-  if (!found.isScript) return found;
-  // Of a script for SysV's init, only Debian's and its kin's links tell. What another generator has made, such as Podman's of a
-  // container, nobody can enable or disable.
+  const text = await systemctlShow(member, unitProperties, [unit]);
+  const parsed = parseUnit(unit, text);
+  if (!parsed.isScript) return parsed;
+  // For a generated unit, `systemctl show` does not say whether it is enabled. For a SysV init script, `is-enabled`
+  // reads the init links, as on Debian. Units of other generators, such as Podman's, cannot be enabled or disabled.
   const { code, stdout } = await member.host.exec(
     [systemctl, "is-enabled", unit],
     { reads: true },
   );
   return stdout.trim() === "generated"
-    ? { ...found, isScript: false, isStatic: true }
-    : { ...found, isEnabled: code === 0 };
+    ? { ...parsed, isScript: false, isStatic: true }
+    : { ...parsed, isEnabled: code === 0 };
 }
 
-/** The same, also where the name is an alias that went when the unit was disabled. */
+/** Like `inspectUnit`, but also resolves an alias that systemd removed when the unit was disabled. */
 export async function inspectByAnyName(
   member: Member,
   name: string,
 ): Promise<Unit> {
-  const found = await inspect(member, name);
-  if (found.loadState !== "not-found") return found;
-  const real = findUnitWithAlias(fullUnitName(name), await aliasesOn(member));
-  return real === undefined ? found : inspect(member, real);
+  const unit = await inspect(member, name);
+  if (unit.loadState !== "not-found") return unit;
+  const primaryName = findUnitWithAlias(
+    fullUnitName(name),
+    await readAliasLines(member),
+  );
+  return primaryName === undefined ? unit : inspect(member, primaryName);
 }
 
-/** The lines of the unit files that give a unit other names. */
-async function aliasesOn(member: Member): Promise<string> {
+/** Returns the `Alias=` lines of all service files and drop-ins on a node, each prefixed with its file's path. */
+async function readAliasLines(member: Member): Promise<string> {
   const { stdout } = await member.host.exec(
     [
       ...["/bin/grep", "-rHsE", "--include=*.service", "--include=*.conf"],
@@ -63,8 +67,8 @@ async function aliasesOn(member: Member): Promise<string> {
 }
 
 /**
- * The real names of units on a node, by the names given; a unit that is not there has none. Each is asked for once as long
- * as this process lives: what is an alias does not change under a program.
+ * Maps unit names to their primary names on a node, or to undefined for a unit that does not exist. The results are
+ * cached, because aliases are not expected to change during a run.
  */
 export async function realNames(
   session: ClusterSession,
@@ -72,53 +76,59 @@ export async function realNames(
   names: readonly string[],
 ): Promise<ReadonlyMap<string, string | undefined>> {
   const key = (name: string): string => `${member.node} ${name}`;
-  const missing = names.filter(
+  const uncached = names.filter(
     (name) => !session.nodes.unitNames.has(key(name)),
   );
-  if (missing.length > 0) {
-    const asked = askRealNames(member, missing);
-    missing.forEach((name, index) => {
-      const real = asked.then((all) => all[index]);
-      session.nodes.unitNames.set(key(name), real);
-      real.catch(() => session.nodes.unitNames.delete(key(name)));
+  if (uncached.length > 0) {
+    const query = queryPrimaryNames(member, uncached);
+    uncached.forEach((name, index) => {
+      const primaryName = query.then((primaryNames) => primaryNames[index]);
+      session.nodes.unitNames.set(key(name), primaryName);
+      primaryName.catch(() => session.nodes.unitNames.delete(key(name)));
     });
   }
-  const found = names.map(
+  const entries = names.map(
     async (name) =>
       [name, await session.nodes.unitNames.get(key(name))] as const,
   );
-  return new Map(await Promise.all(found));
+  return new Map(await Promise.all(entries));
 }
 
-/** Which of the units are active on a node. */
+/** Returns those of the named units that are active on a node. */
 export async function activeAmong(
   member: Member,
   names: readonly string[],
 ): Promise<string[]> {
   if (names.length === 0) return [];
-  return parseActiveUnits(await show(member, ["Id", "ActiveState"], names));
-}
-
-async function askRealNames(
-  member: Member,
-  names: readonly string[],
-): Promise<(string | undefined)[]> {
-  const found = parseUnitIds(await show(member, ["Id", "LoadState"], names));
-  if (found.length !== names.length)
-    throw new PacemakerError(
-      "cluster",
-      `systemctl show on ${member.node} answered for ${found.length} units, asked for ${names.join(", ")}. ` +
-        `See "systemctl status" there.`,
-      member.host.address,
-    );
-  if (!found.includes(undefined)) return found;
-  const aliases = await aliasesOn(member);
-  return found.map(
-    (real, index) => real ?? findUnitWithAlias(names[index]!, aliases),
+  return parseActiveUnits(
+    await systemctlShow(member, ["Id", "ActiveState"], names),
   );
 }
 
-async function show(
+async function queryPrimaryNames(
+  member: Member,
+  names: readonly string[],
+): Promise<(string | undefined)[]> {
+  const primaryNames = parseUnitIds(
+    await systemctlShow(member, ["Id", "LoadState"], names),
+  );
+  if (primaryNames.length !== names.length)
+    throw new PacemakerError(
+      "cluster",
+      `systemctl show on ${member.node} answered for ${primaryNames.length} units, asked for ${names.join(", ")}. ` +
+        `See "systemctl status" there.`,
+      member.host.address,
+    );
+  if (!primaryNames.includes(undefined)) return primaryNames;
+  const aliases = await readAliasLines(member);
+  return primaryNames.map(
+    (primaryName, index) =>
+      primaryName ?? findUnitWithAlias(names[index]!, aliases),
+  );
+}
+
+/** Runs `systemctl show` for the given properties and units, and returns its output. */
+async function systemctlShow(
   member: Member,
   properties: readonly string[],
   units: readonly string[],

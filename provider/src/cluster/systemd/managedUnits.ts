@@ -1,11 +1,11 @@
-/** The units that the cluster's resources manage, with their real names on the nodes. */
+/** Finds the systemd units that the cluster's resources manage, and their primary names on the nodes. */
 import type { Cib } from "../../model/cib";
 import { listUnitManagers } from "../../model/managers";
 import { realNames } from "./inspect";
 import type { Member } from "../nodes/nodeSet";
 import type { ClusterSession } from "../../session/clusterSession";
 
-/** A set of unit names that is not copied for each resource. */
+/** A read-only view of a set of unit names, which avoids copying the set for each resource. */
 export interface UnitNames extends Iterable<string> {
   has(name: string): boolean;
 }
@@ -13,9 +13,9 @@ export interface UnitNames extends Iterable<string> {
 type Alias = readonly [name: string, real: string];
 
 interface UnitIndex {
-  /** By unit, as the configuration spells it: the ids of the resources that manage it. */
+  /** By unit name, as written in the CIB: the ids of the resources that manage the unit. */
   readonly managers: ReadonlyMap<string, readonly string[]>;
-  /** By cluster and nodes: the units that have another real name there. */
+  /** By cluster and list of nodes: the unit names in the CIB that are aliases, each with its primary name. */
   readonly aliases: Map<string, Promise<Alias[]>>;
 }
 
@@ -23,8 +23,8 @@ interface UnitIndex {
  * Finds the units that resources other than this one manage.
  *
  * @param own the names of this resource's units
- * @returns `managed`, with the names in the configuration and the real ones; and `names`, which is `own` and those names in
- *   the configuration that are an alias of one of them
+ * @returns `managed`, the other resources' units by both their CIB names and their primary names; and `names`, which is
+ *   `own` plus the names in the CIB that are aliases of those units
  */
 export async function unitsOfOthers(
   session: ClusterSession,
@@ -34,25 +34,29 @@ export async function unitsOfOthers(
   own: ReadonlySet<string>,
 ): Promise<{ names: Set<string>; managed: UnitNames }> {
   const index = cib.memo(indexUnits, cib.primitives);
-  const isOfOther = (unit: string): boolean =>
+  const isManagedByOther = (unit: string): boolean =>
     index.managers.get(unit)?.some((id) => id !== resource) === true;
   const mayBeAlias = (unit: string): boolean =>
-    isOfOther(unit) && !own.has(unit);
+    isManagedByOther(unit) && !own.has(unit);
   const names = new Set(own);
-  const reals = new Set<string>();
+  const primaryNames = new Set<string>();
   if (some(index.managers.keys(), mayBeAlias))
-    for (const [name, real] of await aliasesOn(session, members, index)) {
+    for (const [name, primaryName] of await resolveAliases(
+      session,
+      members,
+      index,
+    )) {
       if (!mayBeAlias(name)) continue;
-      reals.add(real);
-      if (names.has(real)) names.add(name);
+      primaryNames.add(primaryName);
+      if (names.has(primaryName)) names.add(name);
     }
   return {
     names,
     managed: {
-      has: (name) => isOfOther(name) || reals.has(name),
+      has: (name) => isManagedByOther(name) || primaryNames.has(name),
       *[Symbol.iterator]() {
-        yield* [...index.managers.keys()].filter(isOfOther);
-        yield* reals;
+        yield* [...index.managers.keys()].filter(isManagedByOther);
+        yield* primaryNames;
       },
     },
   };
@@ -74,8 +78,8 @@ function indexUnits(primitives: Cib["primitives"]): UnitIndex {
   return { managers, aliases: new Map() };
 }
 
-/** All resources that are checked against one CIB share the answer. A failure is not kept. */
-function aliasesOn(
+/** Resolves the aliases among the managed units. The result is cached per CIB, unless the query fails. */
+function resolveAliases(
   session: ClusterSession,
   members: readonly Member[],
   { managers, aliases }: UnitIndex,
@@ -84,18 +88,20 @@ function aliasesOn(
     session.nodes.key,
     members.map(({ node }) => node),
   ]);
-  const known = aliases.get(key);
-  if (known) return known;
-  const asked = Promise.all(
+  const cached = aliases.get(key);
+  if (cached) return cached;
+  const query = Promise.all(
     members.map((member) => realNames(session, member, [...managers.keys()])),
-  ).then((all) =>
-    all
-      .flatMap((found) => [...found])
-      .flatMap(([name, real]): Alias[] =>
-        real === undefined || real === name ? [] : [[name, real]],
+  ).then((namesByNode) =>
+    namesByNode
+      .flatMap((primaryNames) => [...primaryNames])
+      .flatMap(([name, primaryName]): Alias[] =>
+        primaryName === undefined || primaryName === name
+          ? []
+          : [[name, primaryName]],
       ),
   );
-  aliases.set(key, asked);
-  asked.catch(() => aliases.delete(key));
-  return asked;
+  aliases.set(key, query);
+  query.catch(() => aliases.delete(key));
+  return query;
 }

@@ -1,17 +1,19 @@
+/** Detects other cluster resources that manage the same service as a systemd resource. */
 import { PacemakerError } from "../../common/errors";
 import type { Cib } from "../../model/cib";
 import type { Warn } from "../../common/reporter";
 import { findManagersOfUnits } from "../../model/managers";
 import { shortUnitName } from "../../model/unit";
 
-/** A unit, and all the names, with their suffix, of what is started and stopped with it. */
+/** A unit, and the full names (with suffix) of all units that start and stop with it. */
 export interface KnownUnit {
   readonly unit: string;
   readonly names: ReadonlySet<string>;
 }
 
 /**
- * A unit must have one manager: to stop it would break the other one's promise.
+ * Throws if another resource already manages the unit. With two managers, one resource would stop the service that the
+ * other is meant to keep running.
  *
  * @throws PacemakerError (conflict) with the id of the other resource
  */
@@ -31,8 +33,8 @@ export function refuseSecondManager(
         `To have ${id} run it, remove that one first ("pcs resource delete ${other.id}": the service is down until ${id} ` +
         `starts it). Nothing was changed.`,
     );
-  const named = shortUnitName(other.units[0]!);
-  const isSame = named === unit;
+  const otherUnit = shortUnitName(other.units[0]!);
+  const isSame = otherUnit === unit;
   throw new PacemakerError(
     "conflict",
     `${id}: the cluster's resource ${other.id} manages ${other.agent} already. ` +
@@ -46,7 +48,7 @@ export function refuseSecondManager(
   );
 }
 
-/** Names the resources that may run the same program: only a person knows. */
+/** Warns of resources that may run the same program. Only the user can tell whether they really conflict. */
 export function warnOfLikelyManagers(
   cib: Pick<Cib, "primitives" | "memo">,
   id: string,

@@ -1,4 +1,4 @@
-/** Warns of the units that start a service beside the cluster, although it is stopped and disabled. */
+/** Warns of units that can start a service outside Pacemaker's control, even after it is stopped and disabled. */
 import { fullUnitName, type Unit } from "../../model/unit";
 import {
   describeStartLink,
@@ -12,61 +12,66 @@ import { installOf, type Starting } from "./companions";
 import { inspect } from "./inspect";
 import type { Member } from "../nodes/nodeSet";
 
-interface Found {
+interface UnitStart {
   readonly start: OutsideStart;
   /** The full name of the unit that is started: the service, or its wrapper. */
   readonly unit: string;
 }
 
+/** Logs one warning for each way in which systemd can still start the service, with the nodes that it applies to. */
 export async function warnOfOutsideStarts(
   resource: string,
-  starting: readonly Starting[],
+  startersByNode: readonly Starting[],
   tell: Warn,
 ): Promise<void> {
   const byNode = await Promise.all(
-    starting.flatMap(({ member, starters }) =>
+    startersByNode.flatMap(({ member, starters }) =>
       starters.map(async (unit) => ({
         node: member.node,
-        found: await outsideStartsOf(member, unit, starters),
+        found: await findOutsideStarts(member, unit, starters),
       })),
     ),
   );
-  const grouped = new Map<string, Found & { nodes: Set<string> }>();
+  const grouped = new Map<string, UnitStart & { nodes: Set<string> }>();
   for (const { node, found } of byNode)
-    for (const one of found) {
-      const key = one.start.disable ?? JSON.stringify(one);
+    for (const unitStart of found) {
+      const key = unitStart.start.disable ?? JSON.stringify(unitStart);
       const nodes = grouped.get(key)?.nodes ?? new Set();
-      grouped.set(key, { ...one, nodes: nodes.add(node) });
+      grouped.set(key, { ...unitStart, nodes: nodes.add(node) });
     }
   for (const { start, unit, nodes } of grouped.values()) {
-    const where = [...nodes].sort().join(", ");
+    const nodeList = [...nodes].sort().join(", ");
     if (start.disable === undefined)
       tell(
         resource,
-        `systemd can still start its unit on ${where}, beside the cluster: ${describeStartLink(start, unit)}. ` +
+        `systemd can still start its unit on ${nodeList}, beside the cluster: ${describeStartLink(start, unit)}. ` +
           startLinkRemedy(start, unit),
       );
     else
       tell(
         resource,
-        `its unit can still be started by ${start.by} on ${where}, beside the cluster: ` +
+        `its unit can still be started by ${start.by} on ${nodeList}, beside the cluster: ` +
           `"systemctl disable ${start.disable}" there ends it.`,
       );
   }
 }
 
-/** @param known units that have been read already */
-async function outsideStartsOf(
+/**
+ * Finds the ways in which other units can still start `unit` on a node after it is disabled.
+ *
+ * @param inspected units that have already been read from the node
+ */
+async function findOutsideStarts(
   member: Member,
   unit: Unit,
-  known: readonly Unit[],
-): Promise<Found[]> {
+  inspected: readonly Unit[],
+): Promise<UnitStart[]> {
   const isUpheld = unit.startLinks.some(({ setting }) => setting === "Upholds");
-  const installed =
+  const upheldByInstall =
     isUpheld && unit.isEnabled ? (await installOf(member, unit)).upheldBy : [];
   const starts = await Promise.all(
-    linksAfterDisable(unit, installed)
-      // A target that wants a static unit has a warning of its own.
+    linksAfterDisable(unit, upheldByInstall)
+      // Skip targets that want a static unit: `findUnit` has a separate warning for them.
       .filter(
         ({ by, setting }) =>
           !(
@@ -77,7 +82,7 @@ async function outsideStartsOf(
       )
       .map(async (link) => {
         const other =
-          known.find(({ names }) => names.includes(link.by)) ??
+          inspected.find(({ names }) => names.includes(link.by)) ??
           (await inspect(member, link.by));
         return findOutsideStart(unit, link, other);
       }),

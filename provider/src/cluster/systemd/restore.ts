@@ -1,56 +1,61 @@
+/** Rolls back the stopping and disabling of systemd units, and describes those changes to the user. */
 import { quoteArgv } from "../../ssh";
 import type { Member } from "../nodes/nodeSet";
 import { inspect, systemctl } from "./inspect";
 
-/** What was done to a unit on a node. */
+/** A record of a unit that was stopped or disabled on a node. */
 export interface Touched {
   readonly member: Member;
-  /** Without ".service". */
+  /** The unit's name, without ".service". */
   readonly name: string;
   readonly wasEnabled: boolean;
-  /** It ran, and was stopped. */
+  /** Whether the unit was running and we stopped it. */
   readonly wasStopped: boolean;
   readonly environment?: Readonly<Record<string, string>>;
 }
 
-/** How long a unit may take to start, in seconds: systemd's own default is 90. */
-const startSeconds = 120;
+/** How long a unit may take to start. systemd's own default is 90 seconds. */
+const startTimeoutSeconds = 120;
 
 /**
- * Brings units back to what they were: enabled, and running.
+ * Enables and starts the units again, as they were before they were changed.
  *
- * @returns those that could not be
+ * @returns the changes that could not be rolled back
  */
 export async function restoreUnits(
-  touched: readonly Touched[],
+  changes: readonly Touched[],
 ): Promise<Touched[]> {
   const failed = await Promise.all(
-    touched.map(async (one) => ((await restore(one)) ? [] : [one])),
+    changes.map(async (change) =>
+      (await restoreUnit(change)) ? [] : [change],
+    ),
   );
   return failed.flat();
 }
 
-async function restore(one: Touched): Promise<boolean> {
-  const { member, name, environment } = one;
+/** Rolls back one change, and returns whether the unit is in its previous state. */
+async function restoreUnit(change: Touched): Promise<boolean> {
+  const { member, name, environment } = change;
   try {
     await member.host
-      .exec(commandFor(one), {
+      .exec(restoreCommand(change), {
         rights: "root",
-        timeoutSeconds: startSeconds,
+        timeoutSeconds: startTimeoutSeconds,
         ...(environment ? { environment } : {}),
       })
-      // What became of it shows in the next look.
+      // Ignore errors: the inspection below shows whether the command took effect.
       .catch(() => undefined);
-    const now = await inspect(member, name);
+    const unit = await inspect(member, name);
     return (
-      (now.isEnabled || !one.wasEnabled) && (now.isActive || !one.wasStopped)
+      (unit.isEnabled || !change.wasEnabled) &&
+      (unit.isActive || !change.wasStopped)
     );
   } catch {
     return false;
   }
 }
 
-function commandFor({ name, wasEnabled, wasStopped }: Touched): string[] {
+function restoreCommand({ name, wasEnabled, wasStopped }: Touched): string[] {
   return [
     systemctl,
     wasEnabled ? "enable" : "start",
@@ -59,23 +64,26 @@ function commandFor({ name, wasEnabled, wasStopped }: Touched): string[] {
   ];
 }
 
-/** `"systemctl enable --now postfix.service" on node-01, node-02`: what brings them back. */
-export function wayBack(touched: readonly Touched[]): string {
+/**
+ * Formats the commands that roll back the changes, such as `"systemctl enable --now postfix.service" on node-01,
+ * node-02`.
+ */
+export function wayBack(changes: readonly Touched[]): string {
   const nodes = new Map<string, string[]>();
-  for (const one of touched) {
-    const [, ...words] = commandFor(one);
-    const command = `"systemctl ${quoteArgv(words)}"`;
-    nodes.set(command, [...(nodes.get(command) ?? []), one.member.node]);
+  for (const change of changes) {
+    const [, ...args] = restoreCommand(change);
+    const command = `"systemctl ${quoteArgv(args)}"`;
+    nodes.set(command, [...(nodes.get(command) ?? []), change.member.node]);
   }
   return [...nodes]
     .map(([command, names]) => `${command} on ${names.sort().join(", ")}`)
     .join("; ");
 }
 
-/** `postfix on node-01, node-02`. */
-export function namesOf(touched: readonly Touched[]): string {
+/** Formats the changed units with their nodes, such as `postfix on node-01, node-02`. */
+export function namesOf(changes: readonly Touched[]): string {
   const nodes = new Map<string, string[]>();
-  for (const { name, member } of touched)
+  for (const { name, member } of changes)
     nodes.set(name, [...(nodes.get(name) ?? []), member.node]);
   return [...nodes]
     .map(([name, names]) => `${name} on ${names.sort().join(", ")}`)

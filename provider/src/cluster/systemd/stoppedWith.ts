@@ -1,4 +1,4 @@
-/** Other units with which systemd stops the service. */
+/** Warns of units whose stop also stops the service, through `PartOf=`. */
 import { fullUnitName, type Unit } from "../../model/unit";
 import type { Warn } from "../../common/reporter";
 import { inspect } from "./inspect";
@@ -6,21 +6,21 @@ import type { UnitNames } from "./managedUnits";
 import type { Member } from "../nodes/nodeSet";
 
 /**
- * Tells of the services that take this one down where they stop, as Debian 13's `postfix` does with `postfix@mx`: Pacemaker
- * would find that out at its next monitor. What runs nothing of its own, or is not in use, is not told of.
+ * Warns of services whose stop also stops this unit, as `postfix` stops `postfix@mx` on Debian 13. Pacemaker notices
+ * that only at its next monitor operation. Wrappers and services that are not in use are not reported.
  *
- * @param ours the names of what is started and stopped together with it
- * @param managed the names of what the cluster's other resources run
+ * `ours` holds the units that start and stop together with this unit. `managed` holds the units that other cluster
+ * resources manage.
  */
 export async function tellStoppedWith(
   resource: string,
-  found: readonly { readonly member: Member; readonly unit: Unit }[],
+  nodeUnits: readonly { readonly member: Member; readonly unit: Unit }[],
   { ours, managed }: Record<"ours" | "managed", UnitNames>,
   tell: Warn,
 ): Promise<void> {
-  const nodesOf = new Map<string, string[]>();
+  const nodesByUnit = new Map<string, string[]>();
   await Promise.all(
-    found.flatMap(({ member, unit }) =>
+    nodeUnits.flatMap(({ member, unit }) =>
       unit.partOf
         .filter((name) => name.endsWith(".service") && !ours.has(name))
         .map(async (name) => {
@@ -28,14 +28,17 @@ export async function tellStoppedWith(
           const isUsed =
             other.isActive ||
             other.isEnabled ||
-            other.names.some((one) => managed.has(one));
+            other.names.some((otherName) => managed.has(otherName));
           if (isUsed && !other.isWrapper)
-            nodesOf.set(name, [...(nodesOf.get(name) ?? []), member.node]);
+            nodesByUnit.set(name, [
+              ...(nodesByUnit.get(name) ?? []),
+              member.node,
+            ]);
         }),
     ),
   );
-  const unit = fullUnitName(found[0]!.unit.name);
-  for (const [name, nodes] of nodesOf)
+  const unit = fullUnitName(nodeUnits[0]!.unit.name);
+  for (const [name, nodes] of nodesByUnit)
     tell(
       resource,
       `systemd stops ${unit} wherever ${name} stops (PartOf= in its [Unit] section, on ` +
