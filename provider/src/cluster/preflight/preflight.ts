@@ -20,11 +20,11 @@ export function isUnanswered(error: unknown): boolean {
 }
 
 /**
- * `first` is how long an unreachable cluster may delay a preview. `whole` is how long the check may take once a login
+ * `connect` is how long an unreachable cluster may delay a preview. `check` is how long the check may take once a login
  * has succeeded. It is longer because every node is queried, including busy ones. These limits do not apply to the
  * change itself.
  */
-const timeoutsMs = { first: 5000, whole: 30_000 };
+const timeoutsMs = { connect: 5000, check: 30_000 };
 
 /** The timeout of a preflight check once a login has succeeded. `late` builds the error for exceeding it. */
 export interface Bound {
@@ -33,7 +33,7 @@ export interface Bound {
 }
 
 const defaultTimeout: Bound = {
-  milliseconds: timeoutsMs.whole,
+  milliseconds: timeoutsMs.check,
   late: (seconds) =>
     new PacemakerError(
       "timeout",
@@ -60,7 +60,7 @@ export async function whyForbidden(
   const firstObservation = observeShared(session).catch(() => undefined);
   const connectTimeoutError = await awaitError(
     firstObservation,
-    timeoutsMs.first,
+    timeoutsMs.connect,
     (seconds) =>
       new PacemakerError(
         "timeout",

@@ -24,14 +24,17 @@ type NodesByUnit = Map<string, Set<string>>;
  * Warns of units that stop when the service starts (`Conflicts=`), and of the units (`Also=`) and aliases (`Alias=`)
  * that are disabled together with it.
  *
- * `ours` holds the units that are stopped and disabled anyway. `isRun` is true if Pacemaker already manages the
- * service, in which case conflicting units have already been stopped.
+ * `ownUnits` holds the units that are stopped and disabled anyway. `isAlreadyManaged` is true if Pacemaker already
+ * manages the service, in which case conflicting units have already been stopped.
  */
 export async function tellCompanions(
   resource: string,
   unit: string,
   startersByNode: readonly Starting[],
-  { ours, isRun }: { ours: ReadonlySet<string>; isRun: boolean },
+  {
+    ownUnits,
+    isAlreadyManaged,
+  }: { ownUnits: ReadonlySet<string>; isAlreadyManaged: boolean },
   tell: Warn,
 ): Promise<void> {
   const stopped: NodesByUnit = new Map();
@@ -44,8 +47,8 @@ export async function tellCompanions(
           name,
           (nodesByUnit.get(name) ?? new Set()).add(member.node),
         );
-      const isOther = (name: string) => !ours.has(name);
-      const conflicting = (isRun ? [] : starters.at(-1)!.conflicts)
+      const isOther = (name: string) => !ownUnits.has(name);
+      const conflicting = (isAlreadyManaged ? [] : starters.at(-1)!.conflicts)
         .filter(isOther)
         .filter((name) => !uncounted.test(name));
       const enabled = starters.filter(({ isEnabled }) => isEnabled);

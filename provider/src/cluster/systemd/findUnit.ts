@@ -120,7 +120,12 @@ export async function findUnit(
     ],
   );
   const knownUnit = { unit: unit.name, names };
-  await tellStoppedWith(resource, nodeUnits, { ours: names, managed }, tell);
+  await tellStoppedWith(
+    resource,
+    nodeUnits,
+    { ownUnits: names, managed },
+    tell,
+  );
   refuseSecondManager(observation.cib, resource, knownUnit);
   warnOfLikelyManagers(observation.cib, resource, knownUnit, tell);
   await assertOldUnitStopsAlone(
@@ -148,7 +153,10 @@ export async function findUnit(
           resource,
           unit.name,
           startersByNode,
-          { ours: names, isRun: isManagedBy(observation.cib, resource, names) },
+          {
+            ownUnits: names,
+            isAlreadyManaged: isManagedBy(observation.cib, resource, names),
+          },
           tell,
         ),
   ]);

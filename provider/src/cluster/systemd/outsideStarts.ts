@@ -28,13 +28,13 @@ export async function warnOfOutsideStarts(
     startersByNode.flatMap(({ member, starters }) =>
       starters.map(async (unit) => ({
         node: member.node,
-        found: await findOutsideStarts(member, unit, starters),
+        unitStarts: await findOutsideStarts(member, unit, starters),
       })),
     ),
   );
   const grouped = new Map<string, UnitStart & { nodes: Set<string> }>();
-  for (const { node, found } of byNode)
-    for (const unitStart of found) {
+  for (const { node, unitStarts } of byNode)
+    for (const unitStart of unitStarts) {
       const key = unitStart.start.disable ?? JSON.stringify(unitStart);
       const nodes = grouped.get(key)?.nodes ?? new Set();
       grouped.set(key, { ...unitStart, nodes: nodes.add(node) });

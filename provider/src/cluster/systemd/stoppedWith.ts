@@ -9,20 +9,20 @@ import type { Member } from "../nodes/nodeSet";
  * Warns of services whose stop also stops this unit, as `postfix` stops `postfix@mx` on Debian 13. Pacemaker notices
  * that only at its next monitor operation. Wrappers and services that are not in use are not reported.
  *
- * `ours` holds the units that start and stop together with this unit. `managed` holds the units that other cluster
+ * `ownUnits` holds the units that start and stop together with this unit. `managed` holds the units that other cluster
  * resources manage.
  */
 export async function tellStoppedWith(
   resource: string,
   nodeUnits: readonly { readonly member: Member; readonly unit: Unit }[],
-  { ours, managed }: Record<"ours" | "managed", UnitNames>,
+  { ownUnits, managed }: Record<"ownUnits" | "managed", UnitNames>,
   tell: Warn,
 ): Promise<void> {
   const nodesByUnit = new Map<string, string[]>();
   await Promise.all(
     nodeUnits.flatMap(({ member, unit }) =>
       unit.partOf
-        .filter((name) => name.endsWith(".service") && !ours.has(name))
+        .filter((name) => name.endsWith(".service") && !ownUnits.has(name))
         .map(async (name) => {
           const other = await inspect(member, name);
           const isUsed =

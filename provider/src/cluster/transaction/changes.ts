@@ -42,7 +42,7 @@ export interface Change extends ChangeOptions {
   readonly plan: Plan;
   readonly resolve: (observation: Observation) => void;
   readonly reject: (error: unknown) => void;
-  /** Set when the pre-commit hook starts. `prepared` holds the result once the hook has finished. */
+  /** The promise of the pre-commit hook, once it has started. `hookResult` is set when it has finished. */
   preparing?: Promise<Prepared>;
   prepared?: Prepared;
   /** Set once the change no longer waits for the objects in `needs`. */
