@@ -1,6 +1,7 @@
 /**
- * Where else something may go. Among nodes that suit a resource equally, Pacemaker takes the one to which it has given the fewest others so
- * far. When several changes reach it at about the same time, that depends on which of them is first.
+ * Finds the other nodes on which a resource may end up. Among nodes with equal scores, Pacemaker chooses the node with
+ * the fewest resources so far. If several changes arrive at about the same time, the placement therefore depends on
+ * their order.
  */
 import {
   splitStatusSection,
@@ -24,33 +25,39 @@ import type { Effect } from "./effects";
 import type { Paper } from "./shadow/cluster";
 import { withAwaitedPromotions } from "./shadow/promotion";
 
-/** The same effects, each with what leaves its node open: other nodes that suit it equally, or a promotion that it waits for. */
+/**
+ * Annotates each effect whose target node is uncertain, because other nodes have the same score or because it waits for
+ * a promotion.
+ */
 export async function withChoices(
-  paper: Paper,
+  shadow: Paper,
   effects: readonly Effect[],
 ): Promise<readonly Effect[]> {
   return withEqualNodes(
-    paper,
-    withAwaitedPromotions(paper.first, paper.now(), effects),
+    shadow,
+    withAwaitedPromotions(shadow.first, shadow.now(), effects),
   );
 }
 
-/** The same effects, each with the nodes to which the resource may go instead. */
+/** Sets `orTo` on each start or move for which other nodes have the same score as the simulated target. */
 async function withEqualNodes(
-  { session, first, now, turns }: Paper,
+  { session, first: initial, now, turns: transitions }: Paper,
   effects: readonly Effect[],
 ): Promise<readonly Effect[]> {
-  const coming = effects.filter(isPlaced).map(({ resource }) => resource);
-  const isOneByOne = turns.filter((turn) => turn.length > 0).length < 2;
-  if (coming.length === 0 || isOneByOne) return effects;
-  const text = withoutMemoriesOf(now().text, coming);
+  const placedIds = effects
+    .filter(targetsOneNode)
+    .map(({ resource }) => resource);
+  const isSingleTransition =
+    transitions.filter((transition) => transition.length > 0).length < 2;
+  if (placedIds.length === 0 || isSingleTransition) return effects;
+  const text = withoutResourceHistory(now().text, placedIds);
   const placement = parsePlacement(text);
   // The CIB after the previewed changes no longer contains a deleted resource. Look up its group and its colocation
   // constraints in the CIB before the changes; otherwise it would count as a resource that is placed independently.
-  const before = parsePlacement(first.text);
+  const before = parsePlacement(initial.text);
   const leaders = new Set(
     effects
-      .filter(({ what }) => placing.includes(what))
+      .filter(({ what }) => placementChanges.includes(what))
       .map(({ resource }) =>
         leaderOf(
           placement.objects.has(resource) ? placement : before,
@@ -58,19 +65,19 @@ async function withEqualNodes(
         ),
       ),
   );
-  // Of one that goes alone, nothing else decides where.
+  // If only one independently placed resource is affected, the order of the changes cannot influence its node.
   if (leaders.size < 2) return effects;
-  const simulated = await onMember(session, async (member) =>
+  const simulated = await onMember(session, async (clusterNode) =>
     parse(
-      member,
+      clusterNode,
       "crm_simulate",
-      await simulateScores(member, text),
+      await simulateScores(clusterNode, text),
       parseSimulatedStatus,
     ),
   );
   return effects.map((effect) => {
     const others =
-      isPlaced(effect) && !effect.afterPromotionOf
+      targetsOneNode(effect) && !effect.afterPromotionOf
         ? equalNodes(placement, simulated, effect.resource).filter(
             (node) => !effect.to.includes(node),
           )
@@ -79,58 +86,78 @@ async function withEqualNodes(
   });
 }
 
-/** What has the cluster count anew how many resources each node has. */
-const placing: readonly string[] = ["starts", "stops", "moves", "restarts"];
+/** The effects that change how many resources Pacemaker counts on a node. */
+const placementChanges: readonly string[] = [
+  "starts",
+  "stops",
+  "moves",
+  "restarts",
+];
 
-/** Instances of a clone go to nodes of which none has one: of them the number counts, which is the same. */
-const isPlaced = ({ what, to }: Effect): boolean =>
+/**
+ * Whether the effect is a start on, or a move to, a single node. Clone instances that start on several nodes get one
+ * node each, so only their number matters, and the order of the changes does not affect it.
+ */
+const targetsOneNode = ({ what, to }: Effect): boolean =>
   (what === "starts" || what === "moves") && to.length === 1;
 
-/** As if the cluster had never run these: nothing holds them where they are. */
-function withoutMemoriesOf(text: string, ids: readonly string[]): string {
+/**
+ * Removes the operation history of these resources from the CIB, so that stickiness does not keep them on their nodes.
+ */
+function withoutResourceHistory(text: string, ids: readonly string[]): string {
   const [configuration, status] = splitStatusSection(text);
   return (
     configuration +
-    status.replace(resourceHistoryPattern, (memory, name: string) =>
-      ids.includes(withoutInstanceNumber(name)) ? "" : memory,
+    status.replace(resourceHistoryPattern, (history, name: string) =>
+      ids.includes(withoutInstanceNumber(name)) ? "" : history,
     )
   );
 }
 
-/** The resource whose place decides where this one goes: the first of its group, and what they must run beside. */
+/**
+ * Returns the resource whose placement decides where `id` runs. Follows mandatory colocations, then takes the first
+ * member of the group.
+ *
+ * @param visited the colocation targets that were followed already, to end a cycle
+ */
 export function leaderOf(
   placement: Placement,
   id: string,
-  followed: readonly string[] = [],
+  visited: readonly string[] = [],
 ): string {
   const outermost = resourceAndAncestors(placement, id).at(-1)?.id ?? id;
   const inside = [outermost, ...primitivesIn(placement, outermost)];
-  const beside = placement.constraints.find(
+  const colocatedWith = placement.constraints.find(
     ({ name, attributes }) =>
       name === "rsc_colocation" &&
       parseScore(attributes.score) === infinityScore &&
       inside.includes(attributes.rsc ?? "") &&
       !inside.includes(attributes["with-rsc"] ?? ""),
   )?.attributes["with-rsc"];
-  return beside === undefined || followed.includes(beside)
+  return colocatedWith === undefined || visited.includes(colocatedWith)
     ? (primitivesIn(placement, outermost)[0] ?? outermost)
-    : leaderOf(placement, beside, [...followed, beside]);
+    : leaderOf(placement, colocatedWith, [...visited, colocatedWith]);
 }
 
-/** The nodes with the highest score for it, or for what it follows. */
+/**
+ * Returns the available nodes that share the highest score for the resource's placement leader. The list is empty if no
+ * node can run it.
+ */
 export function equalNodes(
   placement: Placement,
   { nodes, scores }: SimulatedStatus,
   id: string,
 ): string[] {
-  const able = nodes.filter(
+  const availableNodes = nodes.filter(
     ({ online, standby, standbyOnFail, maintenance }) =>
       online && !standby && !standbyOnFail && !maintenance,
   );
-  const mine = scores.get(leaderOf(placement, id));
-  const scoreOf = (node: string) => mine?.get(node) ?? -infinityScore;
-  const best = Math.max(...able.map(({ name }) => scoreOf(name)));
+  const leaderScores = scores.get(leaderOf(placement, id));
+  const scoreOf = (node: string) => leaderScores?.get(node) ?? -infinityScore;
+  const best = Math.max(...availableNodes.map(({ name }) => scoreOf(name)));
   return best <= -infinityScore
     ? []
-    : able.map(({ name }) => name).filter((name) => scoreOf(name) === best);
+    : availableNodes
+        .map(({ name }) => name)
+        .filter((name) => scoreOf(name) === best);
 }

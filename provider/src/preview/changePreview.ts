@@ -1,3 +1,4 @@
+/** Previews the changes of individual resources, for runs in which the whole program cannot be simulated. */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { clearFailureRecords, type PcsCommand } from "../pcs/commands";
 import { findOperatorHold } from "../diagnosis/explain";
@@ -7,181 +8,205 @@ import { failedOf, leftAloneOf } from "../operations/member";
 import { foresee, observeShared, type Observation } from "../cluster/cibReader";
 import type { ClusterSession } from "../session/clusterSession";
 
-/** What a change amounts to, in one step. */
+/** The pcs commands that represent a change in a single simulated step. */
 export interface Step {
   readonly commands: readonly PcsCommand[];
   /**
-   * Where the commands are no more than its stop: whether what stops starts again in its place, or something of another
-   * name does.
+   * Set if the commands only stop the resource: whether the same resource starts again afterwards, or a replacement
+   * does.
    */
   readonly afterStop?: "restart" | "replacement";
 }
 
-/** A change that is about to be made. */
+/** A change of one resource that is to be previewed. */
 export interface Coming {
-  /** What a person knows it by. */
+  /** The name under which messages about the change are reported. */
   readonly what: string;
-  /** The resources that it is about. */
+  /** The ids of the cluster resources that the change affects. */
   readonly resources: readonly string[];
-  /** @throws PacemakerError when what is there forbids it. */
+  /**
+   * Plans the change.
+   *
+   * @throws PacemakerError if the current state of the cluster does not allow the change.
+   */
   readonly step: (observation: Observation) => Step | Promise<Step>;
 }
 
-/** How long one run looks at what is coming, in milliseconds: Pulumi asks about one resource after the other. */
-const patience = 20_000;
+/**
+ * The total time that one run may spend on these simulations. It is limited because Pulumi diffs resources one after
+ * another.
+ */
+const simulationBudgetMs = 20_000;
 
 /**
- * Tells the person what changes will make the cluster do, where nobody knows the whole program: with --target, without a preview, and in
- * other languages than TypeScript. It is Pacemaker's own simulation of their first step, on a copy. Those that come at the same moment, or
- * while another look is under way, are looked at together, since the cluster will do them at once. The cluster is not touched, and nothing is
- * thrown: where it cannot be foreseen, that is told. Once this process has begun to change the cluster, and once looking has taken 20 s,
- * nothing more is looked at.
+ * Reports what a change will make the cluster do, by running Pacemaker's simulation of its first step on a copy of the
+ * CIB. This is used if the whole program is not known: with `--target`, without a preview, and in languages other than
+ * TypeScript.
+ *
+ * Changes that arrive together, or during another simulation, are simulated as one batch, because the cluster will also
+ * apply them together. Never throws: a failed simulation is reported as a warning. Does nothing once this process has
+ * begun to change the cluster, or once the simulations have taken 20 s.
  */
 export function foretell(
   session: ClusterSession,
-  coming: Coming,
+  change: Coming,
 ): Promise<void> {
   const { preview } = session;
   if (session.transactions.hasBegun || preview.coversWholeProgram)
     return Promise.resolve();
-  const others = preview.nextBatch;
-  if (others) {
-    others.changes.push(coming);
-    return others.done;
+  const openBatch = preview.nextBatch;
+  if (openBatch) {
+    openBatch.changes.push(change);
+    return openBatch.done;
   }
-  const all = [coming];
-  const last = preview.lastSimulation;
-  const told = nextTurn().then(async () => {
-    await last;
+  const changes = [change];
+  const previousSimulation = preview.lastSimulation;
+  const done = nextTurn().then(async () => {
+    await previousSimulation;
     delete preview.nextBatch;
-    const from = Date.now();
-    const before = preview.simulationMs;
-    if (before > patience) return;
-    await tellAll(session, all);
-    const now = before + Date.now() - from;
-    preview.simulationMs = now;
-    if (now > patience)
+    const startedAt = Date.now();
+    const spentMs = preview.simulationMs;
+    if (spentMs > simulationBudgetMs) return;
+    await previewBatch(session, changes);
+    const totalMs = spentMs + Date.now() - startedAt;
+    preview.simulationMs = totalMs;
+    if (totalMs > simulationBudgetMs)
       session.reporter.preview(
-        namesOf(all),
-        `looking at single changes has taken ${Math.round(now / 1000)} s. ` +
+        formatNames(changes),
+        `looking at single changes has taken ${Math.round(totalMs / 1000)} s. ` +
           `"npx pulumi-pacemaker preview" tells what the others do.`,
       );
   });
-  preview.nextBatch = { changes: all, done: told };
-  preview.lastSimulation = told;
-  return told;
+  preview.nextBatch = { changes, done };
+  preview.lastSimulation = done;
+  return done;
 }
 
-async function tellAll(
+/** Plans and simulates a batch of changes. A change that stops its resource first is simulated separately. */
+async function previewBatch(
   session: ClusterSession,
-  all: readonly Coming[],
+  changes: readonly Coming[],
 ): Promise<void> {
   try {
     const observation = await observeShared(session);
     const planned = await Promise.all(
-      all.map(async (coming) => {
+      changes.map(async (change) => {
         try {
-          return [{ coming, step: await coming.step(observation) }];
+          return [{ coming: change, step: await change.step(observation) }];
         } catch (error) {
-          tellRefusal(session, coming, error);
+          reportRefusal(session, change, error);
           return [];
         }
       }),
     );
-    const found = planned.flat();
-    await look(
+    const accepted = planned.flat();
+    await simulateAndReport(
       session,
       observation,
-      found.filter(({ step }) => !step.afterStop),
+      accepted.filter(({ step }) => !step.afterStop),
     );
-    for (const one of found)
-      if (one.step.afterStop) await look(session, observation, [one]);
+    for (const plannedChange of accepted)
+      if (plannedChange.step.afterStop)
+        await simulateAndReport(session, observation, [plannedChange]);
   } catch (error) {
-    // The same holds for all others, and they would say the same.
+    // Warn only once, because the other changes would fail for the same reason.
     if (session.reporter.isFirst("preview failed"))
       session.reporter.warn(
-        namesOf(all),
-        `what the change will do to the cluster cannot be foreseen: ${wordsOf(error)}`,
+        formatNames(changes),
+        `what the change will do to the cluster cannot be foreseen: ${errorMessage(error)}`,
       );
   }
 }
 
-interface Planned {
+interface PlannedChange {
   readonly coming: Coming;
   readonly step: Step;
 }
 
-/** Looks at what comes of the changes together; where they are refused, of each alone. */
-async function look(
+/**
+ * Simulates the changes together and reports the result. If the combined commands are rejected, simulates each change
+ * separately.
+ */
+async function simulateAndReport(
   session: ClusterSession,
   observation: Observation,
-  planned: readonly Planned[],
+  planned: readonly PlannedChange[],
 ): Promise<void> {
   const [first] = planned;
   if (!first) return;
   const { status } = observation;
-  const resources = planned.flatMap(({ coming }) => coming.resources);
+  const resources = planned.flatMap(({ coming: change }) => change.resources);
   const commands = [
     ...failedOf(status, resources).flatMap(clearFailureRecords),
     ...planned.flatMap(({ step }) => step.commands),
     ...leftAloneOf(status, resources).flatMap(clearFailureRecords),
   ];
   if (commands.length === 0)
-    return tell(session, observation, planned, nothing);
+    return reportActions(session, observation, planned, noActions);
   const staged = await foresee(session, observation, commands);
   if (!("error" in staged))
-    return tell(session, observation, planned, staged.foresight ?? nothing);
+    return reportActions(
+      session,
+      observation,
+      planned,
+      staged.foresight ?? noActions,
+    );
   if (planned.length === 1)
-    return tellRefusal(session, first.coming, staged.error);
-  for (const one of planned) await look(session, observation, [one]);
+    return reportRefusal(session, first.coming, staged.error);
+  for (const plannedChange of planned)
+    await simulateAndReport(session, observation, [plannedChange]);
 }
 
-const nothing: Foresight = { before: [], after: [] };
+const noActions: Foresight = { before: [], after: [] };
 
-async function tell(
+async function reportActions(
   session: ClusterSession,
   { status, cib, whole }: Observation,
-  planned: readonly Planned[],
+  planned: readonly PlannedChange[],
   { before, after }: Foresight,
 ): Promise<void> {
   const afterStop = planned[0]?.step.afterStop;
-  const meant = after.map((one) =>
-    afterStop === "restart" && one.action === "stop"
-      ? { ...one, action: afterStop }
-      : one,
+  const expectedActions = after.map((action) =>
+    afterStop === "restart" && action.action === "stop"
+      ? { ...action, action: afterStop }
+      : action,
   );
-  const all = planned.map(({ coming }) => coming);
-  const held = findOperatorHold(
+  const changes = planned.map(({ coming: change }) => change);
+  const hold = findOperatorHold(
     status,
     cib,
-    all.flatMap(({ resources }) => resources),
+    changes.flatMap(({ resources }) => resources),
   );
-  const words = describeChange({ before, after: meant }, whole, held?.why);
-  const goesOn =
+  const description = describeChange(
+    { before, after: expectedActions },
+    whole,
+    hold?.why,
+  );
+  const startsReplacement =
     afterStop === "replacement" && ownOf({ before, after }).length > 0;
   session.reporter.previewOnce(
-    namesOf(all),
-    `${all.length > 1 ? "these changes" : "this change"} ${words}` +
-      `${goesOn ? "; the new one then starts in its place, and with it what had to stop" : ""}.`,
+    formatNames(changes),
+    `${changes.length > 1 ? "these changes" : "this change"} ${description}` +
+      `${startsReplacement ? "; the new one then starts in its place, and with it what had to stop" : ""}.`,
   );
   await tellOfMoves(session, cib, { before, after });
 }
 
-function tellRefusal(
+function reportRefusal(
   session: ClusterSession,
-  coming: Coming,
+  change: Coming,
   error: unknown,
 ): void {
   session.reporter.previewOnce(
-    coming.what,
-    `as things stand, this change will be refused: ${wordsOf(error)}`,
+    change.what,
+    `as things stand, this change will be refused: ${errorMessage(error)}`,
   );
 }
 
-function namesOf(all: readonly Coming[]): string {
-  return all.map(({ what }) => what).join(", ");
+function formatNames(changes: readonly Coming[]): string {
+  return changes.map(({ what }) => what).join(", ");
 }
 
-function wordsOf(error: unknown): string {
+function errorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }

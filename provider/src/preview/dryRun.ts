@@ -1,4 +1,7 @@
-/** What a program's changes would do to a cluster: the handlers' own work on a copy of it, in the order in which Pulumi asks for it. */
+/**
+ * The dry run: calls the real resource handlers on a shadow cluster, in the order that Pulumi would use, to find out
+ * what a program's changes would do.
+ */
 import { isDirty, markClean } from "../operations/restore";
 import { collectEvidence } from "../diagnosis/collectEvidence";
 import { dampeningFor } from "../cluster/await/dampening";
@@ -50,20 +53,23 @@ import { formatDiagnostic } from "../diagnosis/diagnostic";
 import { neededFile } from "../lifecycle/providedFiles";
 import { warnOfUnlistedMembers } from "../lifecycle/validate";
 
-/** What Pulumi is going to do with one resource. */
+/** One operation that Pulumi is going to perform on a resource. */
 export interface Operation {
   readonly urn: string;
   readonly name: string;
   readonly type: ResourceType;
-  /** "same": it is asked about, and nothing is done where nobody waits for it. */
+  /**
+   * "same" means that the diff is empty. Such a resource is applied only if it is dirty, or if a stopped resource waits
+   * for it.
+   */
   readonly verb: "create" | "update" | "delete" | "same";
-  /** What is declared. Of a deletion, what was. */
+  /** The declared inputs. For a delete, the stored ones. */
   readonly inputs: Properties;
-  /** What the state holds: inputs and outputs. */
+  /** The stored inputs and outputs. */
   readonly previous?: Properties;
-  /** Whether something takes its place, or it takes the place of something: its own deletion comes first. */
+  /** Whether this is the delete or the create of a replacement. The delete runs first. */
   readonly isReplacement: boolean;
-  /** The resources that must be done before it: of a deletion, those that must have gone. */
+  /** The URNs of the operations that must finish first. For a delete, these are other deletes. */
   readonly after: readonly string[];
 }
 
@@ -73,33 +79,35 @@ export type Outcome =
   | "changed"
   | "deleted"
   | "unchanged"
-  /** Why, and of the next two as well, is in `why`. */
+  /** For this outcome and the next two, the `why` property of the result has the reason. */
   | "refused"
   | "not reached"
   | "not looked at";
 
+/** The result of one operation in a dry run. */
 export interface Rehearsed {
   readonly operation: Operation;
   readonly outcome: Outcome;
   readonly why?: string;
-  /** Where nobody looked: how much it may disturb. */
+  /** If the operation could not be simulated: the worst disruption that it may cause. */
   readonly unseen?: Disruption;
-  /** The hosts of the other cluster that it is in. */
+  /** If the resource belongs to another cluster: the hosts of that cluster. */
   readonly elsewhere?: readonly string[];
 }
 
 export interface Rehearsal {
   readonly paper: Paper;
   readonly results: readonly Rehearsed[];
-  /** What is declared and would not run afterwards: why, one sentence a line. */
+  /** By id of each declared resource that would not run afterwards: the reasons, one sentence per entry. */
   readonly stopped: ReadonlyMap<string, readonly string[]>;
 }
 
 /**
- * Does on a copy of the cluster what Pulumi is going to do.
+ * Performs Pulumi's planned operations on a shadow copy of the cluster. The real cluster is not changed.
  *
- * @param options `runsPreflight` is for resources that Pulumi has not checked. `isMuted` discards the handlers' warnings.
- * @throws PacemakerError where the cluster cannot be copied.
+ * @param options `runsPreflight` is for resources that Pulumi has not checked. `isMuted` discards the handlers'
+ *   warnings.
+ * @throws PacemakerError if the cluster cannot be copied.
  */
 export async function rehearseProgram(
   session: ClusterSession,
@@ -107,37 +115,42 @@ export async function rehearseProgram(
   { runsPreflight = false, isMuted = false } = {},
 ): Promise<Rehearsal> {
   const { connection } = session;
-  const paper = await paperOf(session, isMuted);
-  const cib = parseCib(paper.first.text);
-  const onPaper = (properties: Properties): Inputs =>
-    asInputs({ ...withoutHiddenInputs(revealed(cib, properties)), connection });
-  const work = operations.map((operation) => ({
+  const shadow = await paperOf(session, isMuted);
+  const cib = parseCib(shadow.first.text);
+  const toShadowInputs = (properties: Properties): Inputs =>
+    asInputs({
+      ...withoutHiddenInputs(fillSecretsFromCib(cib, properties)),
+      connection,
+    });
+  const prepared = operations.map((operation) => ({
     operation,
-    inputs: onPaper(operation.inputs),
-    previous: operation.previous && onPaper(operation.previous),
+    inputs: toShadowInputs(operation.inputs),
+    previous: operation.previous && toShadowInputs(operation.previous),
   }));
-  declareProgram(paper, work);
-  const idle = operations
-    .filter((one) => !hasWork(one) && one.type.hasCibId !== false)
+  declareProgram(shadow, prepared);
+  const unchangedIds = operations
+    .filter(
+      (operation) => !hasWork(operation) && operation.type.hasCibId !== false,
+    )
     .filter(({ inputs }) => !isElsewhere(connection, inputs))
     .map(({ inputs }) => String(inputs.resourceId));
-  paper.session.program.unchanged = new Map(
-    idle.map((id) => [id, cib.ids.has(id)]),
+  shadow.session.program.unchanged = new Map(
+    unchangedIds.map((id) => [id, cib.ids.has(id)]),
   );
-  const done = new Map<Operation, Promise<Rehearsed>>();
-  const mayComeBefore = namedBy(operations);
-  const rehearse = (index: number): Promise<Rehearsed> => {
-    const { operation, inputs, previous } = work[index]!;
-    const known = done.get(operation);
-    if (known) return known;
-    const before = [...mayComeBefore(operation)].filter((at) =>
-      comesBefore(operations[at]!, operation),
+  const started = new Map<Operation, Promise<Rehearsed>>();
+  const possiblePredecessors = indexPredecessors(operations);
+  const runOperation = (index: number): Promise<Rehearsed> => {
+    const { operation, inputs, previous } = prepared[index]!;
+    const running = started.get(operation);
+    if (running) return running;
+    const predecessors = [...possiblePredecessors(operation)].filter(
+      (position) => comesBefore(operations[position]!, operation),
     );
     const result = (async (): Promise<Rehearsed> => {
-      // Whoever asks for it again meanwhile waits for the same.
+      // Yield first, so that this promise is stored before any predecessor starts. Each operation then runs only once.
       await Promise.resolve();
-      const others = await Promise.all(before.map(rehearse));
-      const failed = others.find(
+      const earlierResults = await Promise.all(predecessors.map(runOperation));
+      const failed = earlierResults.find(
         ({ outcome }) => outcome === "refused" || outcome === "not reached",
       );
       if (failed)
@@ -146,83 +159,103 @@ export async function rehearseProgram(
           outcome: "not reached",
           why: `${failed.operation.name} comes first, and is ${failed.outcome}`,
         };
-      const unseen = others.find(
+      const unsimulated = earlierResults.find(
         (other) =>
           other.outcome === "not looked at" &&
           !isElsewhere(connection, other.operation.inputs) &&
-          makesWhatIsNamed(other.operation, operation) &&
+          createsDependency(other.operation, operation) &&
           // A resource that the cluster already has is taken over, which does not wait for its files.
           !(
             other.operation.type.providedFiles &&
             cib.primitives.has(String(inputs.resourceId))
           ),
       );
-      if (unseen)
+      if (unsimulated)
         return {
           operation,
           outcome: "not looked at",
-          why: `it needs ${unseen.operation.name}, which is not looked at either`,
+          why: `it needs ${unsimulated.operation.name}, which is not looked at either`,
           unseen: "stop",
         };
-      if (operation.verb === "delete" && goesOn(paper, operation, operations))
+      if (
+        operation.verb === "delete" &&
+        isRenamed(shadow, operation, operations)
+      )
         return { operation, outcome: "unchanged" };
       try {
         if (runsPreflight)
           await operation.type.preflight({
-            session: paper.session,
+            session: shadow.session,
             inputs,
             previous: undefined,
           });
         return {
           operation,
-          ...(await rehearseOne(paper, cib, operation, inputs, previous)),
+          ...(await simulateOperation(
+            shadow,
+            cib,
+            operation,
+            inputs,
+            previous,
+          )),
         };
       } catch (error) {
         return {
           operation,
-          // A node that does not answer refuses nothing.
+          // An unreachable node means that the result is unknown, not that the change is refused.
           outcome:
             runsPreflight && isUnanswered(error) ? "not looked at" : "refused",
           why: error instanceof Error ? error.message : String(error),
         };
       }
     })();
-    done.set(operation, result);
+    started.set(operation, result);
     return result;
   };
-  const results = await Promise.all(work.map((_, index) => rehearse(index)));
-  return { paper, results, stopped: await whyStopped(paper, results) };
+  const results = await Promise.all(
+    prepared.map((_, index) => runOperation(index)),
+  );
+  return {
+    paper: shadow,
+    results,
+    stopped: await explainStoppedResources(shadow, results),
+  };
 }
 
-/** All that a rehearsal makes the cluster do. */
-export function effectsIn(paper: Paper): Effect[] {
-  const { first, now, pending, turns } = paper;
-  // What is blocked already stays so, whatever the program does.
-  const stuck = new Set(
+/** Returns the net effect on each resource of all transitions that the shadow cluster has run. */
+export function effectsIn(shadow: Paper): Effect[] {
+  const { first: initial, now, pending, turns: transitions } = shadow;
+  // Actions that were blocked before the dry run are not caused by the program, so they are left out.
+  const alreadyBlocked = new Set(
     pending.flatMap(({ resource, blocked }) => (blocked ? [resource] : [])),
   );
   return [
     ...effectsOf(
-      first.status.resources,
+      initial.status.resources,
       now().status.resources,
-      turns
+      transitions
         .flat()
-        .filter(({ resource, blocked }) => !blocked || !stuck.has(resource)),
-      durationsIn(first.text),
+        .filter(
+          ({ resource, blocked }) => !blocked || !alreadyBlocked.has(resource),
+        ),
+      durationsIn(initial.text),
     ),
-    ...lostFromSight(paper),
+    ...lostFromSight(shadow),
   ];
 }
 
-/** The same as it is told: with the nodes that may be others, and with the services that stop outside of the cluster. */
-export async function effectsToTell(paper: Paper): Promise<Effect[]> {
-  const effects = effectsIn(paper);
-  // Where nobody can say which other nodes there are, what happens is told all the same.
-  const placed = await withChoices(paper, effects).catch(() => effects);
-  return [...placed, ...stoppedUnits(paper.asides)];
+/**
+ * Returns the effects for display. Adds alternative target nodes, and the systemd units that are stopped outside
+ * Pacemaker.
+ */
+export async function effectsToTell(shadow: Paper): Promise<Effect[]> {
+  const effects = effectsIn(shadow);
+  // If the alternative nodes cannot be computed, report the effects without them.
+  const placed = await withChoices(shadow, effects).catch(() => effects);
+  return [...placed, ...stoppedUnits(shadow.asides)];
 }
 
-/** The same of a program that is rehearsed for that alone. */
+/** Performs a dry run that logs nothing, and returns only its effects. */
 export async function effectsOfProgram(
   session: ClusterSession,
   operations: readonly Operation[],
@@ -232,15 +265,16 @@ export async function effectsOfProgram(
   );
 }
 
-/** What the loss of some nodes would stop. */
+/** The result of simulating the loss of some nodes. */
 export interface Survival {
   readonly lost: readonly string[];
+  /** Why the remaining nodes have no quorum. Undefined if they have quorum. */
   readonly noQuorum?: string;
-  /** What is declared, runs before and runs nowhere afterwards: why, one sentence a line. */
+  /** By id of each declared resource that stops running because of the loss: the reasons, one sentence per entry. */
   readonly stopped: ReadonlyMap<string, readonly string[]>;
 }
 
-/** How many nodes may be lost at once by what the program declares of this cluster: the most that any of it is to survive. */
+/** Returns the highest `survives` input among the resources of this cluster, or 0 if no resource has that input. */
 export function declaredToSurvive(
   connection: Connection,
   operations: readonly Operation[],
@@ -250,7 +284,7 @@ export function declaredToSurvive(
       ({ verb, inputs }) =>
         verb !== "delete" && !isElsewhere(connection, inputs),
     )
-    // It may not be known yet.
+    // The value may still be unknown.
     .flatMap(({ inputs: { survives } }) =>
       typeof survives === "number" ? [survives] : [],
     );
@@ -258,32 +292,36 @@ export function declaredToSurvive(
 }
 
 /**
- * What becomes of what is declared when nodes are lost, once all is done that was rehearsed.
+ * Simulates node losses on the final state of a dry run, and returns the declared resources that each loss would stop.
  *
- * @param most how many at once
+ * @param maxLostNodes how many nodes may be lost at the same time
  */
 export async function survivalOf(
-  { paper, results, stopped: already }: Rehearsal,
-  most: number,
+  { paper: shadow, results, stopped: alreadyStopped }: Rehearsal,
+  maxLostNodes: number,
 ): Promise<Survival[]> {
-  const all: Survival[] = [];
-  for await (const { nodes, noQuorum, paper: left } of lossesOn(paper, most)) {
-    const stopped = await whyStopped(left, results, nodes);
-    all.push({
+  const survivals: Survival[] = [];
+  for await (const { nodes, noQuorum, paper: degraded } of lossesOn(
+    shadow,
+    maxLostNodes,
+  )) {
+    const stopped = await explainStoppedResources(degraded, results, nodes);
+    survivals.push({
       lost: nodes,
       ...(noQuorum === undefined ? {} : { noQuorum }),
-      stopped: new Map([...stopped].filter(([id]) => !already.has(id))),
+      stopped: new Map([...stopped].filter(([id]) => !alreadyStopped.has(id))),
     });
   }
-  return all;
+  return survivals;
 }
 
 /**
- * Why what is declared would not run, in the words in which an update says it.
+ * Returns, by id, why each declared resource does not run in the shadow cluster. The wording is the same as in a failed
+ * update.
  *
- * @param lost nodes of which nobody knows what they do: what is active there alone counts as stopped
+ * @param lost the nodes that are lost. A resource that is active only on these counts as stopped.
  */
-async function whyStopped(
+async function explainStoppedResources(
   { session, now }: Paper,
   results: readonly Rehearsed[],
   lost: readonly string[] = [],
@@ -299,19 +337,19 @@ async function whyStopped(
     )
     .map(({ operation }) => String(operation.inputs.resourceId))
     .filter((id) => {
-      const found = status.resources.get(id);
+      const resource = status.resources.get(id);
       const runs =
-        found?.active === true &&
-        found.nodes.some((node) => !lost.includes(node));
-      return found !== undefined && !runs;
+        resource?.active === true &&
+        resource.nodes.some((node) => !lost.includes(node));
+      return resource !== undefined && !runs;
     });
   if (ids.length === 0) return new Map();
   const evidence = await collectEvidence(session);
   const cib = parseCib(text);
-  const isTold = (id: string): boolean => !waitsForPing(cib, text, id);
+  const isReported = (id: string): boolean => !waitsForPing(cib, text, id);
   return new Map(
     ids
-      .filter(isTold)
+      .filter(isReported)
       .map((id) => [
         id,
         diagnoseNotStarted(status, cib, [id], evidence).map(formatDiagnostic),
@@ -319,7 +357,10 @@ async function whyStopped(
   );
 }
 
-/** Whether a rule asks for what ping has yet to find: on paper it starts, and writes no attribute. The update waits for that. */
+/**
+ * Whether a location rule of the resource waits for a ping attribute that is not set yet. A simulated ping resource
+ * starts but sets no attribute, whereas a real update waits for the attribute.
+ */
 function waitsForPing(cib: Cib, text: string, id: string): boolean {
   return (
     dampeningFor(cib, [id]) > 0 &&
@@ -333,59 +374,69 @@ function waitsForPing(cib: Cib, text: string, id: string): boolean {
   );
 }
 
-/** By operation: the places of those that it names or replaces. Of a deletion, which waits for others than it names, all. */
-function namedBy(
+/**
+ * Returns a function that gives the indexes of an operation's possible predecessors: the operations with its own URN or
+ * with a URN in `after`. For a delete, every operation is a possible predecessor.
+ */
+function indexPredecessors(
   operations: readonly Operation[],
 ): (operation: Operation) => ReadonlySet<number> {
-  const places = new Map<string, number[]>();
-  for (const [at, { urn }] of operations.entries())
-    places.set(urn, [...(places.get(urn) ?? []), at]);
-  const everywhere = new Set(operations.keys());
+  const indexesByUrn = new Map<string, number[]>();
+  for (const [position, { urn }] of operations.entries())
+    indexesByUrn.set(urn, [...(indexesByUrn.get(urn) ?? []), position]);
+  const allIndexes = new Set(operations.keys());
   return ({ verb, urn, after }) =>
     verb === "delete"
-      ? everywhere
-      : new Set([urn, ...after].flatMap((one) => places.get(one) ?? []));
+      ? allIndexes
+      : new Set(
+          [urn, ...after].flatMap(
+            (predecessorUrn) => indexesByUrn.get(predecessorUrn) ?? [],
+          ),
+        );
 }
 
-/** Whether Pulumi does the one before the other. */
-function comesBefore(one: Operation, other: Operation): boolean {
-  if (one === other) return false;
+/** Whether Pulumi must finish `first` before it starts `second`. */
+function comesBefore(first: Operation, second: Operation): boolean {
+  if (first === second) return false;
   const isDelete = (operation: Operation) => operation.verb === "delete";
-  // What is replaced goes in its turn, and does not wait for what only goes.
-  if (isDelete(one) && isDelete(other))
+  // The delete of a replacement runs early, so it never waits for an ordinary delete.
+  if (isDelete(first) && isDelete(second))
     return (
-      (one.isReplacement || !other.isReplacement) &&
-      other.after.includes(one.urn)
+      (first.isReplacement || !second.isReplacement) &&
+      second.after.includes(first.urn)
     );
-  // What is replaced goes before it comes again; all other deletions come last.
-  if (isDelete(one)) return one.isReplacement && one.urn === other.urn;
-  if (isDelete(other)) return !other.isReplacement;
-  return other.after.includes(one.urn);
+  // A replaced resource is deleted before its create. All other deletes run last.
+  if (isDelete(first)) return first.isReplacement && first.urn === second.urn;
+  if (isDelete(second)) return !second.isReplacement;
+  return second.after.includes(first.urn);
 }
 
-/** Whether the one makes something without which the other cannot be. */
-function makesWhatIsNamed(one: Operation, other: Operation): boolean {
-  if (one.type.providedFiles) {
-    const file = neededFile(one, other);
-    const before = one.type.providedFiles(one.previous ?? {});
+/** Whether `supplier` creates a resource or a file that `dependent` needs. */
+function createsDependency(supplier: Operation, dependent: Operation): boolean {
+  if (supplier.type.providedFiles) {
+    const file = neededFile(supplier, dependent);
+    const previousFiles = supplier.type.providedFiles(supplier.previous ?? {});
     return (
       file !== undefined &&
-      !before.includes(file) &&
-      other.verb === "create" &&
-      !other.type.isPassive
+      !previousFiles.includes(file) &&
+      dependent.verb === "create" &&
+      !dependent.type.isPassive
     );
   }
   return (
-    one.verb === "create" &&
-    other.verb !== "delete" &&
-    describeResource(other.type, other.inputs).references.includes(
-      String(one.inputs.resourceId),
+    supplier.verb === "create" &&
+    dependent.verb !== "delete" &&
+    describeResource(dependent.type, dependent.inputs).references.includes(
+      String(supplier.inputs.resourceId),
     )
   );
 }
 
-/** Whether another resource of the program is the same object from now on: see lifecycle/renames.ts. */
-function goesOn(
+/**
+ * Whether the deleted resource is only renamed: a create with another URN takes over the same CIB object. See
+ * lifecycle/renames.ts.
+ */
+function isRenamed(
   { session: { connection } }: Paper,
   { urn, type, inputs }: Operation,
   operations: readonly Operation[],
@@ -400,16 +451,20 @@ function goesOn(
   );
 }
 
-interface Work {
+/** An operation with its inputs and state converted for the shadow session. */
+interface PreparedOperation {
   readonly operation: Operation;
   readonly inputs: Inputs;
   readonly previous: Inputs | undefined;
 }
 
-/** What the handlers learn of the program when Pulumi asks about each of its resources. */
-function declareProgram({ session }: Paper, work: readonly Work[]): void {
+/** Records in the shadow session the facts about the program that `check` and `diff` record in a real run. */
+function declareProgram(
+  { session }: Paper,
+  prepared: readonly PreparedOperation[],
+): void {
   const { connection, program } = session;
-  const declared = work.filter(
+  const declared = prepared.filter(
     ({ operation: { verb, inputs } }) =>
       verb !== "delete" && !isElsewhere(connection, inputs),
   );
@@ -419,7 +474,7 @@ function declareProgram({ session }: Paper, work: readonly Work[]): void {
     ),
   );
   // Without the list of declared ids, a constraint that is updated could not tell that one of its resources is deleted.
-  const deletes = work.some(
+  const deletes = prepared.some(
     ({ operation }) => operation.verb === "delete" && !operation.isReplacement,
   );
   program.merge({
@@ -439,19 +494,22 @@ function declareProgram({ session }: Paper, work: readonly Work[]): void {
   }
   for (const { operation, inputs } of declared) {
     if (!operation.isReplacement) continue;
-    const gone = work.find(
+    const deletion = prepared.find(
       ({ operation: other }) =>
         other.verb === "delete" && other.urn === operation.urn,
     );
-    if (!gone) continue;
-    recordReplacement(session, gone.inputs, inputs);
-    if (gone.inputs.resourceId === inputs.resourceId)
+    if (!deletion) continue;
+    recordReplacement(session, deletion.inputs, inputs);
+    if (deletion.inputs.resourceId === inputs.resourceId)
       session.journal.replacements.sameId.add(String(inputs.resourceId));
-    holdDependentsOnReplace(session, gone.inputs, inputs);
+    holdDependentsOnReplace(session, deletion.inputs, inputs);
   }
 }
 
-/** Whether the cluster is to be something else by it: another connection, or another limit, is only stored. */
+/**
+ * Whether the operation has work to do on the cluster. A change of `connection` or `maxDisruption`, for example, is
+ * only stored in the state.
+ */
 export function hasWork({
   type,
   verb,
@@ -467,7 +525,11 @@ export function hasWork({
   );
 }
 
-async function rehearseOne(
+/**
+ * Runs the handler of one operation on the shadow cluster, unless the operation cannot be simulated. Returns the
+ * outcome.
+ */
+async function simulateOperation(
   { now, session }: Paper,
   firstCib: Cib,
   { type, verb, urn, inputs: given }: Operation,
@@ -480,11 +542,11 @@ async function rehearseOne(
       why: `it is in another cluster (${hostsOf(given)?.join(", ")})`,
       ...(verb === "same" ? {} : { elsewhere: hostsOf(given) ?? [] }),
     };
-  const isQuiet = !hasWork({ type, verb, inputs, previous });
+  const isUnchanged = !hasWork({ type, verb, inputs, previous });
   if (type.traits.managesFiles)
-    return isQuiet
+    return isUnchanged
       ? { outcome: "unchanged" }
-      : // They stay on the nodes.
+      : // Deleting the resource leaves its files on the nodes.
         verb === "delete"
         ? { outcome: "deleted" }
         : {
@@ -502,7 +564,8 @@ async function rehearseOne(
   );
   const isHiddenPassive =
     type.isPassive === true && (unknown !== undefined || hasHiddenList);
-  if (isQuiet && (unknown || isHiddenPassive)) return { outcome: "unchanged" };
+  if (isUnchanged && (unknown || isHiddenPassive))
+    return { outcome: "unchanged" };
   if (isHiddenPassive)
     return {
       outcome: "not looked at",
@@ -525,24 +588,24 @@ async function rehearseOne(
     });
     return { outcome: "deleted" };
   }
-  // What named something that is made again names it anew.
+  // An unchanged object is applied again if it lost its reference to a resource that has since been recreated.
   const names = referenceNames(type, inputs);
-  const isWhole = describeResource(type, inputs).constrains.every((one) =>
-    firstCib.memo(indexElements, now()).byId.has(one),
+  const allTargetsExist = describeResource(type, inputs).constrains.every(
+    (id) => firstCib.memo(indexElements, now()).byId.has(id),
   );
   if (
-    isQuiet &&
-    !(isWhole && isDirty(session, names)) &&
+    isUnchanged &&
+    !(allTargetsExist && isDirty(session, names)) &&
     type.blocksStart?.({ session, inputs }) !== true
   )
     return { outcome: "unchanged" };
   const isSpread =
     verb === "create" && type.isSpreadOverCib?.(firstCib, inputs);
-  const object = () =>
+  const renderCurrentXml = () =>
     isSpread
-      ? configurationOf(now(), firstCib)
-      : objectOf(now(), firstCib, type, inputs.resourceId);
-  const before = object();
+      ? renderConfigurationXml(now(), firstCib)
+      : renderObjectXml(now(), firstCib, type, inputs.resourceId);
+  const before = renderCurrentXml();
   await type.apply({
     session,
     inputs,
@@ -553,8 +616,8 @@ async function rehearseOne(
     before === undefined ||
     session.journal.replacements.createdDuringDelete.has(inputs.resourceId);
   if (isNew && verb === "create") return { outcome: "created" };
-  const after = object();
-  // Of what has no object of its own it does not show.
+  const after = renderCurrentXml();
+  // A resource without a CIB element cannot be compared, so it counts as changed.
   const isSame = before !== undefined && before === after;
   return {
     outcome: !isSame
@@ -565,35 +628,38 @@ async function rehearseOne(
   };
 }
 
-/** What a resource is in the configuration, as text. */
-function objectOf(
-  moment: Moment,
+/** Returns the XML of the resource's element or CIB section, or undefined if the configuration does not have it. */
+function renderObjectXml(
+  state: Moment,
   { memo }: Cib,
   { cibSection }: ResourceType,
   id: string,
 ): string | undefined {
-  const { configuration, byId } = memo(indexElements, moment);
-  const found =
+  const { configuration, byId } = memo(indexElements, state);
+  const element =
     cibSection === undefined ? byId.get(id) : child(configuration, cibSection);
-  return found && renderXml(found);
+  return element && renderXml(element);
 }
 
-function configurationOf(moment: Moment, { memo }: Cib): string | undefined {
-  const { configuration } = memo(indexElements, moment);
+function renderConfigurationXml(
+  state: Moment,
+  { memo }: Cib,
+): string | undefined {
+  const { configuration } = memo(indexElements, state);
   return configuration && memo(renderXml, configuration);
 }
 
-interface Elements {
+interface ElementIndex {
   readonly configuration: XmlElement | undefined;
   readonly byId: ReadonlyMap<string, XmlElement>;
 }
 
-function indexElements(moment: Moment): Elements {
-  const configuration = child(parseXml(moment.text), "configuration");
+function indexElements(state: Moment): ElementIndex {
+  const configuration = child(parseXml(state.text), "configuration");
   const byId = new Map<string, XmlElement>();
-  for (const one of configuration ? descendants(configuration) : []) {
-    const { id } = one.attributes;
-    if (id !== undefined && !byId.has(id)) byId.set(id, one);
+  for (const element of configuration ? descendants(configuration) : []) {
+    const { id } = element.attributes;
+    if (id !== undefined && !byId.has(id)) byId.set(id, element);
   }
   return { configuration, byId };
 }
@@ -603,7 +669,7 @@ function hostsOf({ connection }: Properties): string[] | undefined {
   return Array.isArray(hosts) ? hosts.map(String) : undefined;
 }
 
-/** Where the hosts are hidden or not known yet, they count as the ones that are looked at. */
+/** Whether the resource belongs to another cluster than `connection`. Returns false if its hosts are unknown. */
 export function isElsewhere(
   connection: Connection,
   inputs: Properties,
@@ -618,34 +684,39 @@ export function isElsewhere(
   );
 }
 
-/** Options that are said by other inputs than `options`. */
-const inputsOfTheirOwn = /^(ip|cidr_netmask|nic|pcmk_host_(list|map))$/;
+/** Agent options that are set through dedicated inputs instead of `options`. */
+const optionsWithOwnInput = /^(ip|cidr_netmask|nic|pcmk_host_(list|map))$/;
 
-/** An option or an address whose value the preview hides counts as the one that is there. */
-function revealed(cib: Cib, given: Properties): Properties {
+/**
+ * Replaces the `[secret]` placeholders in `ip` and `options` with the values in the CIB, which assumes that they are
+ * unchanged.
+ */
+function fillSecretsFromCib(cib: Cib, given: Properties): Properties {
   const { options, resourceId } = given;
-  const there = cib.primitives.get(String(resourceId))?.options;
+  const configured = cib.primitives.get(String(resourceId))?.options;
   const properties =
-    given.ip === hidden ? { ...given, ip: there?.ip ?? unknownValue } : given;
+    given.ip === hidden
+      ? { ...given, ip: configured?.ip ?? unknownValue }
+      : given;
   if (options === hidden)
     return {
       ...properties,
-      options: there
+      options: configured
         ? Object.fromEntries(
-            Object.entries(there).filter(
-              ([name]) => !inputsOfTheirOwn.test(name),
+            Object.entries(configured).filter(
+              ([name]) => !optionsWithOwnInput.test(name),
             ),
           )
         : unknownValue,
     };
   if (typeof options !== "object" || options === null) return properties;
-  const found = there ?? {};
+  const currentOptions = configured ?? {};
   return {
     ...properties,
     options: Object.fromEntries(
       Object.entries(options).map(([name, value]: [string, unknown]) => [
         name,
-        value === hidden ? (found[name] ?? value) : value,
+        value === hidden ? (currentOptions[name] ?? value) : value,
       ]),
     ),
   };

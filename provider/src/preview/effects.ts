@@ -1,8 +1,11 @@
-/** What the cluster does, by resource: the transitions of a rehearsal as a person counts them. */
+/**
+ * Reduces the transitions of a dry run to their net effect on each resource, such as a restart or a move, and formats
+ * those effects.
+ */
 import type { SimulatedAction } from "../model/simulatedActions";
 import type { ResourceStatus } from "../model/status";
 
-/** In the order in which a service minds it. */
+/** The disruption levels, from the least to the most severe. */
 export const disruptions = [
   "none",
   "reload",
@@ -13,6 +16,7 @@ export const disruptions = [
 
 export type Disruption = (typeof disruptions)[number];
 
+/** What happens to one resource over all transitions of a dry run. */
 export interface Effect {
   readonly resource: string;
   readonly what:
@@ -23,54 +27,65 @@ export interface Effect {
     | "reloads"
     | "is promoted"
     | "is demoted"
-    /** Pacemaker would have to, and cannot: a stop has failed, or nobody can fence. */
+    /** Pacemaker needs to act on the resource but cannot, because a stop has failed or fencing is not possible. */
     | "is blocked"
-    /** It is unmanaged, and Pacemaker looks for it where it is not: see unmanaged.ts. */
+    /**
+     * The resource is unmanaged, and Pacemaker monitors an address that the resource does not have. See unmanaged.ts.
+     */
     | "is lost from sight";
   readonly from: readonly string[];
   readonly to: readonly string[];
-  /** Nodes on which it may end up instead, the one where it runs now included: see choices.ts. */
+  /** Other nodes on which the resource may end up, possibly including its current node. See alternatives.ts. */
   readonly orTo?: readonly string[];
   /** The clones whose promotion it waits for. Their agents choose the node, so `to` is only one of the possible outcomes. */
   readonly afterPromotionOf?: readonly string[];
-  /** How often it is stopped on the way, where more than once. */
+  /** How many times the resource is stopped. Set only if that is more than once. */
   readonly times?: number;
-  /** How long its last stop and start took, in milliseconds, as Pacemaker recorded them; where it stops and starts. */
+  /**
+   * For a restart or a move: how long the resource's last stop and start took in milliseconds, as recorded by
+   * Pacemaker.
+   */
   readonly lastTook?: number;
-  /** Whether that is of the start alone: a node that has started it again forgets the stop. */
+  /** Whether `lastTook` covers only the start. A node's history drops the stop once the resource starts there again. */
   readonly isStartAlone?: true;
-  /** Whether it is a unit that systemd runs, and no resource of the cluster. */
+  /** Whether `resource` names a systemd unit that runs outside the cluster. */
   readonly isUnit?: true;
 }
 
-/** What crm_simulate calls an action by which something that runs is stopped, whatever becomes of it then. */
-const stopping = ["stop", "restart", "move", "recover"];
+/** The crm_simulate actions that stop a running resource, whether or not it starts again. */
+const stoppingActions = ["stop", "restart", "move", "recover"];
 
 type Resources = ReadonlyMap<string, ResourceStatus>;
 
 /**
- * @param before what ran where, before the first transition
- * @param after what runs where after the last
+ * Returns the net effects of a series of scheduler actions on each resource.
+ *
+ * @param before the status of the resources before the first transition
+ * @param after their status after the last transition
  */
 export function effectsOf(
   before: Resources,
   after: Resources,
   actions: readonly SimulatedAction[],
-  took: ReadonlyMap<string, LastTime> = new Map(),
+  durations: ReadonlyMap<string, RestartDuration> = new Map(),
 ): Effect[] {
   const ids = [...new Set([...before.keys(), ...after.keys()])];
   return ids.flatMap((resource): Effect[] => {
-    const mine = actions.filter((one) => one.resource === resource);
-    const from = activeOn(before.get(resource));
-    const to = activeOn(after.get(resource));
-    const did = (...names: string[]) =>
-      mine.filter(({ action, blocked }) => names.includes(action) && !blocked);
+    const ownActions = actions.filter(
+      (scheduled) => scheduled.resource === resource,
+    );
+    const from = activeNodes(before.get(resource));
+    const to = activeNodes(after.get(resource));
+    const runnableActions = (...names: string[]) =>
+      ownActions.filter(
+        ({ action, blocked }) => names.includes(action) && !blocked,
+      );
     const effect = (
       what: Effect["what"],
       on: Pick<Effect, "from" | "to"> = { from, to },
     ): Effect => {
-      const stops = did(...stopping).length;
-      const time = took.get(resource);
+      const stops = runnableActions(...stoppingActions).length;
+      const time = durations.get(resource);
       return {
         ...{ resource, what, ...on },
         ...(from.length === 1 && stops > 1 ? { times: stops } : {}),
@@ -82,24 +97,29 @@ export function effectsOf(
           : {}),
       };
     };
-    // What cannot start, or be promoted, is as it was: only a stop that cannot happen keeps something from its work.
-    const isStuck = mine.some(
+    // A blocked start or promotion leaves the resource as it was, so only other blocked actions count as a disruption.
+    const isBlocked = ownActions.some(
       ({ action, blocked }) =>
         blocked === true && action !== "start" && action !== "promote",
     );
-    if (isStuck) return [effect("is blocked")];
-    const left = from.filter((node) => !to.includes(node));
-    const come = to.filter((node) => !from.includes(node));
-    if (from.length === 1 && to.length === 1 && left.length === 1)
+    if (isBlocked) return [effect("is blocked")];
+    const stoppedOn = from.filter((node) => !to.includes(node));
+    const startedOn = to.filter((node) => !from.includes(node));
+    if (from.length === 1 && to.length === 1 && stoppedOn.length === 1)
       return [effect("moves")];
     const changed = [
-      ...(left.length > 0 ? [effect("stops", { from: left, to: [] })] : []),
-      ...(come.length > 0 ? [effect("starts", { from: [], to: come })] : []),
+      ...(stoppedOn.length > 0
+        ? [effect("stops", { from: stoppedOn, to: [] })]
+        : []),
+      ...(startedOn.length > 0
+        ? [effect("starts", { from: [], to: startedOn })]
+        : []),
     ];
     const stayed = from.filter((node) => to.includes(node));
     const restarted = stayed.filter((node) =>
-      did(...stopping).some(
-        (one) => (one.source ?? one.node ?? stayed[0]) === node,
+      runnableActions(...stoppingActions).some(
+        (scheduled) =>
+          (scheduled.source ?? scheduled.node ?? stayed[0]) === node,
       ),
     );
     if (restarted.length > 0)
@@ -107,15 +127,17 @@ export function effectsOf(
         ...changed,
         effect("restarts", { from: restarted, to: restarted }),
       ];
-    const turned = (what: Effect["what"], action: string): Effect[] => {
-      const found = did(action, "re-promote");
-      if (found.length === 0) return [];
-      const nodes = found.flatMap((one) => one.source ?? one.node ?? []);
+    const roleChange = (what: Effect["what"], action: string): Effect[] => {
+      const roleActions = runnableActions(action, "re-promote");
+      if (roleActions.length === 0) return [];
+      const nodes = roleActions.flatMap(
+        (scheduled) => scheduled.source ?? scheduled.node ?? [],
+      );
       const on = nodes.length > 0 ? nodes : stayed;
       return [effect(what, { from: on, to: on })];
     };
-    const demoted = turned("is demoted", "demote");
-    // What starts or stops as well says by itself what becomes of it there.
+    const demoted = roleChange("is demoted", "demote");
+    // If instances also start or stop, report a demotion only if it affects a node on which the resource keeps running.
     if (changed.length > 0)
       return [
         ...changed,
@@ -124,18 +146,18 @@ export function effectsOf(
         ),
       ];
     if (stayed.length === 0) return [];
-    if (did("reload").length > 0) return [effect("reloads")];
-    return [...demoted, ...turned("is promoted", "promote")];
+    if (runnableActions("reload").length > 0) return [effect("reloads")];
+    return [...demoted, ...roleChange("is promoted", "promote")];
   });
 }
 
-function activeOn(found: ResourceStatus | undefined): string[] {
-  return found?.active === true && !found.orphaned
-    ? [...found.nodes].sort()
+function activeNodes(resource: ResourceStatus | undefined): string[] {
+  return resource?.active === true && !resource.orphaned
+    ? [...resource.nodes].sort()
     : [];
 }
 
-/** How much a service minds it. What starts disturbs nobody. */
+/** Returns the disruption level of an effect. Starts and promotions disrupt nothing. */
 export function disruptionOf({ what }: Pick<Effect, "what">): Disruption {
   switch (what) {
     case "reloads":
@@ -153,14 +175,15 @@ export function disruptionOf({ what }: Pick<Effect, "what">): Disruption {
   }
 }
 
+/** Whether the effect is more disruptive than the limit allows. */
 export function isBeyond(
   effect: Pick<Effect, "what">,
-  most: Disruption,
+  limit: Disruption,
 ): boolean {
-  return disruptions.indexOf(disruptionOf(effect)) > disruptions.indexOf(most);
+  return disruptions.indexOf(disruptionOf(effect)) > disruptions.indexOf(limit);
 }
 
-/** "restarts on node-01 (its last stop and start took 2.1 s)". */
+/** Formats an effect, for example "restarts on node-01 (its last stop and start took 2.1 s)". */
 export function wordsOf(effect: Effect): string {
   const { what, from, to, orTo, times, lastTook, isStartAlone } = effect;
   const promotion =
@@ -195,9 +218,9 @@ export function wordsOf(effect: Effect): string {
   return `${what}${place}${details.length > 0 ? ` (${details.join("; ")})` : ""}`;
 }
 
-/** How many there are of each sort, the worst first: ["3 move", "2 start"]. */
+/** Counts the effects by type, the most disruptive first: ["3 move", "2 start"]. */
 export function counted(effects: readonly Effect[]): string[] {
-  const sorts = [
+  const labels = [
     ["is blocked", "blocked"],
     ["is lost from sight", "lost from sight"],
     ["stops", "stop"],
@@ -208,21 +231,24 @@ export function counted(effects: readonly Effect[]): string[] {
     ["is promoted", "promoted"],
     ["starts", "start"],
   ] as const;
-  return sorts.flatMap(([what, word]) => {
+  return labels.flatMap(([what, label]) => {
     const count = effects.filter((effect) => effect.what === what).length;
-    return count > 0 ? [`${count} ${word}`] : [];
+    return count > 0 ? [`${count} ${label}`] : [];
   });
 }
 
 /** How long the last stop and start of a resource took together, in milliseconds. */
-interface LastTime {
+interface RestartDuration {
   readonly took: number;
   readonly isStartAlone?: true;
 }
 
-/** By resource, as the CIB's status has it. */
-export function durationsIn(cib: string): ReadonlyMap<string, LastTime> {
-  const found = new Map<string, { start?: Timed; stop?: Timed }>();
+/** Returns, by resource id, the duration of the last successful stop and start in the CIB's status section. */
+export function durationsIn(cib: string): ReadonlyMap<string, RestartDuration> {
+  const lastOperations = new Map<
+    string,
+    { start?: TimedOperation; stop?: TimedOperation }
+  >();
   const status = cib.slice(Math.max(0, cib.lastIndexOf("<status>")));
   for (const [, name = "", body = ""] of status.matchAll(
     /<lrm_resource id="([^"]*)"[^>]*?(?<!\/)>([\s\S]*?)<\/lrm_resource>/g,
@@ -236,12 +262,12 @@ export function durationsIn(cib: string): ReadonlyMap<string, LastTime> {
       const at = Number(value("last-rc-change") ?? 0);
       if (!Number.isFinite(took) || value("rc-code") !== "0") continue;
       const id = name.split(":")[0]!;
-      const known = found.get(id) ?? {};
+      const known = lastOperations.get(id) ?? {};
       if ((known[task]?.at ?? -1) < at) known[task] = { at, took };
-      found.set(id, known);
+      lastOperations.set(id, known);
     }
   return new Map(
-    [...found].flatMap(([id, { start, stop }]) =>
+    [...lastOperations].flatMap(([id, { start, stop }]) =>
       start
         ? [
             [
@@ -256,7 +282,7 @@ export function durationsIn(cib: string): ReadonlyMap<string, LastTime> {
   );
 }
 
-interface Timed {
+interface TimedOperation {
   readonly at: number;
   readonly took: number;
 }

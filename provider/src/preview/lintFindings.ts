@@ -1,4 +1,4 @@
-/** What `pulumi-pacemaker lint` finds in the cluster's configuration about a resource of the program, said at its diff. */
+/** Reports the findings of `pulumi-pacemaker lint` for a resource of the program when Pulumi diffs that resource. */
 import { takenElsewhere } from "../cluster/preflight/addresses";
 import { observeShared } from "../cluster/cibReader";
 import { withTimeoutFallback } from "../common/deferred";
@@ -29,15 +29,16 @@ export function readLintSettings(
     );
 }
 
-/** How long a cluster that does not answer holds up a preview for this, in milliseconds. */
-const patience = 5000;
+/** The longest time that the preview waits for the cluster in order to lint it. */
+const lintTimeoutMs = 5000;
 
-/** Tells what is found about a resource that is there. It throws nothing. */
+/** Reports the lint findings for an existing resource. The cluster is linted once per session. Never throws. */
 export async function tellFindings(
   session: ClusterSession,
   resourceId: string,
 ): Promise<void> {
-  const findings = await (session.preview.lintFindings ??= look(session));
+  const findings = await (session.preview.lintFindings ??=
+    lintCluster(session));
   for (const [index, finding] of findings.entries())
     // Pulumi diffs a resource again if it depends on a replaced one.
     if (
@@ -47,12 +48,12 @@ export async function tellFindings(
       session.reporter.finding(finding);
 }
 
-const elsewhere = "address-elsewhere";
+const addressInUseRule = "address-elsewhere";
 
 /**
- * Tells which addresses another machine has already. It throws nothing.
+ * Reports each new address that another machine already uses. Never throws.
  *
- * @param addresses by address: the new resource that is to hold it
+ * @param addresses by address: the id of the new resource that declares it
  */
 export async function tellTaken(
   session: ClusterSession,
@@ -60,31 +61,35 @@ export async function tellTaken(
 ): Promise<void> {
   if (
     addresses.size === 0 ||
-    session.program.ignoredFindings.includes(elsewhere)
+    session.program.ignoredFindings.includes(addressInUseRule)
   )
     return;
   const taken = await takenElsewhere(session, [...addresses.keys()]).catch(
-    // Why the cluster does not answer is said by who needs it.
+    // An unreachable cluster is reported by the checks that depend on the cluster.
     () => [],
   );
   for (const ip of taken)
     session.reporter.finding({
-      name: elsewhere,
+      name: addressInUseRule,
       ...addressInUseProblem(addresses.get(ip)!, ip),
     });
 }
 
-async function look(session: ClusterSession): Promise<readonly Finding[]> {
-  const seen = await withTimeoutFallback(
-    patience,
-    // Why the cluster does not answer is said by who needs it.
+async function lintCluster(
+  session: ClusterSession,
+): Promise<readonly Finding[]> {
+  const observation = await withTimeoutFallback(
+    lintTimeoutMs,
+    // An unreachable cluster is reported by the checks that depend on the cluster.
     observeShared(session).catch(() => undefined),
     () => undefined,
   );
-  if (!seen) return [];
+  if (!observation) return [];
   const longestOutage = session.program.longestOutageMs;
   return runLintRules(
-    createLintEvidence(seen.cib.text, seen.status, { longestOutage }),
+    createLintEvidence(observation.cib.text, observation.status, {
+      longestOutage,
+    }),
     session.program.ignoredFindings,
   );
 }

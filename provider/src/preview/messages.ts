@@ -1,4 +1,4 @@
-/** What preview says of a program that was rehearsed as a whole. */
+/** Builds and reports the messages that `pulumi preview` shows after a dry run of the whole program. */
 import { findOperatorHold } from "../diagnosis/explain";
 import { tellOfMoves } from "../postfix/remote/moveWarnings";
 import { describeChange, foresightOf, listed } from "./transitionDiff";
@@ -16,98 +16,119 @@ import {
 import type { ClusterSession } from "../session/clusterSession";
 import { describeResource } from "../manifest/manifest";
 
-/** Whether the cluster's configuration is to be another one by it. What files come to is told with them. */
+/**
+ * Whether the operation changes the CIB. Resources that manage files do not count, because they report their own
+ * effects.
+ */
 export function changesCluster(operation: Operation): boolean {
   return hasWork(operation) && !operation.type.traits.managesFiles;
 }
 
-/** Whether the state knows nothing of it yet, nor of something that it takes the place of. */
+/** Whether the operation creates a resource that is not in the state and does not replace another. */
 export function isNew({ verb, isReplacement }: Operation): boolean {
   return verb === "create" && !isReplacement;
 }
 
 /**
- * Says once what becomes of each resource, under that resource, and then what becomes of all. Where one alone is changed, all that
- * happens is its doing, and is said in one sentence.
+ * Reports the outcome of a dry run: one message per resource, then a summary. If a single change causes all effects,
+ * one sentence under that resource describes them instead.
  *
- * @param session the one that Pulumi has asked about
- * @param effects what the rehearsal makes the cluster do
- * @param where which cluster it is, where the program has several: " in the cluster of ..."
+ * @param session the session of the real cluster
+ * @param effects the effects of the dry run
+ * @param clusterSuffix " in the cluster of ..." if the program has several clusters, otherwise empty
  */
 export async function tellPlan(
   session: ClusterSession,
-  rehearsal: Rehearsal,
+  run: Rehearsal,
   effects: readonly Effect[],
-  where: string,
+  clusterSuffix: string,
 ): Promise<void> {
-  const { paper, stopped } = rehearsal;
-  const fates = fatesIn(rehearsal, effects);
-  const changes = fates.filter(({ operation }) => changesCluster(operation));
+  const { paper: shadow, stopped } = run;
+  const outcomes = collectOutcomes(run, effects);
+  const changes = outcomes.filter(({ operation }) => changesCluster(operation));
   const inCluster = effects.filter(({ isUnit }) => !isUnit);
-  const only = onlyCause(changes, inCluster);
-  const commands = asidesInWords(paper.asides);
-  // Of what nobody has looked at, and of what is refused, nobody knows that it does nothing.
-  const isWhole = changes.every(isDone);
-  const isCalm = inCluster.length === 0 && isWhole;
-  const cib = parseCib(paper.first.text);
-  const wordsFor = (fate: Fate): string | undefined => {
-    const { operation, outcome } = fate;
+  const soleCause = findSoleCause(changes, inCluster);
+  const commands = asidesInWords(shadow.asides);
+  // The preview may claim that nothing is disrupted only if every change was simulated and accepted.
+  const allSimulated = changes.every(wasSimulated);
+  const hasNoEffects = inCluster.length === 0 && allSimulated;
+  const cib = parseCib(shadow.first.text);
+  const describeOutcome = (
+    resourceOutcome: ResourceOutcome,
+  ): string | undefined => {
+    const { operation, outcome } = resourceOutcome;
     const isChange = changesCluster(operation);
     const isUpdate =
       isChange && operation.verb !== "delete" && !isNew(operation);
-    if (fate === only || (isCalm && isUpdate))
-      return `this change ${describeAll(paper, cib, operation, inCluster)}.`;
-    // Files are never looked at here.
-    const isLeft =
+    if (resourceOutcome === soleCause || (hasNoEffects && isUpdate))
+      return `this change ${describeAllEffects(shadow, cib, operation, inCluster)}.`;
+    // Resources that manage files are never simulated here, so that outcome is not reported for them.
+    const needsExplanation =
       isChange || (hasWork(operation) && outcome !== "not looked at");
-    if (!isDone(fate) && isLeft) return describeUndone(fate);
-    if (only) return undefined;
+    if (!wasSimulated(resourceOutcome) && needsExplanation)
+      return describeUnsimulated(resourceOutcome);
+    if (soleCause) return undefined;
     return isNew(operation)
-      ? describeNew(fate, stopped.get(fate.id))
-      : describeKnown(fate, paper, isWhole);
+      ? describeNew(resourceOutcome, stopped.get(resourceOutcome.id))
+      : describeExisting(resourceOutcome, shadow, allSimulated);
   };
-  // What a person has chosen of the program may be all that it has here: then each change has been told by itself.
-  const isUntold = session.preview.coversWholeProgram;
-  for (const fate of fates) {
-    if (!isUntold && !isNew(fate.operation)) continue;
-    const words = wordsFor(fate);
-    if (words !== undefined) session.reporter.previewOnce(fate.id, words);
+  // If the user selected only part of the program, changes of existing resources have already been reported
+  // individually.
+  const reportsExisting = session.preview.coversWholeProgram;
+  for (const resourceOutcome of outcomes) {
+    if (!reportsExisting && !isNew(resourceOutcome.operation)) continue;
+    const message = describeOutcome(resourceOutcome);
+    if (message !== undefined)
+      session.reporter.previewOnce(resourceOutcome.id, message);
   }
-  warnOfStopped(session, fates, stopped);
+  warnOfStopped(session, outcomes, stopped);
   if (commands.length > 0)
     session.reporter.previewOnce(
-      `on the nodes${where}`,
+      `on the nodes${clusterSuffix}`,
       `${commands.join("; ")}.`,
     );
-  if (!only) tellSummary(session, fates, inCluster, commands.length > 0, where);
-  if (isUntold && inCluster.some(({ what }) => what === "moves"))
+  if (!soleCause)
+    reportSummary(
+      session,
+      outcomes,
+      inCluster,
+      commands.length > 0,
+      clusterSuffix,
+    );
+  if (reportsExisting && inCluster.some(({ what }) => what === "moves"))
     await tellOfMoves(
       session,
-      parseCib(paper.now().text),
+      parseCib(shadow.now().text),
       foresightOf(inCluster),
     );
 }
 
-/** What becomes of one resource of the program. */
-interface Fate extends Rehearsed {
+/** The result and the effects of a dry run for one resource of the program. */
+interface ResourceOutcome extends Rehearsed {
   readonly id: string;
   readonly effects: readonly Effect[];
-  /** What it takes the place of, where that has another id. */
-  readonly replaced?: Pick<Fate, "id" | "effects">;
+  /** The resource that this one replaces, if their ids differ. */
+  readonly replaced?: Pick<ResourceOutcome, "id" | "effects">;
 }
 
-/** A replacement is a deletion and a creation, and one resource for a person. Where the old one stays, that says it all. */
-function fatesIn({ results }: Rehearsal, effects: readonly Effect[]): Fate[] {
-  const fates = new Map<string, Fate>();
+/**
+ * Returns one outcome per URN. The delete and the create of a replacement are merged; if the delete did not succeed,
+ * its result is kept.
+ */
+function collectOutcomes(
+  { results }: Rehearsal,
+  effects: readonly Effect[],
+): ResourceOutcome[] {
+  const outcomes = new Map<string, ResourceOutcome>();
   for (const result of results) {
     const { urn, type, inputs } = result.operation;
     const id = String(inputs.resourceId);
-    const old = fates.get(urn);
-    if (old && !isDone(old)) continue;
-    fates.set(urn, {
+    const old = outcomes.get(urn);
+    if (old && !wasSimulated(old)) continue;
+    outcomes.set(urn, {
       ...result,
       id,
-      // Its id may be that of something else in the cluster.
+      // If the id is not a CIB id, an unrelated cluster resource may have the same id.
       effects:
         type.hasCibId === false
           ? []
@@ -115,28 +136,29 @@ function fatesIn({ results }: Rehearsal, effects: readonly Effect[]): Fate[] {
       ...(old && old.id !== id ? { replaced: old } : {}),
     });
   }
-  return [...fates.values()];
+  return [...outcomes.values()];
 }
 
-const isDone = ({ outcome }: Rehearsed): boolean =>
+const wasSimulated = ({ outcome }: Rehearsed): boolean =>
   !["refused", "not reached", "not looked at"].includes(outcome);
 
-/** The one change of which everything comes, where a sentence about it says all. */
-function onlyCause(
-  [change, ...others]: readonly Fate[],
+/** Returns the only change of the run, if one sentence about that change can describe all effects. */
+function findSoleCause(
+  [change, ...others]: readonly ResourceOutcome[],
   effects: readonly Effect[],
-): Fate | undefined {
-  if (!change || others.length > 0 || !isDone(change)) return undefined;
-  const hasOwnWords =
+): ResourceOutcome | undefined {
+  if (!change || others.length > 0 || !wasSimulated(change)) return undefined;
+  const hasOwnMessage =
     isNew(change.operation) && describeNew(change, undefined) !== undefined;
-  const isInvolved = effects.some(
+  const needsDetails = effects.some(
     ({ orTo, times, afterPromotionOf }) => orTo ?? times ?? afterPromotionOf,
   );
-  return hasOwnWords || isInvolved ? undefined : change;
+  return hasOwnMessage || needsDetails ? undefined : change;
 }
 
-function describeAll(
-  { first }: Paper,
+/** Describes all effects of the dry run as the consequence of one operation. */
+function describeAllEffects(
+  { first: initial }: Paper,
   cib: Cib,
   { type, inputs }: Operation,
   effects: readonly Effect[],
@@ -146,106 +168,127 @@ function describeAll(
     inputs.members,
     describeResource(type, inputs).constrains,
   ];
-  const ids = named.flat().filter((one) => typeof one === "string");
-  const held = findOperatorHold(first.status, cib, ids);
-  return describeChange(foresightOf(effects), first.text, held?.why);
+  const ids = named.flat().filter((id) => typeof id === "string");
+  const hold = findOperatorHold(initial.status, cib, ids);
+  return describeChange(foresightOf(effects), initial.text, hold?.why);
 }
 
-const happening = ({ effects }: Pick<Fate, "effects">): string =>
+const formatEffects = ({ effects }: Pick<ResourceOutcome, "effects">): string =>
   effects.map(wordsOf).join("; ");
 
 /**
- * Of what is in the state. Of a group or a constraint there is nothing to say: it shows in the resources that they are about.
+ * Describes the outcome for a resource that is already in the state. Returns undefined for a group or a constraint,
+ * whose effects are reported under the affected resources.
  *
- * @param isWhole whether all changes were tried
+ * @param allSimulated whether every change of the program was simulated and accepted
  */
-function describeKnown(
-  fate: Fate,
-  { first }: Paper,
-  isWhole: boolean,
+function describeExisting(
+  resourceOutcome: ResourceOutcome,
+  { first: initial }: Paper,
+  allSimulated: boolean,
 ): string | undefined {
-  const { operation, replaced, id } = fate;
-  const done = happening(fate);
+  const { operation, replaced, id } = resourceOutcome;
+  const effectsText = formatEffects(resourceOutcome);
   if (replaced && replaced.effects.length > 0)
-    return `takes the place of ${replaced.id}, which ${happening(replaced)}${done === "" ? "" : `; it ${done}`}.`;
+    return `takes the place of ${replaced.id}, which ${formatEffects(replaced)}${effectsText === "" ? "" : `; it ${effectsText}`}.`;
   if (!changesCluster(operation))
-    return done === "" ? undefined : `is not changed, but ${done}.`;
+    return effectsText === ""
+      ? undefined
+      : `is not changed, but ${effectsText}.`;
   const change = operation.isReplacement ? "is made anew" : "is changed";
-  if (done !== "") return `${change}, and ${done}.`;
+  if (effectsText !== "") return `${change}, and ${effectsText}.`;
   const runs =
-    isWhole &&
+    allSimulated &&
     operation.type.hasCibId !== false &&
-    first.status.resources.get(id)?.active === true;
+    initial.status.resources.get(id)?.active === true;
   return runs ? `${change}, and does not stop, restart or move.` : undefined;
 }
 
-function describeUndone({ outcome, why }: Fate): string {
+function describeUnsimulated({
+  outcome,
+  why: reasons,
+}: ResourceOutcome): string {
   return outcome === "not looked at"
-    ? `what becomes of it cannot be foreseen: ${why}.`
-    : `as things stand, this will be refused: ${why}`;
+    ? `what becomes of it cannot be foreseen: ${reasons}.`
+    : `as things stand, this will be refused: ${reasons}`;
 }
 
-/** Warns of what the program makes, changes or stops, and that would not run then. */
+/** Warns about each resource that the program creates, changes or stops, and that would not run afterwards. */
 function warnOfStopped(
   session: ClusterSession,
-  fates: readonly Fate[],
+  outcomes: readonly ResourceOutcome[],
   stopped: Rehearsal["stopped"],
 ): void {
   const warn = session.reporter.warnOnce;
-  const made = new Set<unknown>(fates.filter(isDone).map(({ id }) => id));
-  for (const { id, operation, outcome, effects } of fates) {
-    const why = stopped.get(id);
-    if (why === undefined || operation.type.hasCibId === false) continue;
+  const appliedIds = new Set<unknown>(
+    outcomes.filter(wasSimulated).map(({ id }) => id),
+  );
+  for (const { id, operation, outcome, effects } of outcomes) {
+    const reasons = stopped.get(id);
+    if (reasons === undefined || operation.type.hasCibId === false) continue;
     if (isNew(operation)) {
-      // What is taken over as it is was stopped before; and of a member without its group, that is said of the group.
+      // A resource that is adopted unchanged was stopped before. If a member's group was not applied, the message about
+      // the group explains why the member does not run.
       const { group } = operation.inputs;
-      const isWaiting = group !== undefined && !made.has(group);
+      const isWaiting = group !== undefined && !appliedIds.has(group);
       if (outcome !== "taken over" && !isWaiting)
-        warn(id, `would not run once it is made:\n${indented(why)}`);
+        warn(id, `would not run once it is made:\n${indented(reasons)}`);
     } else if (
-      // What is left as it is, and did not run before, is no matter of this program's changes.
+      // An unchanged resource that was already stopped is unrelated to this run, so it gets no warning.
       ["changed", "created"].includes(outcome) ||
       !effects.every(isStart)
     )
-      warn(id, `would not run afterwards:\n${indented(why)}`);
+      warn(id, `would not run afterwards:\n${indented(reasons)}`);
   }
 }
 
-/** How many of the program's own resources a summary names: each has a line of its own. Those of others are all named. */
-const mostNamed = 10;
+/**
+ * The summary names at most this many of the program's resources, since each has its own message. Resources outside the
+ * program are always named.
+ */
+const maxNamedInSummary = 10;
 
-function tellSummary(
+function reportSummary(
   session: ClusterSession,
-  fates: readonly Fate[],
+  outcomes: readonly ResourceOutcome[],
   effects: readonly Effect[],
   hasCommands: boolean,
-  where: string,
+  clusterSuffix: string,
 ): void {
-  const own = new Set(
-    fates.flatMap((fate) => [
-      ...fate.effects,
-      ...(fate.replaced?.effects ?? []),
+  const ownEffects = new Set(
+    outcomes.flatMap((resourceOutcome) => [
+      ...resourceOutcome.effects,
+      ...(resourceOutcome.replaced?.effects ?? []),
     ]),
   );
   const disturbed = effects.filter((effect) => !isStart(effect));
-  const isLong = disturbed.filter((one) => own.has(one)).length > mostNamed;
-  const isNamed = (one: Effect) => !own.has(one) || !(isLong || isStart(one));
+  const isLong =
+    disturbed.filter((effect) => ownEffects.has(effect)).length >
+    maxNamedInSummary;
+  const isNamed = (effect: Effect) =>
+    !ownEffects.has(effect) || !(isLong || isStart(effect));
   const parts = [
     ...effects
       .filter(isNamed)
       .map((effect) => `${effect.resource} ${wordsOf(effect)}`),
-    ...counted(effects.filter((one) => !isNamed(one))),
+    ...counted(effects.filter((effect) => !isNamed(effect))),
   ];
-  const unseen = fates
-    .filter((fate) => changesCluster(fate.operation) && !isDone(fate))
+  const unsimulatedIds = outcomes
+    .filter(
+      (resourceOutcome) =>
+        changesCluster(resourceOutcome.operation) &&
+        !wasSimulated(resourceOutcome),
+    )
     .map(({ id }) => id);
-  // Pulumi does not tell a provider in preview what it will delete.
-  const left = listed([
+  // During a preview, Pulumi does not tell a provider which resources it will delete.
+  const omitted = listed([
     "deletions",
-    ...(unseen.length > mostNamed ? [`${unseen.length} changes`] : unseen),
+    ...(unsimulatedIds.length > maxNamedInSummary
+      ? [`${unsimulatedIds.length} changes`]
+      : unsimulatedIds),
   ]);
   session.reporter.previewOnce(
-    `altogether${where}, ${left} left out`,
+    `altogether${clusterSuffix}, ${omitted} left out`,
     `${parts.join("; ") || `nothing ${hasCommands ? "else " : ""}starts, stops or moves`}.`,
   );
 }
@@ -255,56 +298,60 @@ const indented = (lines: readonly string[]): string =>
 
 const isStart = ({ what }: Effect): boolean => what === "starts";
 
+/** Describes the outcome for a resource that is new to the state, including the adoption of an existing CIB object. */
 function describeNew(
-  fate: Fate,
+  resourceOutcome: ResourceOutcome,
   whyStopped: readonly string[] | undefined,
 ): string | undefined {
-  const { outcome, operation } = fate;
-  const done = happening(fate);
-  const granted = operation.type.previewProviso?.(operation.inputs);
+  const { outcome, operation } = resourceOutcome;
+  const effectsText = formatEffects(resourceOutcome);
+  const proviso = operation.type.previewProviso?.(operation.inputs);
   switch (outcome) {
     case "taken over":
       return (
-        `is there as it is declared, and is taken over${done === "" ? " untouched" : `; it ${done}`}.` +
+        `is there as it is declared, and is taken over${effectsText === "" ? " untouched" : `; it ${effectsText}`}.` +
         (whyStopped === undefined
           ? ""
           : ` It does not run:\n${indented(whyStopped)}`)
       );
     case "changed":
-      // Of what is no object of the configuration itself, such as properties, the others beside it may be meant.
+      // A resource without its own CIB element, such as cluster properties, shares a section with others. That the
+      // section exists does not mean that the resource does.
       if (operation.type.hasCibId === false) return undefined;
-      return `is there, and is changed to what is declared${done === "" ? "" : `; it ${done}`}.`;
+      return `is there, and is changed to what is declared${effectsText === "" ? "" : `; it ${effectsText}`}.`;
     default:
-      return done === "" || whyStopped !== undefined
+      return effectsText === "" || whyStopped !== undefined
         ? undefined
-        : `is new, and ${done}${granted === undefined ? "" : `, ${granted}`}.`;
+        : `is new, and ${effectsText}${proviso === undefined ? "" : `, ${proviso}`}.`;
   }
 }
 
-/** Warns of each loss that a group is to survive, and would not. */
+/** Warns about each node loss that a group would not survive although its `survives` input requires it. */
 export async function tellLosses(
   session: ClusterSession,
-  rehearsal: Rehearsal,
+  run: Rehearsal,
   surviving: readonly Operation[],
 ): Promise<void> {
-  const most = Math.max(
+  const maxLostNodes = Math.max(
     ...surviving.map(({ inputs }) => Number(inputs.survives)),
   );
-  const losses = await survivalOf(rehearsal, most);
+  const losses = await survivalOf(run, maxLostNodes);
   for (const { inputs } of surviving) {
     const { resourceId, members, survives } = inputs;
     for (const { lost, noQuorum, stopped } of losses) {
       if (lost.length > Number(survives)) continue;
-      const mine = (members as string[]).flatMap((id) => {
-        const why = stopped.get(id);
-        return why === undefined ? [] : [[id, why] as const];
+      const stoppedMembers = (members as string[]).flatMap((id) => {
+        const reasons = stopped.get(id);
+        return reasons === undefined ? [] : [[id, reasons] as const];
       });
-      if (mine.length === 0) continue;
-      const reasons = [...new Set(mine.flatMap(([, why]) => why))];
+      if (stoppedMembers.length === 0) continue;
+      const reasons = [
+        ...new Set(stoppedMembers.flatMap(([, reasons]) => reasons)),
+      ];
       session.reporter.warn(
         String(resourceId),
         `would not survive the loss of ${lost.join(" and ")}, though survives is ${String(survives)}: ` +
-          `${mine.map(([id]) => id).join(", ")} would run nowhere${noQuorum === undefined ? "" : ` (no quorum: ${noQuorum})`}:\n` +
+          `${stoppedMembers.map(([id]) => id).join(", ")} would run nowhere${noQuorum === undefined ? "" : ` (no quorum: ${noQuorum})`}:\n` +
           indented(reasons),
       );
     }

@@ -1,6 +1,7 @@
 /**
- * In `pulumi preview`, Pulumi asks about one resource after the other. Once it has asked about the last one, what comes of all of them
- * is found by one rehearsal: what becomes of each is told, and what disturbs more than a resource lets it is refused.
+ * Previews the whole program. `pulumi preview` checks and diffs the resources one by one. After the last resource, a
+ * single dry run simulates all changes, reports the outcome for each resource, and refuses changes that exceed
+ * `maxDisruption`.
  */
 import { isDeepStrictEqual } from "node:util";
 import { whyForbidden, type Bound } from "../cluster/preflight/preflight";
@@ -29,21 +30,24 @@ import type { ClusterSession } from "../session/clusterSession";
 import { describeResource } from "../manifest/manifest";
 import { neededFile } from "../lifecycle/providedFiles";
 
-/** A resource that Pulumi has asked about. */
+/** A resource for which Pulumi has called `check`. */
 export interface CheckedResource {
   readonly name: string;
   readonly type: ResourceType;
   readonly urn: string;
   readonly inputs: Properties;
-  /** Undefined until Pulumi has compared it with what is in the state. */
+  /** The planned operation. For a resource in the state, it is undefined until Pulumi calls `diff`. */
   outcome?: {
     readonly verb: "create" | "update" | "replace" | "same";
     readonly previous?: Properties;
   };
 }
 
-/** The look at the whole program has several steps, each with a bound of its own. */
-const bound: Bound = {
+/**
+ * The time limit for previewing the whole program. It is long because that takes several steps, each with its own
+ * timeout.
+ */
+const programPreviewTimeout: Bound = {
   milliseconds: 120_000,
   late: (seconds) =>
     new PacemakerError(
@@ -53,9 +57,9 @@ const bound: Bound = {
 };
 
 /**
- * Notes what the program declares, as Pulumi asks about it.
+ * Records a resource that Pulumi checks. If it is new and is the last resource, previews the whole program.
  *
- * @returns why the whole of the program is refused, where this was the last one and it is.
+ * @returns the error if that preview refuses the program
  */
 export async function recordCheck(
   { deployment, type, urn }: HandlerContext,
@@ -66,55 +70,62 @@ export async function recordCheck(
   const { resourceCount = 0, displayName } = resourceInfoOf(given);
   // With `ignoreChanges: ["*"]`, Pulumi sends the stored inputs, which have no name. Fall back to the URN, then to the id.
   const name = `${type.name} ${String(displayName ?? urn ?? inputs.resourceId)}`;
-  const before = deployment.checkedResources.get(name);
-  // What is replaced is asked about twice.
-  if (before?.outcome) return undefined;
+  const earlierCheck = deployment.checkedResources.get(name);
+  // Pulumi checks a replaced resource twice.
+  if (earlierCheck?.outcome) return undefined;
   deployment.expectedResourceCount = Math.max(
     deployment.expectedResourceCount,
     resourceCount,
   );
   const isNew = Object.keys(withoutHiddenInputs(olds)).length === 0;
-  const asked: CheckedResource = { name, type, urn: urn ?? name, inputs };
+  const checked: CheckedResource = { name, type, urn: urn ?? name, inputs };
   if (isNew)
-    asked.outcome =
-      before || deployment.pulumi.replaces(type.name, urn)
-        ? { verb: "replace", previous: before?.inputs ?? inputs }
+    checked.outcome =
+      earlierCheck || deployment.pulumi.replaces(type.name, urn)
+        ? { verb: "replace", previous: earlierCheck?.inputs ?? inputs }
         : { verb: "create" };
-  deployment.checkedResources.set(name, asked);
-  if (isNew) expectWork(deployment, asked);
-  return isNew ? lookAtWhole(deployment) : undefined;
+  deployment.checkedResources.set(name, checked);
+  if (isNew) warmUpIfNeeded(deployment, checked);
+  return isNew ? previewIfComplete(deployment) : undefined;
 }
 
-/** Notes what becomes of a resource that is in the state; see `recordCheck`. */
+/**
+ * Records the diff of a resource that is in the state. If it is the last resource, previews the whole program, like
+ * `recordCheck`.
+ */
 export async function recordDiff(
   { deployment, type }: HandlerContext,
   previous: Properties,
   inputs: Properties,
   { changes, replaces }: { changes: boolean; replaces: readonly string[] },
 ): Promise<PacemakerError | undefined> {
-  const alike = [...deployment.checkedResources.values()].filter(
-    (one) =>
-      !one.outcome &&
-      one.type === type &&
-      one.inputs.resourceId === inputs.resourceId,
+  const candidates = [...deployment.checkedResources.values()].filter(
+    (candidate) =>
+      !candidate.outcome &&
+      candidate.type === type &&
+      candidate.inputs.resourceId === inputs.resourceId,
   );
   // Another cluster may have the same id.
-  const asked =
-    alike.find((one) =>
-      isDeepStrictEqual(one.inputs.connection, inputs.connection),
-    ) ?? alike[0];
-  if (!asked) return undefined;
-  asked.outcome = {
+  const checked =
+    candidates.find((candidate) =>
+      isDeepStrictEqual(candidate.inputs.connection, inputs.connection),
+    ) ?? candidates[0];
+  if (!checked) return undefined;
+  checked.outcome = {
     verb: replaces.length > 0 ? "replace" : changes ? "update" : "same",
     previous: withoutHiddenInputs(previous),
   };
-  expectWork(deployment, asked);
-  return lookAtWhole(deployment);
+  warmUpIfNeeded(deployment, checked);
+  return previewIfComplete(deployment);
 }
 
-function expectWork(deployment: Deployment, asked: CheckedResource): void {
-  const { connection } = asked.inputs;
-  const isWork = operationsOf([asked]).some(changesCluster);
+/** Starts preparing the dry run in the background if this resource will need one. */
+function warmUpIfNeeded(
+  deployment: Deployment,
+  checked: CheckedResource,
+): void {
+  const { connection } = checked.inputs;
+  const isWork = toOperations([checked]).some(changesCluster);
   if (
     deployment.expectedResourceCount > 0 &&
     isWork &&
@@ -124,16 +135,17 @@ function expectWork(deployment: Deployment, asked: CheckedResource): void {
     expectRehearsal(deployment.session(connection as Connection));
 }
 
-async function lookAtWhole(
+/** Previews each cluster of the program, if every resource has been checked and diffed. Returns the first refusal. */
+async function previewIfComplete(
   deployment: Deployment,
 ): Promise<PacemakerError | undefined> {
-  const asked = [...deployment.checkedResources.values()];
-  // The number is told in preview alone.
+  const checked = [...deployment.checkedResources.values()];
+  // The program sends its resource count only during a preview.
   if (
     deployment.expectedResourceCount === 0 ||
     deployment.pulumi.isForCliPreview() ||
-    asked.length < deployment.expectedResourceCount ||
-    asked.some(({ outcome }) => !outcome)
+    checked.length < deployment.expectedResourceCount ||
+    checked.some(({ outcome }) => !outcome)
   )
     return undefined;
   // Resources with different credentials for the same nodes are simulated together, through the session of the last one.
@@ -141,7 +153,7 @@ async function lookAtWhole(
     string,
     { session: ClusterSession; here: CheckedResource[] }
   >();
-  for (const resource of asked) {
+  for (const resource of checked) {
     const session = sessionIfKnown(deployment, resource.inputs);
     if (!session) continue;
     const here = clusters.get(session.nodes.key)?.here ?? [];
@@ -149,9 +161,9 @@ async function lookAtWhole(
     clusters.set(session.nodes.key, { session, here });
   }
   for (const { session, here } of clusters.values()) {
-    const refused = await lookAtCluster(
+    const refused = await previewCluster(
       session,
-      operationsOf(here),
+      toOperations(here),
       clusters.size > 1
         ? ` in the cluster of ${session.connection.hosts.join(", ")}`
         : "",
@@ -164,75 +176,80 @@ async function lookAtWhole(
   return undefined;
 }
 
-/** What Pulumi is going to do, in an order that it may take. */
-function operationsOf(asked: readonly CheckedResource[]): Operation[] {
+/** Converts checked resources to operations with their dependencies. A replacement becomes a delete and a create. */
+function toOperations(checked: readonly CheckedResource[]): Operation[] {
   const urns = new Map(
-    asked
-      // Others may have the same id.
+    checked
+      // An id that is not a CIB id may also be the id of another resource.
       .filter(({ type }) => type.hasCibId !== false)
       .map(({ inputs, urn }) => [inputs.resourceId, urn]),
   );
-  const bringing = asked.filter(({ type }) => type.providedFiles);
-  return asked.flatMap(({ name, type, urn, inputs, outcome }): Operation[] => {
-    const { verb, previous } = outcome!;
-    const after = describeResource(type, inputs).references.flatMap(
-      (id) => urns.get(id) ?? [],
-    );
-    // Pulumi does not tell what a resource depends on.
-    for (const one of bringing)
-      if (neededFile(one, { type, inputs }) !== undefined) after.push(one.urn);
-    const common = { urn, name, type, inputs, after };
-    if (verb !== "replace")
+  const fileSuppliers = checked.filter(({ type }) => type.providedFiles);
+  return checked.flatMap(
+    ({ name, type, urn, inputs, outcome }): Operation[] => {
+      const { verb, previous } = outcome!;
+      const after = describeResource(type, inputs).references.flatMap(
+        (id) => urns.get(id) ?? [],
+      );
+      // Pulumi does not tell a provider the dependencies of a resource, so infer them from the files that it needs.
+      for (const supplier of fileSuppliers)
+        if (neededFile(supplier, { type, inputs }) !== undefined)
+          after.push(supplier.urn);
+      const common = { urn, name, type, inputs, after };
+      if (verb !== "replace")
+        return [
+          {
+            ...common,
+            verb,
+            isReplacement: false,
+            ...(previous ? { previous } : {}),
+          },
+        ];
       return [
         {
           ...common,
-          verb,
-          isReplacement: false,
-          ...(previous ? { previous } : {}),
+          verb: "delete",
+          inputs: previous!,
+          after: [],
+          isReplacement: true,
         },
+        { ...common, verb: "create", isReplacement: true },
       ];
-    return [
-      {
-        ...common,
-        verb: "delete",
-        inputs: previous!,
-        after: [],
-        isReplacement: true,
-      },
-      { ...common, verb: "create", isReplacement: true },
-    ];
-  });
+    },
+  );
 }
 
 /**
- * The groups that go: in preview, Pulumi tells nobody what it will delete. But where the program has all members of a group stand alone, or
- * in other ones, and does not declare the group any more, that is what it does.
+ * Infers the deletes of groups, which Pulumi does not reveal to a provider during a preview. A group counts as deleted
+ * if the program no longer declares it, and declares all its members as standalone or in other groups.
  */
-async function dissolvedBy(
+async function inferGroupDeletes(
   session: ClusterSession,
   operations: readonly Operation[],
 ): Promise<Operation[]> {
-  const left = new Set(
+  const formerGroups = new Set(
     operations.flatMap(({ verb, previous, inputs }) =>
       verb === "update" && previous?.group !== inputs.group
         ? (previous?.group ?? [])
         : [],
     ),
   );
-  if (left.size === 0) return [];
+  if (formerGroups.size === 0) return [];
   const { connection, deployment } = session;
   const type = [...deployment.resourceTypes.values()].find(
     ({ traits }) => traits.container === "group",
   )!;
-  const seen = await observeShared(session).catch(() => undefined);
-  return [...left].flatMap((id): Operation[] => {
-    const members = seen?.cib.groups.get(String(id))?.members ?? [];
-    const named = [id, ...members].map((one) =>
-      operations.find(({ inputs }) => inputs.resourceId === one),
+  const observation = await observeShared(session).catch(() => undefined);
+  return [...formerGroups].flatMap((id): Operation[] => {
+    const members = observation?.cib.groups.get(String(id))?.members ?? [];
+    const named = [id, ...members].map((resourceId) =>
+      operations.find(({ inputs }) => inputs.resourceId === resourceId),
     );
     const [group, ...moved] = named;
-    const areGone = moved.every((one) => one && one.inputs.group !== id);
-    if (group || members.length === 0 || !areGone) return [];
+    const allMembersLeft = moved.every(
+      (operation) => operation && operation.inputs.group !== id,
+    );
+    if (group || members.length === 0 || !allMembersLeft) return [];
     return [
       {
         ...{ urn: `group ${String(id)}`, name: String(id) },
@@ -244,19 +261,24 @@ async function dissolvedBy(
 }
 
 /**
- * Asks the cluster only where there is something to say of it.
+ * Previews the operations on one cluster, and returns the error if they are refused. Skips the dry run if the CIB does
+ * not change and there is no `survives` input to check.
  *
- * @param where which cluster it is, where the program has several
+ * @param clusterSuffix names the cluster in messages if the program has several
  */
-async function lookAtCluster(
+async function previewCluster(
   session: ClusterSession,
-  asked: readonly Operation[],
-  where: string,
+  requested: readonly Operation[],
+  clusterSuffix: string,
 ): Promise<PacemakerError | undefined> {
-  const operations = [...asked, ...(await dissolvedBy(session, asked))];
+  const operations = [
+    ...requested,
+    ...(await inferGroupDeletes(session, requested)),
+  ];
   const changes = operations.filter(({ verb }) => verb !== "same");
-  const isAsked = changes.length > 0 || session.pulumi.isPreviewCommand();
-  const surviving = isAsked
+  const checksSurvival =
+    changes.length > 0 || session.pulumi.isPreviewCommand();
+  const surviving = checksSurvival
     ? operations.filter(
         ({ verb, inputs: { survives, members } }) =>
           verb !== "delete" &&
@@ -268,15 +290,16 @@ async function lookAtCluster(
   return whyForbidden(
     session,
     async () => {
-      // Who does not answer is waited for: meanwhile, the program is tried.
-      const telling = tellTaken(session, newAddresses(changes));
-      const excesses = await lookAtAll(
+      // Probing a free address has to wait for a timeout, so it runs in parallel with the dry run.
+      const addressCheck = tellTaken(session, newAddresses(changes));
+      const violations = await dryRunAndReport(
         session,
         operations,
         surviving,
-        where,
+        clusterSuffix,
       ).catch((error: unknown) => {
-        // A tool that fails on a copy of the cluster forbids nothing; why no node answers is said once, by who asked.
+        // A tool that fails on the copy of the CIB is only a warning. Other errors, such as unreachable nodes, are
+        // handled by the caller.
         if (!(error instanceof PacemakerError) || error.kind !== "cluster")
           throw error;
         session.reporter.warn(
@@ -285,14 +308,14 @@ async function lookAtCluster(
         );
         return [];
       });
-      await telling;
-      if (excesses.length > 0) throw beyondGate(excesses);
+      await addressCheck;
+      if (violations.length > 0) throw beyondGate(violations);
     },
-    bound,
+    programPreviewTimeout,
   );
 }
 
-/** By address: the new resource that is to hold it.  */
+/** Returns, by network address, the id of the new resource that declares it. */
 function newAddresses(changes: readonly Operation[]): Map<string, string> {
   return new Map(
     changes.filter(isNew).flatMap(({ type, inputs }) => {
@@ -304,28 +327,24 @@ function newAddresses(changes: readonly Operation[]): Map<string, string> {
   );
 }
 
-async function lookAtAll(
+/** Performs the dry run, reports its outcome, and returns the violations of `maxDisruption`. */
+async function dryRunAndReport(
   session: ClusterSession,
   operations: readonly Operation[],
   surviving: readonly Operation[],
-  where: string,
+  clusterSuffix: string,
 ): Promise<readonly Excess[]> {
-  const rehearsal = await rehearseProgram(session, operations, {
+  const run = await rehearseProgram(session, operations, {
     isMuted: true,
   });
-  const effects = effectsIn(rehearsal.paper);
+  const effects = effectsIn(run.paper);
   if (operations.some(changesCluster))
-    await tellPlan(
-      session,
-      rehearsal,
-      await effectsToTell(rehearsal.paper),
-      where,
-    );
-  const excesses = await excessesOf(operations, effects, (some) =>
-    effectsOfProgram(session, some),
+    await tellPlan(session, run, await effectsToTell(run.paper), clusterSuffix);
+  const violations = await excessesOf(operations, effects, (subset) =>
+    effectsOfProgram(session, subset),
   );
-  // What is refused need not survive anything.
-  if (excesses.length === 0 && surviving.length > 0)
-    await tellLosses(session, rehearsal, surviving);
-  return excesses;
+  // A program that is refused needs no simulation of node losses.
+  if (violations.length === 0 && surviving.length > 0)
+    await tellLosses(session, run, surviving);
+  return violations;
 }

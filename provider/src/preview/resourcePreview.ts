@@ -1,3 +1,4 @@
+/** Plans the commands with which the change of a single primitive or group is previewed. */
 import { foretell, type Coming, type Step } from "./changePreview";
 import type { Cib } from "../model/cib";
 import {
@@ -17,10 +18,10 @@ import type { ClusterSession } from "../session/clusterSession";
 import { isOwnOn } from "../manifest/queries";
 
 /**
- * Tells what a change of a primitive will make the cluster do.
+ * Reports what a change of a primitive will make the cluster do.
  *
- * @param id the primitive as it is called now
- * @param step what the change amounts to where it is not replaced
+ * @param id the current id of the primitive
+ * @param step plans the change if the primitive is updated in place
  */
 export function foretellPrimitive(
   session: ClusterSession,
@@ -31,11 +32,11 @@ export function foretellPrimitive(
   return foretell(session, {
     what: id,
     resources: [id],
-    step: isReplacement ? ({ cib }) => replacing(cib, [id]) : step,
+    step: isReplacement ? ({ cib }) => replacementStep(cib, [id]) : step,
   });
 }
 
-/** Tells what a change of a group will make the cluster do. */
+/** Reports what a change of a group will make the cluster do. */
 export function foretellGroup(
   session: ClusterSession,
   members: readonly string[],
@@ -47,7 +48,7 @@ export function foretellGroup(
     what: previous.id,
     resources: members,
     step: ({ cib }) => {
-      if (isReplacement) return replacing(cib, previous.members);
+      if (isReplacement) return replacementStep(cib, previous.members);
       const declared = declaredIn(cib);
       const hot = declared.standby === "hot" ? declared : previous;
       const isOwn = isOwnOn(session.program, hotStandbyParts(hot, cib).service);
@@ -56,7 +57,8 @@ export function foretellGroup(
   });
 }
 
-function replacing(cib: Cib, ids: readonly string[]): Step {
+/** Returns the first step of a replacement, which stops the old resources. */
+function replacementStep(cib: Cib, ids: readonly string[]): Step {
   return {
     commands: ids.flatMap((id) => holdStoppedCommands(cib, id)),
     afterStop: "replacement",
@@ -64,10 +66,11 @@ function replacing(cib: Cib, ids: readonly string[]): Step {
 }
 
 /**
- * What the steps of a group's change amount to together. Members that are still to be made, or to be let go by another
- * group, are taken as they will be by then.
+ * Returns the commands of all steps of a group's change, for one simulation. Members that do not exist yet are created
+ * as placeholders, and members of another group are first removed from that group.
  *
- * @param isOwn whether the program declares a constraint: see `planMembers`. What only looks for a refusal need not know.
+ * @param isOwn whether the program declares a constraint (see `planMembers`). A caller that only checks for a refusal
+ *   can omit it.
  */
 export function foreseeGroup(
   cib: Cib,
@@ -77,34 +80,34 @@ export function foreseeGroup(
 ): PcsCommand[] {
   const { id, members } = declared;
   const primitives = new Map(cib.primitives);
-  const arrival = members.flatMap((member): PcsCommand[] => {
-    const found = cib.primitives.get(member);
-    if (!found) {
-      primitives.set(member, standIn(member));
+  const joinCommands = members.flatMap((member): PcsCommand[] => {
+    const primitive = cib.primitives.get(member);
+    if (!primitive) {
+      primitives.set(member, placeholderPrimitive(member));
       return [createPlaceholderPrimitive(member)];
     }
-    const { group, ...alone } = found;
+    const { group, ...ungrouped } = primitive;
     if (group === undefined || group === id) return [];
-    primitives.set(member, alone);
-    const from = cib.groups.get(group);
-    // Of a group that is replaced itself, the configuration that is looked at knows nothing any more.
-    return from
-      ? removeMembersCommands(cib, from, [member])
+    primitives.set(member, ungrouped);
+    const oldGroup = cib.groups.get(group);
+    // If the member's old group is itself being replaced, the given CIB no longer contains that group.
+    return oldGroup
+      ? removeMembersCommands(cib, oldGroup, [member])
       : [removeFromGroup(group, [member])];
   });
-  const holder = cib.groups.get(id);
+  const currentGroup = cib.groups.get(id);
   const leaving = departingMembers(cib, declared, previous?.members ?? []);
   return [
-    ...arrival,
+    ...joinCommands,
     ...planGroupOrHotStandby({ ...cib, primitives }, declared, previous, isOwn),
-    ...(holder && leaving.length > 0
-      ? removeMembersCommands(cib, holder, leaving)
+    ...(currentGroup && leaving.length > 0
+      ? removeMembersCommands(cib, currentGroup, leaving)
       : []),
     ...leaving.flatMap((member) => holdStoppedCommands(cib, member)),
   ];
 }
 
-const standIn = (id: string) => ({
+const placeholderPrimitive = (id: string) => ({
   kind: "primitive" as const,
   id,
   agent: "",

@@ -1,6 +1,7 @@
 /**
- * Pulumi's preview hides each secret by the same word, so that one that changes looks like one that stays. The provider is given the values:
- * it tells `pulumi-pacemaker preview` which inputs differ, by their names alone.
+ * Detects changed secrets for `pulumi-pacemaker preview`. Pulumi's preview prints every secret as the same placeholder,
+ * so a changed secret looks unchanged. The provider receives the real values, and logs the names of the inputs that
+ * differ.
  */
 import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
@@ -9,25 +10,27 @@ import { touchesCluster } from "../lifecycle/changedInputs";
 import { unknownValue } from "../lifecycle/schema";
 import type { Properties } from "../lifecycle/resourceType";
 
-/** What stands in Pulumi's previews where a secret is. */
+/** The text that Pulumi's preview prints in place of a secret. */
 export const hidden = "[secret]";
 
-/** Stands for an option's new value: Pacemaker only asks whether it is another one. */
-const another = "[another secret]";
+/**
+ * Represents the new value of a secret option. For Pacemaker it only matters that the value differs from the old one.
+ */
+const changedSecretPlaceholder = "[another secret]";
 
-/** By input: which of its parts differ; none of one that has no parts. */
-const differences = z.record(z.string(), z.array(z.string()));
+/** By changed input: the keys whose values differ. The list is empty if the input is not an object. */
+const differencesSchema = z.record(z.string(), z.array(z.string()));
 
-type Differences = z.output<typeof differences>;
+type Differences = z.output<typeof differencesSchema>;
 
-const label = "inputs that differ: ";
+const messagePrefix = "inputs that differ: ";
 
-const partsOf = (value: unknown): Properties =>
+const asObject = (value: unknown): Properties =>
   typeof value === "object" && value !== null && !Array.isArray(value)
     ? (value as Properties)
     : {};
 
-/** Says under the resource which of its inputs differ. */
+/** Logs the names of a resource's changed inputs under its URN, for `parseChangedInputs` to read. */
 export function reportChangedInputs(
   log: MessageLog,
   urn: string | undefined,
@@ -35,26 +38,26 @@ export function reportChangedInputs(
   olds: Properties,
   news: Properties,
 ): void {
-  const found = names.map((name) => {
-    const [before, after] = [partsOf(olds[name]), partsOf(news[name])];
+  const changedKeys = names.map((name) => {
+    const [before, after] = [asObject(olds[name]), asObject(news[name])];
     const parts = Object.keys({ ...before, ...after }).filter(
       (part) => !isDeepStrictEqual(before[part], after[part]),
     );
     return [name, parts] as const;
   });
-  // Pulumi blots out each word of a message that is also a secret's value, such as "password".
-  const text = Buffer.from(JSON.stringify(Object.fromEntries(found))).toString(
-    "base64",
-  );
-  log.send({ isWarning: false, text: `${label}${text}`, urn });
+  // Use base64, because Pulumi masks any word of a message that equals the value of a secret, such as "password".
+  const text = Buffer.from(
+    JSON.stringify(Object.fromEntries(changedKeys)),
+  ).toString("base64");
+  log.send({ isWarning: false, text: `${messagePrefix}${text}`, urn });
 }
 
-/** Reads that; undefined of any other message. */
+/** Parses a message of `reportChangedInputs`. Returns undefined for any other message. */
 export function changedIn(message: string): Differences | undefined {
-  const [, text] = message.split(label);
+  const [, text] = message.split(messagePrefix);
   if (text === undefined || text.includes(hidden)) return undefined;
   try {
-    return differences.parse(
+    return differencesSchema.parse(
       JSON.parse(Buffer.from(text, "base64").toString("utf8")),
     );
   } catch {
@@ -62,47 +65,51 @@ export function changedIn(message: string): Differences | undefined {
   }
 }
 
-const holdsHidden = (value: unknown): boolean =>
+const containsSecret = (value: unknown): boolean =>
   value === hidden ||
   (typeof value === "object" &&
     value !== null &&
-    Object.values(value).some(holdsHidden));
+    Object.values(value).some(containsSecret));
 
-/** The names of the inputs that the cluster is to be, and that hold a secret. */
-const hidingIn = (inputs: Properties): string[] =>
+/** Returns the names of the inputs that affect the cluster and contain a secret placeholder. */
+const secretInputNames = (inputs: Properties): string[] =>
   Object.keys(inputs).filter(
     (name) =>
       !name.startsWith("__") &&
       touchesCluster([name]) &&
-      holdsHidden(inputs[name]),
+      containsSecret(inputs[name]),
   );
 
-/** Whether the cluster is to be something that the preview does not show. */
+/** Whether any input that affects the cluster contains a secret placeholder. */
 export const isHiding = (inputs: Properties): boolean =>
-  hidingIn(inputs).length > 0;
+  secretInputNames(inputs).length > 0;
 
 /**
- * The inputs of an update, in which no secret that changes looks as before. Of an option it is enough to know that it does; any other
- * input counts as not known.
+ * Returns the inputs of an update with each changed secret replaced, so that it differs from its old value. A changed
+ * secret in `options` gets a second placeholder; any other changed secret becomes unknown.
  *
- * @param told what the provider has said. Without it, all secrets count as not known where nothing else differs, and else as the same.
+ * @param reported the differences that the provider logged. Without them, all secrets count as unknown if nothing else
+ *   differs, and as unchanged otherwise.
  */
 export function withChanged(
   inputs: Properties,
   before: Properties,
-  told: Differences | undefined,
+  reported: Differences | undefined,
 ): Properties {
-  if (!told && !isDeepStrictEqual(inputs, before)) return inputs;
-  const changed = hidingIn(inputs).flatMap((name): [string, unknown][] => {
-    if (!told) return [[name, unknownValue]];
-    const parts = told[name];
-    if (!parts) return [];
-    const all = partsOf(inputs[name]);
-    if (Object.keys(all).length === 0) return [[name, unknownValue]];
-    const value = name === "options" ? another : unknownValue;
-    const secrets = parts.filter((part) => holdsHidden(all[part]));
-    const marked = Object.fromEntries(secrets.map((part) => [part, value]));
-    return [[name, { ...all, ...marked }]];
-  });
+  if (!reported && !isDeepStrictEqual(inputs, before)) return inputs;
+  const changed = secretInputNames(inputs).flatMap(
+    (name): [string, unknown][] => {
+      if (!reported) return [[name, unknownValue]];
+      const parts = reported[name];
+      if (!parts) return [];
+      const fields = asObject(inputs[name]);
+      if (Object.keys(fields).length === 0) return [[name, unknownValue]];
+      const value =
+        name === "options" ? changedSecretPlaceholder : unknownValue;
+      const secrets = parts.filter((part) => containsSecret(fields[part]));
+      const marked = Object.fromEntries(secrets.map((part) => [part, value]));
+      return [[name, { ...fields, ...marked }]];
+    },
+  );
   return { ...inputs, ...Object.fromEntries(changed) };
 }

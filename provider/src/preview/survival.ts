@@ -1,4 +1,4 @@
-/** What the loss of nodes would come to, from how things stand on a cluster on paper. */
+/** Simulates the loss of nodes, starting from the current state of a shadow cluster. */
 import { PacemakerError } from "../common/errors";
 import { explainQuorumLoss } from "../model/votes";
 import { onMember } from "../cluster/nodes/nodeSet";
@@ -7,58 +7,64 @@ import type { Paper } from "./shadow/cluster";
 
 export interface Loss {
   readonly nodes: readonly string[];
-  /** Why those that are left have no quorum; undefined where they have. */
+  /** Why the remaining nodes have no quorum. Undefined if they have quorum. */
   readonly noQuorum?: string;
-  /** What has become of the cluster. */
+  /** The shadow cluster after the loss. */
   readonly paper: Paper;
 }
 
 /**
- * Loses each node in turn, and where more are to be survived at once, each pair, and so on.
+ * Simulates the loss of each online node, then of each pair of nodes, and so on.
  *
- * @param most how many at once
- * @throws PacemakerError where the votes cannot be read, or what becomes of the cluster cannot be computed.
+ * @param maxLostNodes how many nodes may be lost at the same time
+ * @throws PacemakerError if the quorum votes cannot be read, or if a simulation fails.
  */
 export async function* lossesOn(
-  paper: Paper,
-  most: number,
+  shadow: Paper,
+  maxLostNodes: number,
 ): AsyncGenerator<Loss> {
-  const { status } = paper.now();
-  const there = status.nodes
-    // A remote node has no vote, and Pacemaker knows by its connection alone whether it is there.
+  const { status } = shadow.now();
+  const votingNodes = status.nodes
+    // A remote node has no vote, and Pacemaker tracks it only through its connection resource.
     .filter(({ online, isRemote }) => online && !isRemote)
     .map(({ name }) => name);
-  const votes = await onMember(paper.session, async (member) => {
-    const found = await votesOf(member);
-    if (found) return found;
+  const votes = await onMember(shadow.session, async (clusterNode) => {
+    const nodeVotes = await votesOf(clusterNode);
+    if (nodeVotes) return nodeVotes;
     throw new PacemakerError(
       "cluster",
-      `what "corosync-quorumtool -s" says of the votes on ${member.node} cannot be read, so that nobody knows which loss ` +
+      `what "corosync-quorumtool -s" says of the votes on ${clusterNode.node} cannot be read, so that nobody knows which loss ` +
         `leaves a quorum. Run it there as the login user, and give that user the rights that it lacks.`,
-      member.host.address,
+      clusterNode.host.address,
     );
   });
-  for (const nodes of combinations(there, most)) {
+  for (const nodes of combinations(votingNodes, maxLostNodes)) {
     const noQuorum = explainQuorumLoss(votes, nodes);
     yield {
       nodes,
       ...(noQuorum === undefined ? {} : { noQuorum }),
-      paper: await paper.lose(nodes, noQuorum === undefined),
+      paper: await shadow.lose(nodes, noQuorum === undefined),
     };
   }
 }
 
-/** All choices of one up to so many, the small ones first. */
-export function combinations(all: readonly string[], most: number): string[][] {
-  const of = (count: number, from: number): string[][] =>
+/** Returns all subsets of `items` with 1 to `maxSize` elements, the smallest first. */
+export function combinations(
+  items: readonly string[],
+  maxSize: number,
+): string[][] {
+  const subsetsOfSize = (count: number, from: number): string[][] =>
     count === 0
       ? [[]]
-      : all
+      : items
           .slice(from)
-          .flatMap((one, at) =>
-            of(count - 1, from + at + 1).map((others) => [one, ...others]),
+          .flatMap((item, index) =>
+            subsetsOfSize(count - 1, from + index + 1).map((others) => [
+              item,
+              ...others,
+            ]),
           );
-  return Array.from({ length: Math.min(most, all.length) }, (_, at) =>
-    of(at + 1, 0),
+  return Array.from({ length: Math.min(maxSize, items.length) }, (_, index) =>
+    subsetsOfSize(index + 1, 0),
   ).flat();
 }

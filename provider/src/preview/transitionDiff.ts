@@ -1,20 +1,21 @@
+/** Compares the scheduler's actions without and with a change, and describes the difference. */
 import type { SimulatedAction } from "../model/simulatedActions";
 import { durationsIn, type Effect } from "./effects";
 
-/** What the cluster would do, without a change and with it. */
+/** The actions that the scheduler plans without a change (`before`) and with it (`after`). */
 export interface Foresight {
   readonly before: readonly SimulatedAction[];
   readonly after: readonly SimulatedAction[];
 }
 
 /**
- * What a change makes the cluster do, in words: "restart smtp_ip and smtp_service on node-01". Undefined: nothing, or
- * only what it would do anyhow.
+ * Describes the actions that a change causes, for example "restart smtp_ip and smtp_service on node-01". Returns
+ * undefined if it causes none.
  */
-export function describeForesight(foresight: Foresight): string | undefined {
+export function describeForesight(diff: Foresight): string | undefined {
   const resources = new Map<string, string[]>();
-  for (const action of ownOf(foresight)) {
-    const [verb, place] = wordsOf(action);
+  for (const action of ownOf(diff)) {
+    const [verb, place] = formatAction(action);
     const key = `${verb}\n${place}`;
     resources.set(key, [...(resources.get(key) ?? []), action.resource]);
   }
@@ -26,46 +27,50 @@ export function describeForesight(foresight: Foresight): string | undefined {
 }
 
 /**
- * The same as it is said of a change: "will restart smtp_ip on node-01 (last time: smtp_ip 0.1 s)".
+ * Returns the end of a sentence about a change, for example "will restart smtp_ip on node-01 (last time: smtp_ip 0.1
+ * s)".
  *
- * @param cib as it is before the change, with its status
- * @param held why the cluster does nothing about the change's resources, where an operator has it so
+ * @param cib the CIB before the change, with its status section
+ * @param holdReason why the cluster does not act on the changed resources, if an operator has put them on hold
  */
 export function describeChange(
-  foresight: Foresight,
+  diff: Foresight,
   cib: string,
-  held: string | undefined,
+  holdReason: string | undefined,
 ): string {
-  const description = describeForesight(foresight);
+  const description = describeForesight(diff);
   return description === undefined
-    ? `will not stop, restart or move anything${held === undefined ? "" : ` as long as ${held}`}`
-    : `will ${description}${lastTime(cib, foresight)}`;
+    ? `will not stop, restart or move anything${holdReason === undefined ? "" : ` as long as ${holdReason}`}`
+    : `will ${description}${formatLastDurations(cib, diff)}`;
 }
 
-/** How long the last start took of what is stopped and started again, with the stop before it where a node still knows that. */
-function lastTime(cib: string, foresight: Foresight): string {
-  const again = new Set(
-    ownOf(foresight)
+/**
+ * Formats how long the restarted or moved resources took to start last time, including the stop if the history still
+ * has it.
+ */
+function formatLastDurations(cib: string, diff: Foresight): string {
+  const restartedIds = new Set(
+    ownOf(diff)
       .filter(
         ({ action, blocked }) =>
           !blocked && (action === "restart" || action === "move"),
       )
       .map(({ resource }) => resource),
   );
-  const took = durationsIn(cib);
-  const times = [...again].flatMap((id) => {
-    const time = took.get(id);
+  const durations = durationsIn(cib);
+  const times = [...restartedIds].flatMap((id) => {
+    const time = durations.get(id);
     return time === undefined ? [] : [{ id, time: time.took }];
   });
   const seconds = (time: number): string => `${(time / 1000).toFixed(1)} s`;
-  const words =
+  const summary =
     times.length > 3
       ? `${seconds(times.reduce((sum, { time }) => sum + time, 0))} in all`
       : times.map(({ id, time }) => `${id} ${seconds(time)}`).join(", ");
-  return words === "" ? "" : ` (last time: ${words})`;
+  return summary === "" ? "" : ` (last time: ${summary})`;
 }
 
-const actions = {
+const actionByEffect = {
   starts: "start",
   stops: "stop",
   restarts: "restart",
@@ -77,12 +82,12 @@ const actions = {
   "is lost from sight": "lose sight of",
 } as const satisfies Record<Effect["what"], string>;
 
-/** What comes of all transitions of a rehearsal, as if one did it. */
+/** Converts the net effects of a dry run to the actions of a single transition. */
 export function foresightOf(effects: readonly Effect[]): Foresight {
   const after = effects.flatMap(
     ({ resource, what, from, to }): SimulatedAction[] => {
       const blocked = what === "is blocked";
-      const common = { resource, action: actions[what], blocked };
+      const common = { resource, action: actionByEffect[what], blocked };
       if (what === "moves")
         return [{ ...common, source: from[0]!, target: to[0]! }];
       const nodes = what === "starts" ? to : from;
@@ -94,20 +99,20 @@ export function foresightOf(effects: readonly Effect[]): Foresight {
   return { before: [], after };
 }
 
-/** What it would not do anyhow. */
+/** Returns the actions that the scheduler plans only because of the change. */
 export function ownOf({ before, after }: Foresight): SimulatedAction[] {
-  const expected = new Set(before.map(keyOf));
-  return after.filter((action) => !expected.has(keyOf(action)));
+  const expected = new Set(before.map(actionKey));
+  return after.filter((action) => !expected.has(actionKey(action)));
 }
 
-function keyOf(action: SimulatedAction): string {
+function actionKey(action: SimulatedAction): string {
   const { resource, node, source, target, blocked } = action;
   return JSON.stringify([
     ...[resource, action.action, node, source, target, blocked],
   ]);
 }
 
-function wordsOf({
+function formatAction({
   action,
   node,
   source,
@@ -115,14 +120,14 @@ function wordsOf({
   blocked,
 }: SimulatedAction): [verb: string, place: string] {
   const verb = blocked ? `be unable to ${action}` : action;
-  // A restart names its node as the source, and the target only where that is another one.
+  // For a restart, crm_simulate gives the node as the source, and gives a target only if that is another node.
   const place = node ?? (source === target ? source : undefined);
   if (place !== undefined) return [verb, ` on ${place}`];
   if (target === undefined) return [verb, source ? ` on ${source}` : ""];
   return [verb, `${source ? ` from ${source}` : ""} to ${target}`];
 }
 
-/** "a", "a and b", "a, b and c". */
+/** Joins words as an English list: "a", "a and b", "a, b and c". */
 export function listed(words: readonly string[]): string {
   const last = words.at(-1) ?? "";
   return words.length > 1

@@ -1,3 +1,4 @@
+/** Finds the effects of a dry run on unmanaged resources, for which the scheduler plans no action. */
 import { parseCib } from "../model/cib";
 import { changesAddress } from "../operations/heldAddress";
 import { findMaintenanceHold } from "../diagnosis/explain";
@@ -5,17 +6,18 @@ import type { Effect } from "./effects";
 import type { Paper } from "./shadow/cluster";
 
 /**
- * The addresses that change in the same run that makes them unmanaged. Pacemaker's monitor does not find the new address, and
- * shows the resource as stopped. In maintenance, no monitor runs.
+ * Returns an effect for each address that changes in the same run that makes it unmanaged. Pacemaker's monitor does not
+ * find the new address, and shows the resource as stopped. Resources in maintenance are left out, because no monitor
+ * runs for them.
  */
-export function lostFromSight({ first, now }: Paper): Effect[] {
+export function lostFromSight({ first: initial, now }: Paper): Effect[] {
   const { status, text } = now();
   const monitored = [...status.resources.values()].filter(
     ({ id, managed, active }) =>
       !managed && active && !findMaintenanceHold(status, [id]),
   );
   if (monitored.length === 0) return [];
-  const [before, after] = [parseCib(first.text), parseCib(text)];
+  const [before, after] = [parseCib(initial.text), parseCib(text)];
   return monitored.flatMap(({ id, nodes }): Effect[] => {
     const [old, changed] = [
       before.primitives.get(id),
