@@ -1,11 +1,11 @@
-/** What differs between the state and the program, and whether the cluster minds. */
+/** Finds the inputs that differ between the state and the program, and whether the difference affects the cluster. */
 import { isDeepStrictEqual } from "node:util";
 import { holdsUnknown } from "./schema";
 import type { Properties, ResourceType } from "./resourceType";
 import { asInputs } from "./context";
 
-/** Inputs that say how to work, not what the cluster shall be: a change of these alone does not touch it. */
-const manners = [
+/** Inputs that control how the provider works. A change of only these inputs does not touch the cluster. */
+const providerOnlyInputs = [
   "connection",
   "adopt",
   "rollback",
@@ -18,10 +18,10 @@ const manners = [
 /** Inputs that only restrict what a change of other inputs may be. A change of these alone is not an update. */
 const restrictions = ["hotAddresses"];
 
-/** In state: the resource exists, but its outcome was not reached. */
+/** The state field that is true if the resource was created or updated, but did not become ready. */
 export const incomplete = "incomplete";
 
-/** The names of the inputs that differ, or may. */
+/** Returns the names of the inputs that differ, or that are unknown and so may differ. */
 export function changedInputs(
   { inputNames }: ResourceType,
   olds: Properties,
@@ -34,14 +34,17 @@ export function changedInputs(
   );
 }
 
-/** Whether the inputs differ in something that the cluster is to be. */
+/** Whether any of the named inputs affects the cluster's configuration. */
 export function touchesCluster(names: readonly string[]): boolean {
-  return names.some((name) => !manners.includes(name));
+  return names.some((name) => !providerOnlyInputs.includes(name));
 }
 
-/** Whether the state says that something is left to do. Pulumi itself remembers a failed outcome only until the next refresh. */
-export function isUnfinished(kind: ResourceType, state: Properties): boolean {
+/**
+ * Whether the state records unfinished work. Pulumi's own record of a failed create or update lasts only until the next
+ * refresh.
+ */
+export function isUnfinished(type: ResourceType, state: Properties): boolean {
   return (
-    state[incomplete] === true || kind.isUnfinished?.(asInputs(state)) === true
+    state[incomplete] === true || type.isUnfinished?.(asInputs(state)) === true
   );
 }

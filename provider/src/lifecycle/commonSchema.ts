@@ -1,3 +1,4 @@
+/** Schemas of the inputs that several resource types share. */
 import {
   adopt,
   connection,
@@ -10,7 +11,7 @@ import {
 } from "./schema";
 import { verify } from "../resources/primitives/verify";
 
-/** The schema of what every object of the cluster takes. */
+/** The inputs shared by the resource types that manage a resource element in the CIB. */
 export const objectSchema = {
   connection,
   resourceId: id,
@@ -19,19 +20,19 @@ export const objectSchema = {
   rollback: flag.optional(),
 };
 
-/** The schema of what every resource takes that runs something. */
+/** The `maxDisruption` input, for resource types whose changes can disrupt a service. */
 export const gateSchema = { maxDisruption: maxDisruption.optional() };
 
-/** The same of what may have addresses that a service answers at. */
+/** The inputs of `objectSchema` plus the `verify` health check, for resources that may have service addresses. */
 export const resourceSchema = {
   ...objectSchema,
   verify: verify.optional(),
 };
 
-/** How often Pacemaker looks after what may be a group's member, where a program does not say it. */
+/** The default `monitorInterval` of a resource that can be a group member. */
 export const usualInterval = "30s";
 
-/** The schema of what every resource takes that may be a group's member. */
+/** The inputs of every resource that can be a group member. */
 export const memberSchema = {
   ...resourceSchema,
   monitorInterval: interval.default(usualInterval),

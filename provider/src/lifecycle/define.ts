@@ -1,38 +1,42 @@
+/** Helpers that define a resource type, and check at compile time that its schema matches its documented inputs. */
 import type * as pulumi from "@pulumi/pulumi";
 import { z } from "zod";
 import type { PlacementName } from "../sdk/placement";
 import type { CommonInputs, Properties, ResourceType } from "./resourceType";
 
-/** What the class gives where the program does not. */
-type Filled = "connection" | "resourceId";
+/** Inputs that the resource class fills in if the program omits them. */
+type FilledByClass = "connection" | "resourceId";
 
-type Same<One, Other> = [One] extends [Other]
-  ? [Other] extends [One]
+type IsSameType<Left, Right> = [Left] extends [Right]
+  ? [Right] extends [Left]
     ? true
     : false
   : false;
 
-type Optional<Value> = undefined extends Value ? true : false;
+type IsOptional<Value> = undefined extends Value ? true : false;
 
-/** Why an input's documented type and its schema do not agree; `unknown`, which forbids nothing, where they do. */
-type Agreement<Documented, Checked, Name> =
-  Same<NonNullable<Documented>, NonNullable<Checked>> extends true
-    ? Name extends Filled
+/**
+ * Resolves to an error text if an input's documented type and its schema disagree. Otherwise resolves to `unknown`,
+ * which adds no constraint.
+ */
+type InputMismatch<Documented, Checked, Name> =
+  IsSameType<NonNullable<Documented>, NonNullable<Checked>> extends true
+    ? Name extends FilledByClass
       ? unknown
-      : Optional<Documented> extends Optional<Checked>
+      : IsOptional<Documented> extends IsOptional<Checked>
         ? unknown
         : "the documented interface and the schema differ in whether it may be left out"
     : "the documented interface and the schema give it different types";
 
 /**
- * The shape of a schema for the inputs that `Args` documents: every name of these, none besides, of the same plain type. Those of
- * which the class itself makes constraints do not come here.
+ * Constrains a schema shape to exactly the inputs that `Args` documents, with the same unwrapped types. Placement
+ * inputs are excluded, because the resource class turns them into constraints.
  */
-type Agreeing<Args, Shape> = {
+type MatchingShape<Args, Shape> = {
   readonly [
     Name in Exclude<keyof Args, PlacementName>
   ]-?: Name extends keyof Shape
-    ? Agreement<pulumi.Unwrap<Args[Name]>, z.input<Shape[Name]>, Name>
+    ? InputMismatch<pulumi.Unwrap<Args[Name]>, z.input<Shape[Name]>, Name>
     : "the schema lacks it";
 } & {
   readonly [
@@ -41,12 +45,12 @@ type Agreeing<Args, Shape> = {
 };
 
 /**
- * The one schema of a kind's inputs. It does not compile where its names or types are not those of the interface that editors
- * show. `z.output` of it is what the handlers see: plain, checked, with defaults.
+ * Builds the input schema of a resource type. The call does not compile if the schema's names or types differ from the
+ * documented interface `Args`. Handlers receive the schema's `z.output`: plain, validated values with defaults.
  */
 export const inputsOf =
   <Args>() =>
-  <Shape extends z.ZodRawShape>(shape: Shape & Agreeing<Args, Shape>) =>
+  <Shape extends z.ZodRawShape>(shape: Shape & MatchingShape<Args, Shape>) =>
     z.strictObject(shape as Shape);
 
 /** What a resource type declares. The names of its inputs and their defaults come from the schema. */
@@ -80,7 +84,10 @@ export const define =
     };
   };
 
-/** Fills in what is left out and has a default, at any depth. What is of a wrong type is left for the check. */
+/**
+ * Fills in the schema's defaults for missing values, at any depth. Values of a wrong type are left for validation to
+ * report.
+ */
 export function withDefaults(schema: unknown, value: unknown): unknown {
   if (schema instanceof z.ZodDefault && value === undefined)
     return schema.def.defaultValue;
@@ -90,16 +97,16 @@ export function withDefaults(schema: unknown, value: unknown): unknown {
     return value;
   if (schema instanceof z.ZodRecord)
     return Object.fromEntries(
-      Object.entries(value).map(([name, one]) => [
+      Object.entries(value).map(([name, entry]) => [
         name,
-        withDefaults(schema.valueType, one),
+        withDefaults(schema.valueType, entry),
       ]),
     );
   if (!(schema instanceof z.ZodObject)) return value;
-  const filled = Object.entries(schema.shape).flatMap(([name, part]) => {
+  const filled = Object.entries(schema.shape).flatMap(([name, fieldSchema]) => {
     const given = (value as Properties)[name];
-    const one = withDefaults(part, given);
-    return one === given ? [] : [[name, one] as const];
+    const completed = withDefaults(fieldSchema, given);
+    return completed === given ? [] : [[name, completed] as const];
   });
   return { ...value, ...Object.fromEntries(filled) };
 }

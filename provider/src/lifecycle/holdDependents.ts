@@ -26,34 +26,38 @@ export function holdDependentsOnReplace(
   const constraintsToAwait = (
     cib: Cib,
     dependent: string,
-    lost: string,
+    lostId: string,
   ): string[] => {
-    const found = cib.constraints.find((one) => one.id === lost);
+    const constraint = cib.constraints.find(
+      (candidate) => candidate.id === lostId,
+    );
     // A constraint without sets is restored with a resource of the same id, even if the program does not declare it.
     const isRestored =
       session.journal.replacements.sameId.has(id) &&
       isInSameGroup &&
-      found !== undefined &&
-      directResourceIds(found.element).length > 0;
-    const declared = declaredOn(session.program, namesOf(cib, dependent));
-    if (isRestored || declared.includes(lost)) return [lost];
+      constraint !== undefined &&
+      directResourceIds(constraint.element).length > 0;
+    const declared = declaredOn(session.program, referableIds(cib, dependent));
+    if (isRestored || declared.includes(lostId)) return [lostId];
     // With another id, the constraints made by "with" and "after" get other ids too.
-    const missing = declared.filter((one) => !cib.ids.has(one));
+    const missing = declared.filter(
+      (constraintId) => !cib.ids.has(constraintId),
+    );
     if (missing.length > 0) return missing;
-    return stored.includes(lost) || isDeclared(session.program, lost)
-      ? [lost]
+    return stored.includes(lostId) || isDeclared(session.program, lostId)
+      ? [lostId]
       : [];
   };
   // A rollback removes the replacement again.
-  for (const one of [id, String(next.resourceId)])
-    session.journal.replacements.plans.set(one, {
+  for (const resourceId of [id, String(next.resourceId)])
+    session.journal.replacements.plans.set(resourceId, {
       isInSameGroup,
       constraintsToAwait,
     });
 }
 
 /** The ids by which the program's constraints can name an object: the CIB names a clone in place of its content. */
-function namesOf(cib: Cib, id: string): string[] {
+function referableIds(cib: Cib, id: string): string[] {
   const content = cib.clones.get(id)?.content;
   return content === undefined ? [id] : [id, content];
 }
@@ -69,11 +73,14 @@ export async function releaseDroppedHolds(
 ): Promise<void> {
   const dropped = droppedConstraints(session, previous, inputs);
   if (dropped.length === 0) return;
-  const own = [...idsOf(inputs), ...declaredOn(session.program, idsOf(inputs))];
+  const ownIds = [
+    ...idsOf(inputs),
+    ...declaredOn(session.program, idsOf(inputs)),
+  ];
   await transact(session, `release ${String(inputs.resourceId)}`, ({ cib }) => {
     const holds = holdsIn(cib).filter(
       ({ constraint, resource }) =>
-        dropped.includes(constraint) && own.includes(resource),
+        dropped.includes(constraint) && ownIds.includes(resource),
     );
     const deferred = [...deferredConstraints(cib)].filter((id) =>
       holds.some(({ constraint }) => constraint === id),

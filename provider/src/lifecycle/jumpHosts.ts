@@ -1,11 +1,13 @@
+/** Rejects a connection with too many jump hosts before `check` processes its inputs. */
 import { hasTooManyJumpHosts, tooManyJumpHosts } from "../common/jumpHostLimit";
 import { toCheckFailure } from "./boundary";
 import type { CheckFailure } from "./schema";
 
 /**
- * The answer of `check` for a connection with too many jump hosts. It has no inputs: Pulumi would walk them recursively.
+ * Returns the result of `check` for a connection with too many jump hosts, or undefined if it is within the limit. The
+ * result has no inputs, because Pulumi would walk them recursively.
  *
- * @param unwrap gives the value inside a Pulumi secret
+ * @param unwrap returns the value inside a Pulumi secret
  */
 export function jumpHostRefusal(
   connection: unknown,

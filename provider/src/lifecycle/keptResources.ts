@@ -1,20 +1,24 @@
 /**
- * The state of a group or a clone records, under `__kept`, which of its resources have the option `retainOnDelete` or `protect`. A
- * destroy does not run the program, so its delete could not learn that otherwise.
+ * The state of a group or a clone records, under `__kept`, which of its resources have the option `retainOnDelete` or
+ * `protect`. A destroy does not run the program, so the delete handler has no other source for these options.
  */
 import { isDeepStrictEqual } from "node:util";
 import type { Reporter } from "../common/reporter";
 import type { Kept } from "../sdk/collectManifest";
 import type { Properties } from "./resourceType";
 
-/** The record among some properties, to be spread into others. */
+/** Returns an object with only the `__kept` field, or an empty object, for spreading into other properties. */
 export const keptIn = ({ __kept }: Properties): Properties =>
   __kept === undefined ? {} : { __kept };
 
+/** Returns the retained and protected resources that a state records. Both lists are empty if it has no record. */
 export const keptOf = (state: object): Kept =>
   (state as { __kept?: Kept }).__kept ?? { retained: [], protected: [] };
 
-/** A state without the record gets it with its next update: an upgrade must not show changes. */
+/**
+ * Whether the `__kept` record has changed. A missing record is no change, because upgrading the package must not cause
+ * a diff; the next update adds it.
+ */
 export const hasKeptChanged = (olds: Properties, news: Properties): boolean =>
   olds.__kept !== undefined &&
   news.__kept !== undefined &&

@@ -1,6 +1,6 @@
 /**
- * Checks the node names in the inputs of every kind. Pacemaker ignores a name that it does not know, so a misspelled one would
- * silently take away a ban, a preference or the fencing of a node.
+ * Checks the node names in the inputs of every resource type. Pacemaker ignores an unknown name, so a misspelled one
+ * would silently disable a ban, a preference or the fencing of a node.
  */
 import { whyForbidden } from "../cluster/preflight/preflight";
 import { observeShared } from "../cluster/cibReader";
@@ -17,7 +17,10 @@ import type { ClusterSession } from "../session/clusterSession";
 import type { Properties, ResourceType } from "./resourceType";
 import { primitivesDeclared } from "../manifest/queries";
 
-/** Returns the remote and guest nodes that the program's primitives make, as far as Pulumi has checked these. */
+/**
+ * Returns the remote and guest nodes that the program's primitives define. Only primitives that Pulumi has checked so
+ * far count.
+ */
 export function declaredNodes({ program }: ClusterSession): string[] {
   return [...primitivesDeclared(program)].flatMap(([id, { agent, meta }]) => {
     const guest = meta["remote-node"];
@@ -33,24 +36,25 @@ export function declaredNodes({ program }: ClusterSession): string[] {
 }
 
 /**
- * Returns the refusal of a name that is no node of the cluster. A name that the object has already, in the state or in the CIB,
- * gets a warning instead: the node may have been removed since. Inputs that are not known yet do not delay the check of others.
+ * Returns an error if the inputs name a node that the cluster does not have. A name that is already in the state or in
+ * the CIB only gets a warning, because the node may have been removed since. Known inputs are checked even if others
+ * are still unknown.
  *
  * @param previous the inputs in the state, empty for a new resource
  */
 export async function unknownNodes(
   session: ClusterSession,
-  kind: ResourceType,
+  type: ResourceType,
   inputs: Properties,
   previous: Properties,
 ): Promise<PacemakerError | undefined> {
-  const places = kind.nodeInputs;
-  if (!places || holdsUnknown(inputs.resourceId)) return undefined;
-  const declared = Object.entries(places.declared(inputs));
+  const nodeInputs = type.nodeInputs;
+  if (!nodeInputs || holdsUnknown(inputs.resourceId)) return undefined;
+  const declared = Object.entries(nodeInputs.declared(inputs));
   if (declared.every(([, names]) => names.length === 0)) return undefined;
   // An update that changes nothing does not contact the cluster.
   if (
-    !touchesCluster(changedInputs(kind, previous, inputs)) &&
+    !touchesCluster(changedInputs(type, previous, inputs)) &&
     !session.pulumi.isPreviewCommand()
   )
     return undefined;
@@ -65,9 +69,9 @@ export async function unknownNodes(
       ]),
     ];
     const existing = [
-      ...places.configured(cib, inputs),
+      ...nodeInputs.configured(cib, inputs),
       ...(previous.resourceId === id
-        ? Object.values(places.declared(previous)).flat()
+        ? Object.values(nodeInputs.declared(previous)).flat()
         : []),
     ];
     for (const [input, names] of declared) {
@@ -79,7 +83,7 @@ export async function unknownNodes(
         throw new PacemakerError(
           "conflict",
           `${id}: the cluster has no node ${added.join(", ")}: it has ${nodes.join(", ")}. Correct ` +
-            `${places.labels?.[input] ?? `"${input}"`}. ` +
+            `${nodeInputs.labels?.[input] ?? `"${input}"`}. ` +
             `Nothing was changed.`,
         );
       if (unknown.length > 0 && !session.pulumi.previewWasShown())

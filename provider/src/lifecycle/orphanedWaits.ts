@@ -1,6 +1,7 @@
 /**
- * A resource that waits for a constraint starts with it. Where that could not be made, and is then taken out of the program, nobody would
- * start it: its state knows what the program had put on it.
+ * A resource that is created stopped to wait for a constraint is started when that constraint is written. If the
+ * constraint fails and is then removed from the program, nothing would start the resource. The state field `waits`
+ * lists the declared constraints so that this case can be detected.
  */
 import { observeShared } from "../cluster/cibReader";
 import { idsWaitingFor } from "../model/waitingMark";
@@ -8,11 +9,14 @@ import type { ClusterSession } from "../session/clusterSession";
 import type { Properties, ResourceType } from "./resourceType";
 import { declaredOn, isDeclared } from "../manifest/queries";
 
-/** The id of a resource, and those of its members. */
+/** Returns the id of a resource and the ids of its members. */
 export const idsOf = ({ resourceId, members }: Properties): string[] =>
   [resourceId, members].flat().filter((id) => typeof id === "string");
 
-/** What the state keeps of it. */
+/**
+ * Returns the state field `waits`, which lists the constraints and clones declared on the resource. Returns an empty
+ * object if there are none.
+ */
 export function waitsOf(
   session: ClusterSession,
   { traits }: ResourceType,
@@ -30,7 +34,7 @@ export function droppedConstraints(
   { waits }: Properties,
   inputs: Properties,
 ): string[] {
-  // A refresh asks as well, and runs no program: nobody has said what there is.
+  // A refresh also calls `diff`, but runs no program, so the declared constraints are not known.
   if (
     !Array.isArray(waits) ||
     !isDeclared(session.program, String(inputs.resourceId))
@@ -41,9 +45,9 @@ export function droppedConstraints(
 }
 
 /**
- * Notes that a resource has to be started which waits for what the program puts on it no longer.
+ * Marks a resource dirty if it still waits for a constraint that the program has dropped, so that its update starts it.
  *
- * @returns whether the state has something that the program does not put on it any more: it is asked about once
+ * @returns whether the resource needs an update, to start it or to remove the dropped constraints from its state
  */
 export async function hasDroppedConstraints(
   session: ClusterSession,
@@ -52,15 +56,19 @@ export async function hasDroppedConstraints(
 ): Promise<boolean> {
   if (!Array.isArray(state.waits)) return false;
   const ids = idsOf(inputs);
-  const gone = droppedConstraints(session, state, inputs);
-  if (gone.length === 0) return false;
-  // Where nobody answers, that is said elsewhere.
-  const seen = await observeShared(session).catch(() => undefined);
-  const isWaiting = gone.some(
+  const dropped = droppedConstraints(session, state, inputs);
+  if (dropped.length === 0) return false;
+  // An unreachable cluster is reported by other checks.
+  const observation = await observeShared(session).catch(() => undefined);
+  const isWaiting = dropped.some(
     (id) =>
-      seen && idsWaitingFor(seen.cib, id).some((one) => ids.includes(one)),
+      observation &&
+      idsWaitingFor(observation.cib, id).some((waitingId) =>
+        ids.includes(waitingId),
+      ),
   );
   if (isWaiting) session.journal.reconcile.dirty.add(String(inputs.resourceId));
-  // In other languages nobody tells what the program puts on it: that is no change.
+  // With the plugin for other languages, the program is only partly known, so a missing constraint alone is not a
+  // change.
   return isWaiting || !session.program.isPartial;
 }

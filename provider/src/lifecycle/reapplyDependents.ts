@@ -1,25 +1,27 @@
 /**
- * What Pulumi leaves as it is in this run, since its inputs are the same: groups, clones and constraints. Where these name resources as
- * plain text, they may have been asked about before such a resource, which was gone, is made again. Then nobody else would start it.
+ * Reapplies groups, clones and constraints that Pulumi skips because their inputs are unchanged. If they name a
+ * resource by a plain string, Pulumi may diff them before it recreates that missing resource. The recreated resource
+ * waits for them in the stopped state, and nothing else would start it.
  */
 import { observeRecent } from "../cluster/cibReader";
 import type { Cib } from "../model/cib";
 import { hasStagedMark, stagedMark } from "../model/staging";
 import type { ClusterSession } from "../session/clusterSession";
 
+/** A group, clone or constraint whose diff was empty. */
 export interface Resting {
-  /** What it is of: nothing can be done before all of these are there. */
+  /** The ids that it refers to. It can be applied only when all of them are in the CIB. */
   readonly named: readonly string[];
-  /** Brings the cluster to what it declares. */
+  /** Applies its declared inputs to the cluster. */
   readonly takeUp: () => Promise<unknown>;
-  /** While it does. */
+  /** The running call of `reapply`, if any. */
   busy?: Promise<unknown> | undefined;
 }
 
 /**
- * Has those that a resource waits for do what is left to do, once all that they name is there.
+ * Reapplies the unchanged dependents that a stopped resource waits for, if all objects that they refer to exist.
  *
- * @returns whether the resource waits no more; where it does, the others are still to come.
+ * @returns true if that ended the wait. Otherwise a later operation of this run has to start the resource.
  */
 export async function takenUp(
   session: ClusterSession,
@@ -28,39 +30,51 @@ export async function takenUp(
     group,
   }: { readonly resourceId: string; readonly group?: string },
 ): Promise<boolean> {
-  const known = session.journal.reconcile.unchangedDependents;
-  // In a first run nothing rests, and nobody has to look.
-  if (known.size === 0 || (group !== undefined && !known.has(group)))
+  const unchangedDependents = session.journal.reconcile.unchangedDependents;
+  // Without unchanged dependents, as in a first deployment, the CIB need not be read.
+  if (
+    unchangedDependents.size === 0 ||
+    (group !== undefined && !unchangedDependents.has(group))
+  )
     return false;
   const { cib } = await observeRecent(session);
-  const waitsFor = group === undefined ? marksOf(cib, resourceId) : [group];
-  const going = session.journal.removed.deleting;
+  const waitsFor = group === undefined ? awaitedIds(cib, resourceId) : [group];
+  const deleting = session.journal.removed.deleting;
   const ready = waitsFor.flatMap((id) => {
-    const found = known.get(id);
+    const dependent = unchangedDependents.get(id);
     const isReady =
-      found?.named.some(
-        (one) => one === resourceId || cib.ids.get(one) === "tag",
+      dependent?.named.some(
+        (referencedId) =>
+          referencedId === resourceId || cib.ids.get(referencedId) === "tag",
       ) === true &&
-      found.named.every((one) => cib.ids.has(one) && !going.has(one));
-    return isReady ? [found] : [];
+      dependent.named.every(
+        (referencedId) =>
+          cib.ids.has(referencedId) && !deleting.has(referencedId),
+      );
+    return isReady ? [dependent] : [];
   });
-  for (const one of ready) {
-    one.busy ??= one.takeUp().finally(() => (one.busy = undefined));
-    await one.busy;
+  for (const dependent of ready) {
+    dependent.busy ??= dependent
+      .takeUp()
+      .finally(() => (dependent.busy = undefined));
+    await dependent.busy;
   }
   return (
     ready.length > 0 &&
-    marksOf((await observeRecent(session)).cib, resourceId).length === 0
+    awaitedIds((await observeRecent(session)).cib, resourceId).length === 0
   );
 }
 
-/** What a resource waits for, or the members of a group. */
-function marksOf(cib: Cib, id: string): string[] {
+/**
+ * Returns the ids in the `pulumi-staged` mark of a resource, or of a group's members. These are the objects that it
+ * waits for.
+ */
+function awaitedIds(cib: Cib, id: string): string[] {
   const members = cib.groups.get(id)?.members ?? [id];
-  const marks = members.flatMap((one) => {
-    const found = cib.primitives.get(one);
-    return found && hasStagedMark(found)
-      ? found.meta[stagedMark]!.split(",")
+  const marks = members.flatMap((member) => {
+    const primitive = cib.primitives.get(member);
+    return primitive && hasStagedMark(primitive)
+      ? primitive.meta[stagedMark]!.split(",")
       : [];
   });
   return [...new Set(marks)];

@@ -1,4 +1,7 @@
-/** What Pulumi replaces: it tells that once, and asks again as if nothing had been there. */
+/**
+ * Tracks which resources Pulumi replaces. Only `diff` sees the old and the new inputs together; the later calls treat
+ * the replacement as a new resource.
+ */
 import { isDeepStrictEqual } from "node:util";
 import type { Cib, ParentResource } from "../model/cib";
 import type { ClusterSession } from "../session/clusterSession";
@@ -14,12 +17,14 @@ export function recordReplacement(
 }
 
 /**
- * @param what its kind and id
- * @param paths as the option `replaceOnChanges` has them: "options.device", "options[\"a.b\"]", or "*" for all
+ * Records the paths of a resource's `replaceOnChanges` option, so that `diff` can apply them.
+ *
+ * @param resourceKey the resource's type name and id
+ * @param paths in the option's syntax: "options.device", "options[\"a.b\"]", or "*" for all inputs
  */
 export function recordReplaceOnChanges(
   session: ClusterSession,
-  what: string,
+  resourceKey: string,
   paths: readonly string[],
 ): void {
   const parts = paths.map((path) =>
@@ -27,18 +32,18 @@ export function recordReplaceOnChanges(
       ([word, quoted]) => quoted ?? word,
     ),
   );
-  session.program.replaceOnChanges.set(what, parts);
+  session.program.replaceOnChanges.set(resourceKey, parts);
 }
 
-/** Whether it is replaced since this input has changed. */
+/** Whether the change of the input `name` forces a replacement because of `replaceOnChanges`. */
 export function isReplacedOn(
   session: ClusterSession,
   olds: Properties,
   news: Properties,
-  what: string,
+  resourceKey: string,
   name: string,
 ): boolean {
-  const paths = session.program.replaceOnChanges.get(what) ?? [];
+  const paths = session.program.replaceOnChanges.get(resourceKey) ?? [];
   return paths.some(
     (path) =>
       ["*", name].includes(path[0] ?? "") &&
@@ -53,7 +58,7 @@ function valueAt(value: unknown, [first, ...rest]: readonly string[]): unknown {
     : undefined;
 }
 
-/** Once it knows that a resource is to be replaced, Pulumi asks about its inputs again, and does not say of which it was. */
+/** Returns the old state of the resource that these inputs replace, or undefined if no replacement was recorded. */
 export function replacedBy(
   session: ClusterSession,
   inputs: CommonInputs,
@@ -61,16 +66,16 @@ export function replacedBy(
   return session.journal.replacements.byNewId.get(inputs.resourceId)?.olds;
 }
 
-/** The id of what it takes the place of; its own where that is none, or has the same. */
+/** Returns the id of the resource that these inputs replace, or their own id if they replace nothing. */
 export function replacedId(
   session: ClusterSession,
   inputs: CommonInputs,
 ): string {
-  const before = replacedBy(session, inputs)?.resourceId;
-  return typeof before === "string" ? before : inputs.resourceId;
+  const previousId = replacedBy(session, inputs)?.resourceId;
+  return typeof previousId === "string" ? previousId : inputs.resourceId;
 }
 
-/** Whether something under another id takes its place in this run. */
+/** Whether `diff` has recorded a replacement for the resource with this id. */
 export function isReplaced(
   session: ClusterSession,
   state: CommonInputs,
@@ -78,7 +83,7 @@ export function isReplaced(
   return replacementOf(session, state) !== undefined;
 }
 
-/** What takes its place in this run, if anything does. */
+/** Returns the inputs of the replacement that `diff` has recorded for this resource, if any. */
 export function replacementOf(
   session: ClusterSession,
   state: CommonInputs,
@@ -102,7 +107,7 @@ export function successorOf(
   );
 }
 
-/** What it is made anew as, under the same id, if it is deleted for that alone. */
+/** Returns the inputs of the replacement if the resource is deleted in order to be recreated with the same id. */
 export function madeAnewAs(
   session: ClusterSession,
   state: CommonInputs,
@@ -111,7 +116,7 @@ export function madeAnewAs(
   return next?.resourceId === state.resourceId ? next : undefined;
 }
 
-/** Whether it is deleted only to be made anew, under whatever id. */
+/** Whether the resource is deleted in order to be replaced, with the same id or another one. */
 export function isMadeAnew(
   session: ClusterSession,
   state: CommonInputs,
@@ -120,8 +125,8 @@ export function isMadeAnew(
 }
 
 /**
- * Whether a member that is deleted comes again in this run, or something in its place. What comes in another group leaves its own to
- * itself: that may have been updated by then.
+ * Whether a deleted member is replaced within the same group in this run. A replacement in another group does not
+ * count, because the old group may already have been updated by then.
  */
 export function comesAgain(
   session: ClusterSession,
@@ -131,46 +136,52 @@ export function comesAgain(
   return next !== undefined && next.group === state.group;
 }
 
-/** What makes an object of the cluster another one. */
+/** The inputs that identify a CIB object. If one of them changes, the result is a different object. */
 interface Identity extends CommonInputs {
   readonly agent?: string;
 }
 
-const isSame = (one: Identity, other: Identity): boolean =>
-  one.resourceId === other.resourceId && one.agent === other.agent;
+const isSameIdentity = (left: Identity, right: Identity): boolean =>
+  left.resourceId === right.resourceId && left.agent === right.agent;
 
-/** What was declared before of the same object: none where it is new, or replaces one with another id or agent. */
+/**
+ * Returns `previous` if it describes the same CIB object. Returns undefined if the resource is new, or if its id or
+ * agent changes.
+ */
 export function sameObject<Inputs extends Identity>(
   inputs: Identity,
   previous: Inputs | undefined,
 ): Inputs | undefined {
-  return previous && isSame(inputs, previous) ? previous : undefined;
+  return previous && isSameIdentity(inputs, previous) ? previous : undefined;
 }
 
-/** The configuration as it will be when what is replaced is gone. */
+/**
+ * Returns the CIB as it will be after the replaced object is deleted. Returns it unchanged if the id and the agent stay
+ * the same.
+ */
 export function withoutReplaced(
   cib: Cib,
   inputs: Identity,
   previous: Identity | undefined,
 ): Cib {
-  if (!previous || isSame(inputs, previous)) return cib;
+  if (!previous || isSameIdentity(inputs, previous)) return cib;
   const without = <Value>(map: ReadonlyMap<string, Value>) =>
     new Map([...map].filter(([id]) => id !== previous.resourceId));
-  const free = <Value extends { readonly parent?: ParentResource }>(
+  const detachChildren = <Value extends { readonly parent?: ParentResource }>(
     map: ReadonlyMap<string, Value>,
   ) =>
     new Map(
-      [...map].map(([id, { parent, ...alone }]) => [
+      [...map].map(([id, { parent, ...withoutParent }]) => [
         id,
         (parent === undefined || parent.id === previous.resourceId
-          ? alone
-          : { ...alone, parent }) as Value,
+          ? withoutParent
+          : { ...withoutParent, parent }) as Value,
       ]),
     );
   return {
     ...cib,
-    primitives: free(without(cib.primitives)),
-    groups: free(without(cib.groups)),
+    primitives: detachChildren(without(cib.primitives)),
+    groups: detachChildren(without(cib.groups)),
     clones: without(cib.clones),
     ids: without(cib.ids),
     constraints: cib.constraints.filter(({ id }) => id !== previous.resourceId),

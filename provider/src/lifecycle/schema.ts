@@ -1,3 +1,4 @@
+/** Schemas for single inputs, and the conversion of validation issues to Pulumi's check failures. */
 import { isIP } from "node:net";
 import { z } from "zod";
 import type { Connection } from "../common/connection";
@@ -7,7 +8,10 @@ import type { StandbyKind } from "../sdk/args";
 import { isPcsDuration, parseDuration } from "../model/duration";
 import { movingMark, stagedMark } from "../model/staging";
 
-/** Pulumi's stand-in for a value that is not known in preview (pulumi.runtime.unknownValue); it is part of its protocol. */
+/**
+ * Pulumi's placeholder for a value that is unknown during a preview (`pulumi.runtime.unknownValue`). It is part of
+ * Pulumi's protocol.
+ */
 export const unknownValue = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
 
 export interface CheckFailure {
@@ -15,7 +19,7 @@ export interface CheckFailure {
   reason: string;
 }
 
-/** Whether a value is, or holds at any depth, one that is not known yet. */
+/** Whether a value is unknown, or contains an unknown value at any depth. */
 export function holdsUnknown(value: unknown): boolean {
   if (value === unknownValue) return true;
   if (Array.isArray(value)) return value.some(holdsUnknown);
@@ -24,7 +28,10 @@ export function holdsUnknown(value: unknown): boolean {
   return false;
 }
 
-/** Checks inputs against a schema: one failure a mistake, none where the mistake may be a value's being unknown yet. */
+/**
+ * Validates inputs against a schema, and returns one failure per problem. Problems that an unknown value may have
+ * caused are ignored.
+ */
 export function failuresOf(
   schema: z.ZodType,
   inputs: Record<string, unknown>,
@@ -35,7 +42,7 @@ export function failuresOf(
     .filter(
       (issue) =>
         !holdsUnknown(valueAt(inputs, issue.path)) &&
-        // A rule over several values that names one which is not known yet.
+        // A rule that compares several inputs may quote an unknown one in its message.
         !issue.message.includes(unknownValue),
     )
     .flatMap((issue) =>
@@ -47,7 +54,7 @@ export function failuresOf(
         : [
             {
               property: issue.path.join("."),
-              reason: `${issue.path.join(".")} ${inWords(issue, valueAt(inputs, issue.path))}`,
+              reason: `${issue.path.join(".")} ${formatIssue(issue, valueAt(inputs, issue.path))}`,
             },
           ],
     );
@@ -58,14 +65,18 @@ export const connection = z
   .superRefine((value, context) => {
     const issues = connectionSchema.safeParse(value).error?.issues ?? [];
     for (const issue of issues)
-      // zod writes the way to a value into its issue's own path.
+      // Copy the path, because zod prepends the parent keys to it in place.
       context.issues.push({ ...issue, path: [...issue.path] } as never);
   });
 
-/** What zod says of a wrong type, in our words; the value is not shown, because it may be a secret. */
-function inWords(given: z.core.$ZodIssue, value: unknown): string {
-  // What is wrong with a name among others stands inside.
-  const [issue = given] = given.code === "invalid_key" ? given.issues : [];
+/**
+ * Returns the message for an issue, replacing zod's default text for a wrong type. That text omits the value, which may
+ * be a secret.
+ */
+function formatIssue(outerIssue: z.core.$ZodIssue, value: unknown): string {
+  // The issue for an invalid record key is nested inside an `invalid_key` issue.
+  const [issue = outerIssue] =
+    outerIssue.code === "invalid_key" ? outerIssue.issues : [];
   if (issue.code === "invalid_type" && /^Invalid input/.test(issue.message)) {
     const type = typeNames[issue.expected] ?? `a ${issue.expected}`;
     return value === undefined
@@ -85,7 +96,10 @@ const typeNames: Readonly<Record<string, string>> = {
   string: "a text",
 };
 
-/** The value at a path, or the nearest one above it that exists. */
+/**
+ * Returns the value at a path. Stops early at a value that is not an object, such as an unknown one, and returns that
+ * value.
+ */
 function valueAt(inputs: unknown, path: readonly PropertyKey[]): unknown {
   let value = inputs;
   for (const key of path) {
@@ -96,22 +110,23 @@ function valueAt(inputs: unknown, path: readonly PropertyKey[]): unknown {
   return value;
 }
 
-/** A string with a rule of its own; the message says what would be right. */
-export function text(expected: string, holds: (value: string) => boolean) {
+/** Returns a schema for a string that satisfies `isValid`. `expected` describes a valid value in the error message. */
+export function text(expected: string, isValid: (value: string) => boolean) {
   return z
     .string({ error: (issue) => wrong(issue.input, expected) })
-    .refine(holds, {
+    .refine(isValid, {
       error: (issue) => wrong(issue.input, expected),
     });
 }
 
+/** Returns the end of an error message that shows the invalid value and describes a valid one. */
 export function wrong(value: unknown, expected: string): string {
   return value === undefined
     ? `is missing: it must be ${expected}`
     : `is ${JSON.stringify(value)}, but must be ${expected}`;
 }
 
-/** The same without the value, which may be a secret. */
+/** Like `wrong`, but shows only the type of the value, which may be a secret. */
 function wrongKind(value: unknown, expected: string): string {
   const kind =
     value === null
@@ -128,7 +143,7 @@ function wrongKind(value: unknown, expected: string): string {
 
 const idPattern = /^[A-Za-z_][A-Za-z0-9_.-]*$/;
 
-/** An id of the CIB. */
+/** A valid id in the CIB. */
 export const id = text(
   `an id of the cluster's configuration: a letter or "_", then letters, digits, "_", "." or "-", such as "smtp_ip" ` +
     `(where resourceId is not given, it is the resource's Pulumi name)`,
@@ -140,15 +155,15 @@ export const ip = text(
   (value) => isIP(value) !== 0 && !value.includes("%"),
 );
 
-const prefixWords = `a whole number of bits: 1 to 32 for IPv4, 1 to 128 for IPv6, such as 24`;
+const expectedPrefix = `a whole number of bits: 1 to 32 for IPv4, 1 to 128 for IPv6, such as 24`;
 
 export const prefix = z
-  .number({ error: (issue) => wrong(issue.input, prefixWords) })
+  .number({ error: (issue) => wrong(issue.input, expectedPrefix) })
   .refine((value) => Number.isInteger(value) && value >= 1 && value <= 128, {
-    error: (issue) => wrong(issue.input, prefixWords),
+    error: (issue) => wrong(issue.input, expectedPrefix),
   });
 
-/** Refuses an IPv6 prefix on an IPv4 address. */
+/** Rejects a prefix length above 32 for an IPv4 address. */
 export function checkPrefix(
   inputs: { ip?: unknown; cidrNetmask?: unknown },
   context: z.RefinementCtx,
@@ -158,7 +173,7 @@ export function checkPrefix(
     isIP(inputs.ip) === 4 &&
     typeof inputs.cidrNetmask === "number" &&
     inputs.cidrNetmask > 32 &&
-    inputs.cidrNetmask <= 128 // beyond that, it is refused already
+    inputs.cidrNetmask <= 128 // Larger values are rejected by the `prefix` schema.
   )
     context.addIssue({
       code: "custom",
@@ -170,21 +185,21 @@ export function checkPrefix(
     });
 }
 
-/** Refuses an object that would hold itself: a resource and its group have ids of their own. */
+/** Rejects a resource that names itself as its group or as one of its members. */
 export function checkOwnId(
   inputs: { resourceId?: unknown; group?: unknown; members?: unknown },
   context: z.RefinementCtx,
 ): void {
   const { resourceId, group, members } = inputs;
-  const own = (path: (string | number)[]) =>
+  const addIssueAt = (path: (string | number)[]) =>
     context.addIssue({
       code: "custom",
       path,
       message: `is ${JSON.stringify(resourceId)}, which is the resource's own id: a group and its members need different ones`,
     });
-  if (group !== undefined && group === resourceId) own(["group"]);
+  if (group !== undefined && group === resourceId) addIssueAt(["group"]);
   if (Array.isArray(members) && members.includes(resourceId))
-    own(["members", members.indexOf(resourceId)]);
+    addIssueAt(["members", members.indexOf(resourceId)]);
 }
 
 export const networkInterface = text(
@@ -192,7 +207,7 @@ export const networkInterface = text(
   (value) => /^[^\s/:]{1,15}$/.test(value),
 );
 
-// Pacemaker counts in milliseconds.
+// A duration of at least one millisecond, which is the unit that Pacemaker uses.
 export const interval = text(
   `a time of more than zero with its unit, such as "30s" or "1min"`,
   (value) => isPcsDuration(value) && (parseDuration(value) ?? 0) >= 1,
@@ -216,30 +231,30 @@ export const flag = z.boolean({
   error: (issue) => wrong(issue.input, "true or false"),
 });
 
-const adoptWords = `"update", or left out`;
+const expectedAdopt = `"update", or left out`;
 
 export const adopt = z.literal("update", {
-  error: (issue) => wrong(issue.input, adoptWords),
+  error: (issue) => wrong(issue.input, expectedAdopt),
 });
 
-const strandedWords = `"leave", or left out`;
+const expectedStrandedMail = `"leave", or left out`;
 
 export const strandedMail = z.literal("leave", {
-  error: (issue) => wrong(issue.input, strandedWords),
+  error: (issue) => wrong(issue.input, expectedStrandedMail),
 });
 
-const disruptionWords = `one of ${disruptions.map((one) => `"${one}"`).join(", ")}`;
+const expectedDisruption = `one of ${disruptions.map((level) => `"${level}"`).join(", ")}`;
 
 export const maxDisruption = z.enum(disruptions, {
-  error: (issue) => wrong(issue.input, disruptionWords),
+  error: (issue) => wrong(issue.input, expectedDisruption),
 });
 
-const survivesWords = `how many nodes may be lost at once, 1 or 2`;
+const expectedSurvives = `how many nodes may be lost at once, 1 or 2`;
 
 export const survives = z
-  .number({ error: (issue) => wrong(issue.input, survivesWords) })
+  .number({ error: (issue) => wrong(issue.input, expectedSurvives) })
   .refine((value) => value === 1 || value === 2, {
-    error: (issue) => wrong(issue.input, survivesWords),
+    error: (issue) => wrong(issue.input, expectedSurvives),
   });
 
 export const unit = text(
@@ -254,33 +269,35 @@ export const unit = text(
     value !== ".service",
 );
 
-const portWords = `a TCP port from 1 to 65535, such as 25`;
+const expectedPort = `a TCP port from 1 to 65535, such as 25`;
 
-/** How something stands by. "cold" is the same as nothing: see `withoutCold`. */
+/** The standby mode. Only "hot" reaches this schema, because `withoutColdStandby` removes the default "cold" first. */
 export const standby = (
   z.literal("hot", {
     error: `must be "cold", the default, or "hot"`,
   }) as z.ZodType as z.ZodType<"hot", StandbyKind>
 ).optional();
 
-/** Leaves out what is said by saying nothing, so that both are the same. */
+/** Removes `standby: "cold"`, so that the explicit default and an omitted input compare as equal. */
 export function withoutCold(
   inputs: Record<string, unknown>,
 ): Record<string, unknown> {
-  const { standby: given, ...others } = inputs;
-  return given === undefined || given === "cold" ? others : inputs;
+  const { standby: mode, ...others } = inputs;
+  return mode === undefined || mode === "cold" ? others : inputs;
 }
 
 export const port = z
-  .number({ error: (issue) => wrong(issue.input, portWords) })
+  .number({ error: (issue) => wrong(issue.input, expectedPort) })
   .refine((value) => Number.isInteger(value) && value >= 1 && value <= 65535, {
-    error: (issue) => wrong(issue.input, portWords),
+    error: (issue) => wrong(issue.input, expectedPort),
   });
 
 const namePattern = /^[A-Za-z_][A-Za-z0-9_.-]*$/;
-const control = /\p{Cc}/u;
+const controlCharacter = /\p{Cc}/u;
 
-/** Names and values, as instance or meta attributes. `reserved` are names that have an input of their own. */
+/**
+ * Returns a schema for instance or meta attributes. `reserved` maps each name that cannot be set here to the reason.
+ */
 export function attributes(reserved: Readonly<Record<string, string>>) {
   return z
     .record(
@@ -297,14 +314,14 @@ export function attributes(reserved: Readonly<Record<string, string>>) {
     )
     .superRefine((values, context) => {
       for (const [name, value] of Object.entries(values)) {
-        const message = attributeMistake(name, value, reserved);
+        const message = findAttributeProblem(name, value, reserved);
         if (message !== undefined)
           context.addIssue({ code: "custom", path: [name], message });
       }
     });
 }
 
-function attributeMistake(
+function findAttributeProblem(
   name: string,
   value: string | number | boolean,
   reserved: Readonly<Record<string, string>>,
@@ -314,9 +331,9 @@ function attributeMistake(
     return `is no name of an attribute: it must be a letter or "_", then letters, digits, "_", "." or "-"`;
   if (value === "")
     return `is empty, which pcs takes as "remove it": leave the name out instead`;
-  if (typeof value === "string" && control.test(value))
+  if (typeof value === "string" && controlCharacter.test(value))
     return `holds a line break or another control character, which Pacemaker would corrupt`;
-  // Seen on 2.1.5: "é & e" is stored as "é  e", whoever writes it.
+  // Pacemaker 2.1.5 stores "é & e" without the ampersand, whichever tool writes the value.
   if (
     typeof value === "string" &&
     /[^\p{ASCII}]/u.test(value) &&
@@ -326,14 +343,14 @@ function attributeMistake(
   return undefined;
 }
 
-/** The meta attributes that are the operator's, or ours. */
+/** Meta attributes, except `target-role`, which belongs to the operator, and this package's own marks. */
 export const metaAttributes = attributes({
   "target-role": `whether a resource runs is the operator's to say ("pcs resource disable", "pcs resource enable")`,
   [stagedMark]: `it is this package's own mark`,
   [movingMark]: `it is this package's own mark`,
 });
 
-/** As Pacemaker keeps them: every value a string. */
+/** Converts all values to strings, which is how Pacemaker stores them. */
 export function asStrings(
   values: Readonly<Record<string, string | number | boolean>> | undefined,
 ): Record<string, string> {

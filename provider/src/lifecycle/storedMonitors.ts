@@ -1,6 +1,7 @@
 /**
- * The plugin stores a list of monitors in the property `monitors`, because its schema does not allow a list in `operations`. The
- * handlers expect the list in `operations.monitor`, so whatever reads a state of the plugin converts it here.
+ * The plugin stores a list of monitors in the property `monitors`, because its schema does not allow a list in
+ * `operations`. The handlers expect the list in `operations.monitor`, so code that reads a state of the plugin converts
+ * it here.
  */
 import type { Properties } from "./resourceType";
 
@@ -14,7 +15,7 @@ export function withMonitorsInOperations(properties: Properties): Properties {
     !Array.isArray(operations);
   return {
     ...others,
-    // If `operations` is unknown, hidden or invalid as a whole, it stays so.
+    // If `operations` as a whole is unknown, a secret placeholder or invalid, it is left unchanged.
     operations: isMap ? { ...operations, monitor: monitors } : operations,
   };
 }

@@ -1,4 +1,4 @@
-/** How much a program lets a change disturb: what of a rehearsal is beyond that, and in which words it is refused. */
+/** Resolves the effective `maxDisruption` of a resource, and builds the error for a change that exceeds it. */
 import {
   disruptionOf,
   disruptions,
@@ -9,52 +9,55 @@ import {
 } from "../effects";
 import { PacemakerError } from "../../common/errors";
 
-/** Counts in the place of what is declared, for one run. */
-const override = "PACEMAKER_MAX_DISRUPTION";
+/** The environment variable that overrides every declared `maxDisruption` for one run. */
+const overrideVariable = "PACEMAKER_MAX_DISRUPTION";
 
 /**
- * What counts for a resource that declares this; undefined where it declares nothing.
+ * Returns the effective limit for a resource's `maxDisruption` input, or undefined if the resource declares none.
  *
- * @throws PacemakerError (validation) where the environment says something else than a disruption.
+ * @throws PacemakerError (validation) if the environment variable is not a disruption level.
  */
 export function mostFor(declared: unknown): Disruption | undefined {
   if (declared === undefined) return undefined;
-  const given = process.env[override];
-  if (!given) return declared as Disruption;
-  const found = disruptions.find((one) => one === given);
-  if (found) return found;
+  const overrideValue = process.env[overrideVariable];
+  if (!overrideValue) return declared as Disruption;
+  const level = disruptions.find((candidate) => candidate === overrideValue);
+  if (level) return level;
   throw new PacemakerError(
     "validation",
-    `the environment variable ${override} is "${given}", but must be one of ${disruptions.join(", ")}.`,
+    `the environment variable ${overrideVariable} is "${overrideValue}", but must be one of ${disruptions.join(", ")}.`,
   );
 }
 
-/** What is declared and would do more than it may. */
+/** Resources whose `maxDisruption` a change would exceed. */
 export interface Excess {
   readonly ids: readonly string[];
   readonly most: Disruption;
-  /** All that would happen. */
+  /** All effects to report, including those within the limit. */
   readonly effects: readonly Effect[];
 }
 
-/** For each of them the whole plan, what it may not do first; and the ways out. */
-export function beyondGate(excesses: readonly Excess[]): PacemakerError {
+/**
+ * Returns the error for these violations. It lists the effects of each, the most disruptive first, and says how to
+ * allow the change.
+ */
+export function beyondGate(violations: readonly Excess[]): PacemakerError {
   const rank = (effect: Effect) => disruptions.indexOf(disruptionOf(effect));
-  const most = Math.max(
-    ...excesses.flatMap(({ effects }) => effects.map(rank)),
+  const worstRank = Math.max(
+    ...violations.flatMap(({ effects }) => effects.map(rank)),
   );
-  const plans = excesses.map(({ ids, most, effects }) => {
+  const plans = violations.map(({ ids, most: limit, effects }) => {
     const lines = [...effects]
-      .sort((one, other) => rank(other) - rank(one))
+      .sort((a, b) => rank(b) - rank(a))
       .map(
         (effect) =>
-          `    ${effect.resource} ${wordsOf(effect)}${isBeyond(effect, most) ? "" : " (allowed)"}`,
+          `    ${effect.resource} ${wordsOf(effect)}${isBeyond(effect, limit) ? "" : " (allowed)"}`,
       );
-    return `${ids.join(", ")} (maxDisruption "${most}"):\n${lines.join("\n")}`;
+    return `${ids.join(", ")} (maxDisruption "${limit}"):\n${lines.join("\n")}`;
   });
   return new PacemakerError(
     "conflict",
     `this change would disturb more than is declared of ${plans.join("\nand of ")}\nNothing was changed. To let it through once, run ` +
-      `it with ${override}=${disruptions[most]} in the environment; for good, set maxDisruption to "${disruptions[most]}".`,
+      `it with ${overrideVariable}=${disruptions[worstRank]} in the environment; for good, set maxDisruption to "${disruptions[worstRank]}".`,
   );
 }

@@ -1,4 +1,4 @@
-/** How much the resources of a program let themselves be disturbed, whoever does it. */
+/** Applies the `maxDisruption` of each resource to changes of other resources in the program. */
 import {
   disruptions,
   isBeyond,
@@ -9,41 +9,48 @@ import type { Cib } from "../../model/cib";
 import { mostFor, type Excess } from "./error";
 import type { ClusterSession } from "../../session/clusterSession";
 
-/** What counts for the others when these are changed. A destroy takes away what has a limit, and asks nobody. */
+/**
+ * Returns the limits of all resources except the changed ones. A destroy has no limits, because it also deletes the
+ * resources that declare them.
+ */
 export function limitsBeside(
   session: ClusterSession,
   changed: readonly string[],
 ): (readonly [id: string, most: Disruption])[] {
-  const all = Object.entries(session.program.limits);
-  if (all.length === 0 || session.pulumi.isDestroy()) return [];
-  return all.flatMap(([id, declared]) => {
-    const most = mostFor(declared)!;
-    return changed.includes(id) || most === disruptions.at(-1)
+  const declaredLimits = Object.entries(session.program.limits);
+  if (declaredLimits.length === 0 || session.pulumi.isDestroy()) return [];
+  return declaredLimits.flatMap(([id, declared]) => {
+    const limit = mostFor(declared)!;
+    return changed.includes(id) || limit === disruptions.at(-1)
       ? []
-      : [[id, most] as const];
+      : [[id, limit] as const];
   });
 }
 
 /**
- * What a change would do to the others beyond their limits.
+ * Returns the violations that the effects of a change cause for the limits of other resources.
  *
- * @param gone what the change takes away: what becomes of that is no matter of the group that holds it
+ * @param deletedIds the resources that the change deletes. Stopping these does not violate the limit of their group.
  */
 export function excessesBeside(
   cib: Cib,
-  beside: ReturnType<typeof limitsBeside>,
+  limits: ReturnType<typeof limitsBeside>,
   effects: readonly Effect[],
-  gone: readonly string[],
+  deletedIds: readonly string[],
 ): Excess[] {
-  return beside.flatMap(([id, most]) => {
-    const inside = cib.clones.get(id)?.content ?? id;
-    const own = [id, inside, ...(cib.groups.get(inside)?.members ?? [])];
+  return limits.flatMap(([id, limit]) => {
+    const contentId = cib.clones.get(id)?.content ?? id;
+    const coveredIds = [
+      id,
+      contentId,
+      ...(cib.groups.get(contentId)?.members ?? []),
+    ];
     const isDisturbed = effects.some(
       (effect) =>
-        own.includes(effect.resource) &&
-        !gone.includes(effect.resource) &&
-        isBeyond(effect, most),
+        coveredIds.includes(effect.resource) &&
+        !deletedIds.includes(effect.resource) &&
+        isBeyond(effect, limit),
     );
-    return isDisturbed ? [{ ids: [id], most, effects }] : [];
+    return isDisturbed ? [{ ids: [id], most: limit, effects }] : [];
   });
 }

@@ -1,4 +1,7 @@
-/** Right before the cluster is touched, a change that may not disturb everything is rehearsed once more: the preview is of an earlier time. */
+/**
+ * Enforces `maxDisruption` with another dry run right before the cluster is changed, because the preview may be out of
+ * date.
+ */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { untilBegun } from "../../cluster/transaction/batchWindow";
 import { observeShared } from "../../cluster/cibReader";
@@ -15,85 +18,92 @@ import type {
 } from "../../lifecycle/resourceType";
 import { isDeclared } from "../../manifest/queries";
 
+/** Changes that arrive together and are checked in one dry run. */
 export interface GateBatch {
-  readonly changes: Change[];
-  readonly found: Promise<Found>;
+  readonly changes: BatchedChange[];
+  readonly found: Promise<BatchViolations>;
 }
 
-interface Found {
-  /** What those that are changed do not let happen. */
+interface BatchViolations {
+  /** The violations of the changed resources' own limits. */
   readonly excesses: readonly Excess[];
-  /** By change: what others do not let happen to themselves. */
-  readonly beside: ReadonlyMap<Change, readonly Excess[]>;
+  /** By change: its violations of the limits of other resources. */
+  readonly beside: ReadonlyMap<BatchedChange, readonly Excess[]>;
 }
 
-interface Change {
-  readonly coming: Coming;
+interface BatchedChange {
+  readonly coming: ResourceChange;
   readonly operations: readonly Operation[];
 }
 
-/** What is about to be made of a resource. */
-interface Coming {
+/** The change that is about to be applied to a resource. */
+interface ResourceChange {
   readonly inputs: Inputs;
-  /** What the state has of it, where it is changed. */
+  /** For an update: the stored state. */
   readonly previous?: Properties;
-  /** What it takes the place of. */
+  /** For a replacement: the inputs of the old resource. */
   readonly replaced?: Inputs;
-  /** Whether it is deleted, and nothing takes its place. */
+  /** Whether the resource is deleted without a replacement. */
   readonly isGone?: true;
 }
 
 /**
- * Refuses a change that would disturb more than its resource lets it, or than another one of the program lets happen to itself.
+ * Refuses a change that would exceed the `maxDisruption` of its own resource, or of another resource in the program.
  *
- * @throws PacemakerError with all that it would do, or why nobody could look.
+ * @throws PacemakerError that lists the effects of the change, or that says why the dry run failed.
  */
 export async function enforceMaxDisruption(
   session: ClusterSession,
   type: ResourceType,
-  coming: Coming,
+  resourceChange: ResourceChange,
 ): Promise<void> {
-  const operations = operationsOf(type, coming);
-  const { resourceId } = coming.inputs;
+  const operations = toOperations(type, resourceChange);
+  const { resourceId } = resourceChange.inputs;
   const isLimited =
     isGated(operations) || limitsBeside(session, [resourceId]).length > 0;
   if (!isLimited || type.traits.managesFiles) return;
-  const batch = session.preview.gateBatch ?? gather(session);
-  const change = { coming, operations };
+  const batch = session.preview.gateBatch ?? openBatch(session);
+  const change = { coming: resourceChange, operations };
   batch.changes.push(change);
-  const { excesses, beside } = await batch.found;
-  const [disturbed] = beside.get(change) ?? [];
-  if (disturbed) throw beyondGate([disturbed]);
-  const excess = excesses.find(({ ids }) => ids.includes(resourceId));
-  if (!excess) return;
-  const isAllowed = excess.effects.every(
+  const { excesses: ofOwnLimits, beside } = await batch.found;
+  const [otherViolation] = beside.get(change) ?? [];
+  if (otherViolation) throw beyondGate([otherViolation]);
+  const violation = ofOwnLimits.find(({ ids }) => ids.includes(resourceId));
+  if (!violation) return;
+  const isAllowed = violation.effects.every(
     (effect) =>
-      !isBeyond({ what: meantBy(effect, coming, session) }, excess.most),
+      !isBeyond(
+        { what: expectedFinalEffect(effect, resourceChange, session) },
+        violation.most,
+      ),
   );
-  if (!isAllowed) throw beyondGate([excess]);
+  if (!isAllowed) throw beyondGate([violation]);
 }
 
-/** What the program does next shows in no rehearsal of this change alone: what stops may start again at once. */
-function meantBy(
+/**
+ * Returns the effect that a simulated stop will amount to by the end of the run. The dry run of a single change does
+ * not show that a later step starts the resource again.
+ */
+function expectedFinalEffect(
   { what, resource }: Effect,
-  { inputs, previous, replaced }: Coming,
+  { inputs, previous, replaced }: ResourceChange,
   session: ClusterSession,
 ): Effect["what"] {
   if (what !== "stops") return what;
-  // The group starts what takes the place of a member, and what had to stop with the old one.
+  // The group starts the replacement of a member, and the resources that had to stop with the old member.
   if (replaced !== undefined && "group" in inputs && inputs.group !== undefined)
     return "restarts";
-  // Who leaves a group, and is declared still, stands alone or in another one.
-  const [before, after] = [previous, inputs].map((one) =>
-    Array.isArray(one?.members) ? (one.members as unknown[]) : [],
+  // A member that leaves its group but is still declared will run standalone or in another group.
+  const [before, after] = [previous, inputs].map((properties) =>
+    Array.isArray(properties?.members) ? (properties.members as unknown[]) : [],
   ) as [unknown[], unknown[]];
   const hasLeft = before.includes(resource) && !after.includes(resource);
   return hasLeft && isDeclared(session.program, resource) ? "moves" : what;
 }
 
-function operationsOf(
+function toOperations(
   type: ResourceType,
-  { inputs, previous, replaced, isGone }: Coming,
+  { inputs, previous, replaced, isGone }: ResourceChange,
 ): Operation[] {
   const { resourceId } = inputs;
   const common = {
@@ -117,63 +127,69 @@ function operationsOf(
   ];
 }
 
-function gather(session: ClusterSession): GateBatch {
-  const changes: Change[] = [];
-  const found = nextTurn().then(async (): Promise<Found> => {
+/**
+ * Opens a batch that collects changes during the batch window, and then checks them against a fresh read of the CIB.
+ */
+function openBatch(session: ClusterSession): GateBatch {
+  const changes: BatchedChange[] = [];
+  const violations = nextTurn().then(async (): Promise<BatchViolations> => {
     await untilBegun(session);
     delete session.preview.gateBatch;
     session.cibCache.invalidate();
     const operations = changes.flatMap((change) => change.operations);
-    const rehearse = (some: readonly Operation[]) =>
-      effectsOfProgram(session, some);
+    const simulate = (subset: readonly Operation[]) =>
+      effectsOfProgram(session, subset);
 
-    const effects = await rehearse(operations);
+    const effects = await simulate(operations);
     return {
-      excesses: await excessesOf(operations, effects, rehearse),
-      beside: await lookBeside(session, changes, effects, rehearse),
+      excesses: await excessesOf(operations, effects, simulate),
+      beside: await checkLimitsOfOthers(session, changes, effects, simulate),
     };
   });
-  const batch = { changes, found };
+  const batch = { changes, found: violations };
   session.preview.gateBatch = batch;
   return batch;
 }
 
-/** Finds the changes that disturb others of the program too much. */
-async function lookBeside(
+/**
+ * Returns, by change, its violations of the limits of other resources. The map is empty if the batch as a whole has
+ * none.
+ */
+async function checkLimitsOfOthers(
   session: ClusterSession,
-  changes: readonly Change[],
+  changes: readonly BatchedChange[],
   effects: readonly Effect[],
-  rehearse: (operations: readonly Operation[]) => Promise<readonly Effect[]>,
-): Promise<Found["beside"]> {
-  const found = new Map<Change, readonly Excess[]>();
-  const idOf = ({ coming }: Change) => coming.inputs.resourceId;
-  const all = limitsBeside(session, []);
-  if (all.length === 0) return found;
+  simulate: (operations: readonly Operation[]) => Promise<readonly Effect[]>,
+): Promise<BatchViolations["beside"]> {
+  const byChange = new Map<BatchedChange, readonly Excess[]>();
+  const idOf = ({ coming }: BatchedChange) => coming.inputs.resourceId;
+  const allLimits = limitsBeside(session, []);
+  if (allLimits.length === 0) return byChange;
   const { cib } = await observeShared(session);
-  const excessesIn = (
-    limits: typeof all,
-    some: readonly Effect[],
-    by: readonly Change[],
+  const violationsFor = (
+    limits: typeof allLimits,
+    candidateEffects: readonly Effect[],
+    causes: readonly BatchedChange[],
   ) => {
-    const gone = by.filter(({ coming }) => coming.isGone);
-    // What stops with a step of the program may start with the next one: that is a restart.
-    const meant = some.map((effect) =>
-      effect.what === "stops" && gone.length < by.length
+    const deletes = causes.filter(({ coming }) => coming.isGone);
+    // Unless all changes are deletes, a later step may start a stopped resource again, so a stop counts as a restart.
+    const expectedEffects = candidateEffects.map((effect) =>
+      effect.what === "stops" && deletes.length < causes.length
         ? { ...effect, what: "restarts" as const }
         : effect,
     );
-    return excessesBeside(cib, limits, meant, gone.map(idOf));
+    return excessesBeside(cib, limits, expectedEffects, deletes.map(idOf));
   };
-  if (excessesIn(all, effects, changes).length === 0) return found;
+  if (violationsFor(allLimits, effects, changes).length === 0) return byChange;
   for (const change of changes)
-    found.set(
+    byChange.set(
       change,
-      excessesIn(
-        // Its own is judged by itself.
+      violationsFor(
+        // The resource's own limit is checked separately, by `findViolations`.
         limitsBeside(session, [idOf(change)]),
-        changes.length === 1 ? effects : await rehearse(change.operations),
+        changes.length === 1 ? effects : await simulate(change.operations),
         [change],
       ),
     );
-  return found;
+  return byChange;
 }

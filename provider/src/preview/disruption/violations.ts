@@ -1,4 +1,4 @@
-/** Which changes disturb more than their resources let them. */
+/** Finds the operations that exceed the `maxDisruption` of their resource. */
 import {
   disruptions,
   isBeyond,
@@ -8,38 +8,41 @@ import {
 import { mostFor, type Excess } from "./error";
 import type { Operation } from "../dryRun";
 
-interface Gated {
+/** An operation whose resource has a `maxDisruption` below "stop". */
+interface LimitedOperation {
   readonly operation: Operation;
   readonly most: Disruption;
-  /** The resources that it is, or is made of. */
+  /** The ids of the resource and of the resources that it contains. */
   readonly own: readonly string[];
 }
 
-/** Whether one of the operations may not do everything. */
+/** Whether any of the operations has a `maxDisruption` that forbids some effect. */
 export function isGated(operations: readonly Operation[]): boolean {
-  return gatedOf(operations).length > 0;
+  return limitedOperations(operations).length > 0;
 }
 
-function gatedOf(operations: readonly Operation[]): Gated[] {
-  return operations.flatMap((operation): Gated[] => {
+function limitedOperations(
+  operations: readonly Operation[],
+): LimitedOperation[] {
+  return operations.flatMap((operation): LimitedOperation[] => {
     const { verb, inputs, type } = operation;
-    // A rollout of files is judged when its nodes have said what it comes to.
-    const isJudged = verb !== "delete" && !type.traits.managesFiles;
-    const most = isJudged ? mostFor(inputs.maxDisruption) : undefined;
-    // What may do everything needs no look.
-    if (most === undefined || most === disruptions.at(-1)) return [];
+    // A rollout of files is checked separately, once the nodes have reported what would change.
+    const isChecked = verb !== "delete" && !type.traits.managesFiles;
+    const limit = isChecked ? mostFor(inputs.maxDisruption) : undefined;
+    // The highest level allows every effect, so it needs no check.
+    if (limit === undefined || limit === disruptions.at(-1)) return [];
     const { resourceId, members, resource } = inputs;
-    // A clone is of a group, whose members are what runs.
-    const inside = operations.flatMap(({ inputs: other }) =>
+    // If a clone contains a group, the effects are reported for the members of that group.
+    const clonedMembers = operations.flatMap(({ inputs: other }) =>
       resource !== undefined && other.resourceId === resource
         ? other.members
         : [],
     );
-    const own = [resourceId, resource, members, inside].flat();
+    const own = [resourceId, resource, members, clonedMembers].flat();
     return [
       {
         operation,
-        most,
+        most: limit,
         own: own.filter((id): id is string => typeof id === "string"),
       },
     ];
@@ -47,57 +50,64 @@ function gatedOf(operations: readonly Operation[]): Gated[] {
 }
 
 /**
- * What a resource does not let happen: to itself, whoever causes it, and by its own change to anybody. Where others change beside
- * it, what its own change does is found by a rehearsal of that alone, with what it is made of.
+ * Returns the violations of each resource's limit. The limit covers effects on the resource itself, whatever causes
+ * them, and effects of its own change on any resource. If other resources change too, the effects of its own change
+ * come from a separate dry run of that change and its dependencies.
  *
- * @param effects of all the operations together
- * @param rehearse finds those of some of them
+ * @param effects the effects of all operations together
+ * @param simulate returns the effects of a subset of the operations
  */
 export async function excessesOf(
   operations: readonly Operation[],
   effects: readonly Effect[],
-  rehearse: (operations: readonly Operation[]) => Promise<readonly Effect[]>,
+  simulate: (operations: readonly Operation[]) => Promise<readonly Effect[]>,
 ): Promise<Excess[]> {
-  const found = new Map<string, Excess>();
-  const note = (
-    { operation, most }: Gated,
+  const violations = new Map<string, Excess>();
+  const addViolation = (
+    { operation, most: limit }: LimitedOperation,
     effects: readonly Effect[],
   ): void => {
-    const key = JSON.stringify([most, effects]);
-    const ids = found.get(key)?.ids ?? [];
+    const key = JSON.stringify([limit, effects]);
+    const ids = violations.get(key)?.ids ?? [];
     const id = String(operation.inputs.resourceId);
-    found.set(key, { ids: [...ids, id], most, effects });
+    violations.set(key, { ids: [...ids, id], most: limit, effects });
   };
   const changes = operations.filter(({ verb }) => verb !== "same");
-  for (const gated of gatedOf(operations)) {
-    const beyond = effects.filter((one) => isBeyond(one, gated.most));
-    if (beyond.length === 0) continue;
-    const { operation, own } = gated;
+  for (const limited of limitedOperations(operations)) {
+    const excessive = effects.filter((effect) =>
+      isBeyond(effect, limited.most),
+    );
+    if (excessive.length === 0) continue;
+    const { operation, own } = limited;
     const isSame = operation.verb === "same";
-    const needed = isSame ? [] : withWhatItNeeds(operation, changes);
-    // Where nothing else changes, all of it is its own doing.
+    const needed = isSame ? [] : withDependencies(operation, changes);
+    // If nothing else changes, this operation and its dependencies cause all effects.
     const isAlone = needed.length === changes.length;
-    const mine = effects.filter(({ resource }) => own.includes(resource));
-    if (mine.some((one) => isBeyond(one, gated.most))) {
-      note(gated, isAlone ? effects : mine);
+    const ownEffects = effects.filter(({ resource }) => own.includes(resource));
+    if (ownEffects.some((effect) => isBeyond(effect, limited.most))) {
+      addViolation(limited, isAlone ? effects : ownEffects);
       continue;
     }
     if (isSame) continue;
-    const alone = isAlone ? effects : await rehearse(needed);
-    if (alone.some((one) => isBeyond(one, gated.most))) note(gated, alone);
+    const isolatedEffects = isAlone ? effects : await simulate(needed);
+    if (isolatedEffects.some((effect) => isBeyond(effect, limited.most)))
+      addViolation(limited, isolatedEffects);
   }
-  return [...found.values()];
+  return [...violations.values()];
 }
 
-/** A change with those that come before it, and what is replaced by one of them. */
-function withWhatItNeeds(
+/**
+ * Returns the operation with the changes that it depends on, directly or indirectly, including the deletes of their
+ * replacements.
+ */
+function withDependencies(
   operation: Operation,
   changes: readonly Operation[],
 ): Operation[] {
   const urns = new Set([operation.urn]);
   for (const urn of urns)
-    for (const one of changes)
-      if (one.urn === urn && one.verb !== "delete")
-        for (const before of one.after) urns.add(before);
+    for (const change of changes)
+      if (change.urn === urn && change.verb !== "delete")
+        for (const dependency of change.after) urns.add(dependency);
   return changes.filter(({ urn }) => urns.has(urn));
 }

@@ -1,8 +1,7 @@
 /**
- * A cluster on paper: whoever works on it works on a copy of the CIB, and what the cluster would do is computed by Pacemaker's own
- * simulation and written down as if it had happened. The very code that changes a cluster changes this one, so that what it
- * shows is what that code would do. Tools that only read run on the nodes; whatever else would run there is noted, and
- * does not run.
+ * A shadow cluster is a copy of the CIB on which crm_simulate computes each transition, and which then records that
+ * transition as done. The handlers that change a real cluster run unmodified against it, so the result shows what they
+ * would do. Read-only commands run on the real nodes. All other commands are recorded and skipped.
  */
 import { randomBytes } from "node:crypto";
 import { PacemakerError } from "../../common/errors";
@@ -32,151 +31,162 @@ import { withAssumedScores } from "./promotion";
 import { endedOn, rewriteShown, type Aside } from "./systemd";
 import type { ClusterSession } from "../../session/clusterSession";
 
-/** How things stand on it at one moment. */
+/** The CIB and the status of a shadow cluster at one point in time. */
 export interface Moment {
-  /** The whole CIB, with its status. */
+  /** The XML of the whole CIB, including its status section. */
   readonly text: string;
   readonly status: ClusterStatus;
-  /** The same as crm_mon prints it. */
+  /** The XML output of crm_mon from which `status` was parsed. */
   readonly printed: string;
 }
 
 export interface Paper {
-  /** Handlers that are given this session work on the copy, and on nothing else. */
+  /** Handlers that receive this session change only the copy of the CIB. */
   readonly session: ClusterSession;
-  /** What the cluster is about to do in any case. */
+  /** The actions that the scheduler had planned before any simulated change. */
   readonly pending: readonly SimulatedAction[];
-  /** How things stand once it has done that. */
+  /** The state after the pending actions, and before any simulated change. */
   readonly first: Moment;
-  /** How things stand now. */
+  /** Returns the current state. */
   readonly now: () => Moment;
-  /** What each change since has made the cluster do. */
+  /** For each simulated change, in order: the actions that it caused. */
   readonly turns: readonly (readonly SimulatedAction[])[];
+  /** The commands that would have changed a node. They were recorded and not run. */
   readonly asides: readonly Aside[];
-  /** The same cluster once it has lost these nodes, on a paper of its own. */
+  /** Returns a new shadow cluster in which these nodes are lost. This one is unchanged. */
   readonly lose: (
     nodes: readonly string[],
     isQuorate: boolean,
   ) => Promise<Paper>;
 }
 
-/** How long the simulation of one change may take, in seconds. */
-const simulationSeconds = 120;
+/** The time limit for the simulation of one change. */
+const simulationTimeoutSeconds = 120;
 
 /**
- * Copies a cluster, as this process has read it for others a moment ago, or reads it now.
+ * Creates a shadow copy of a cluster. Reuses a recent read of the CIB if there is one.
  *
- * @throws PacemakerError where no member of the quorate partition answers.
+ * @throws PacemakerError if no node of the quorate partition responds.
  */
 export async function paperOf(
   real: ClusterSession,
   isMuted: boolean,
 ): Promise<Paper> {
   const { member, began } = await begin(real);
-  return paperFrom(real, isMuted, member, await began);
+  return shadowClusterFrom(real, isMuted, member, await began);
 }
 
-/** Has a node compute what the cluster is about to do in any case; of what was read once, once. */
+/** Starts simulating the actions that the cluster has pending. The result is cached for each read of the CIB. */
 export async function begin(
   session: ClusterSession,
 ): Promise<{ readonly member: Member; readonly began: Promise<Advance> }> {
-  const seen = await observeShared(session);
-  const began =
-    session.preview.baselines.get(seen) ?? advance(seen.member, seen.whole);
-  session.preview.baselines.set(seen, began);
-  began.catch(() => session.preview.baselines.delete(seen));
-  return { member: seen.member, began };
+  const observation = await observeShared(session);
+  const baseline =
+    session.preview.baselines.get(observation) ??
+    runScheduler(observation.member, observation.whole);
+  session.preview.baselines.set(observation, baseline);
+  baseline.catch(() => session.preview.baselines.delete(observation));
+  return { member: observation.member, began: baseline };
 }
 
-function paperFrom(
+/** Creates a shadow cluster that starts from `baseline` and runs its simulations on `clusterNode`. */
+function shadowClusterFrom(
   real: ClusterSession,
   isMuted: boolean,
-  member: Member,
-  began: Advance,
+  clusterNode: Member,
+  baseline: Advance,
 ): Paper {
-  let now = began.moment;
-  const turns: (readonly SimulatedAction[])[] = [];
-  const asides: Aside[] = [];
-  let last: Promise<unknown> = Promise.resolve();
-  let staged: StagedAhead | undefined;
+  let now = baseline.moment;
+  const transitions: (readonly SimulatedAction[])[] = [];
+  const skippedCommands: Aside[] = [];
+  let queueTail: Promise<unknown> = Promise.resolve();
+  let staged: StagedSimulation | undefined;
 
   const memo = createMemo();
-  const endedSinceFirst = ({ status }: Moment) => {
+  const indexEndedUnits = ({ status }: Moment) => {
     const byNode = new Map(
       status.nodes.map(({ name }) => [
         name,
-        endedOn(began.moment.status, status, name),
+        endedOn(baseline.moment.status, status, name),
       ]),
     );
     return (node: string): Aside[] => byNode.get(node) ?? [];
   };
 
-  /** Changes come one after the other, each to what the one before has left. */
-  const turn = (
+  /** Queues a change of the shadow CIB and the scheduler run that follows it. Changes are applied one at a time. */
+  const enqueueChange = (
     change: (text: string) => string,
     patch?: string,
   ): Promise<ExecResult> => {
-    const result = last.then(async () => {
-      const { moment, actions, refused } =
-        comingOf(staged, now, patch) ??
-        (await advance(member, change(now.text), patch));
+    const result = queueTail.then(async () => {
+      const {
+        moment: state,
+        actions,
+        refused,
+      } = reuseStagedSimulation(staged, now, patch) ??
+      (await runScheduler(clusterNode, change(now.text), patch));
       if (refused) return refused;
-      const scored = withAssumedScores(began.moment, moment);
+      const scored = withAssumedScores(baseline.moment, state);
       const promoted =
-        scored === undefined ? undefined : await advance(member, scored);
-      now = promoted?.moment ?? moment;
-      turns.push([...actions, ...(promoted?.actions ?? [])]);
+        scored === undefined
+          ? undefined
+          : await runScheduler(clusterNode, scored);
+      now = promoted?.moment ?? state;
+      transitions.push([...actions, ...(promoted?.actions ?? [])]);
       return ok();
     });
-    last = result.catch(() => undefined);
+    queueTail = result.catch(() => undefined);
     return result;
   };
 
-  /** The cleanups that wait for their turn share it: each turn simulates the whole cluster. */
+  /** Consecutive queued cleanups are merged into one change, because each change simulates the whole cluster. */
   let cleanups:
-    | { ids: string[]; done: Promise<ExecResult>; after: typeof last }
+    | { ids: string[]; done: Promise<ExecResult>; after: typeof queueTail }
     | undefined;
   const cleanUp = (id: string): Promise<ExecResult> => {
-    if (!cleanups || cleanups.after !== last) {
+    if (!cleanups || cleanups.after !== queueTail) {
       const ids: string[] = [];
-      const done = turn((text) => {
+      const done = enqueueChange((text) => {
         if (cleanups?.ids === ids) cleanups = undefined;
         return withoutFailures(text, ...ids);
       });
-      cleanups = { ids, done, after: last };
+      cleanups = { ids, done, after: queueTail };
     }
     cleanups.ids.push(id);
     return cleanups.done;
   };
 
-  const answer = async (
+  // Handles a command for a node: answers it from the shadow state, records it as skipped, or runs it if it is
+  // read-only.
+  const interceptCommand = async (
     host: Host,
     node: string,
     argv: readonly string[],
     options: ExecOptions,
   ): Promise<ExecResult> => {
-    const [program = "", first] = argv;
+    const [program = "", firstArgument] = argv;
     const tool = program.split("/").at(-1);
     if (tool === "crm_mon") return ok(now.printed);
-    if (tool === "cibadmin" && first === "--query") return ok(now.text);
-    if (tool === "cibadmin" && first === "--patch")
-      return turn((text) => text, options.stdin ?? "");
+    if (tool === "cibadmin" && firstArgument === "--query") return ok(now.text);
+    if (tool === "cibadmin" && firstArgument === "--patch")
+      return enqueueChange((text) => text, options.stdin ?? "");
     if (tool === "crmadmin") return ok("in state S_IDLE: ok\n");
-    if (tool === "crm_resource" && first === "--cleanup")
+    if (tool === "crm_resource" && firstArgument === "--cleanup")
       return cleanUp(argv[argv.indexOf("--resource") + 1] ?? "");
     if (options.reads !== true && program !== "/usr/sbin/crm_simulate") {
-      asides.push({ node, argv });
+      skippedCommands.push({ node, argv });
       return ok();
     }
-    // What is asked about the live cluster is asked about this one.
+    // Redirect a query of the live cluster to the shadow CIB.
     if (argv.includes("--live-check"))
       return host.exec(
         argv.map((word) => (word === "--live-check" ? "--xml-pipe" : word)),
         { ...options, stdin: now.text },
       );
+    // Append the simulation to a staging script, so that the patch that follows needs no second round trip.
     const boundary = newBoundary();
     const script =
-      program === "/bin/sh" && isOf(options.stdin, now)
+      program === "/bin/sh" && usesConfigurationOf(options.stdin, now)
         ? continued(options.stdin ?? "", advanceStaged(now.text, boundary))
         : undefined;
     if (script !== undefined) {
@@ -185,24 +195,26 @@ function paperFrom(
       const result = await host.exec(argv, {
         ...options,
         stdin: script,
-        timeoutSeconds: timeoutSeconds + simulationSeconds,
+        timeoutSeconds: timeoutSeconds + simulationTimeoutSeconds,
       });
-      const at = `${result.stdout}${boundary} `.indexOf(`${boundary} `);
+      const boundaryIndex = `${result.stdout}${boundary} `.indexOf(
+        `${boundary} `,
+      );
       const [stdout, rest] = [
-        result.stdout.slice(0, at),
-        result.stdout.slice(at),
+        result.stdout.slice(0, boundaryIndex),
+        result.stdout.slice(boundaryIndex),
       ];
-      const coming = advanceIn(member, rest, boundary);
-      staged = coming && { from, said: stdout, coming };
+      const simulation = parseSchedulerResult(clusterNode, rest, boundary);
+      staged = simulation && { from, said: stdout, coming: simulation };
       return { ...result, stdout };
     }
     const result = await host.exec(argv, options);
-    return tool === "systemctl" && first === "show"
+    return tool === "systemctl" && firstArgument === "show"
       ? {
           ...result,
           stdout: rewriteShown(result.stdout, node, [
-            ...memo(endedSinceFirst, now)(node),
-            ...asides,
+            ...memo(indexEndedUnits, now)(node),
+            ...skippedCommands,
           ]),
         }
       : result;
@@ -213,7 +225,7 @@ function paperFrom(
     return {
       ...host,
       exec: async (argv, options = {}) =>
-        answer(
+        interceptCommand(
           host,
           (await real.nodes.names.get(address)) ?? "",
           argv,
@@ -224,97 +236,103 @@ function paperFrom(
   const session = real.fork(open, { isMuted });
   return {
     session,
-    pending: began.actions,
-    first: began.moment,
+    pending: baseline.actions,
+    first: baseline.moment,
     now: () => now,
-    turns,
-    asides,
+    turns: transitions,
+    asides: skippedCommands,
     lose: async (nodes, isQuorate) =>
-      paperFrom(
+      shadowClusterFrom(
         real,
         isMuted,
-        member,
-        await advance(member, withLost(now.text, nodes, isQuorate)),
+        clusterNode,
+        await runScheduler(clusterNode, withLost(now.text, nodes, isQuorate)),
       ),
   };
 }
 
 const ok = (stdout = ""): ExecResult => ({ code: 0, stdout, stderr: "" });
 
+/** The state after the scheduler has run until idle, and the actions that led to it. */
 export interface Advance {
   readonly moment: Moment;
   readonly actions: readonly SimulatedAction[];
-  /** Where the patch was refused: in cibadmin's words. */
+  /** The output of cibadmin if it rejected the patch. */
   readonly refused?: ExecResult;
 }
 
-/** What would come of the change that was staged last: the same script has computed it. */
-interface StagedAhead {
+/** The simulation of the most recently staged change, which the staging script computed in advance. */
+interface StagedSimulation {
   readonly from: Moment;
-  /** What staging has printed, the difference included. */
+  /** The output of the staging script, including the CIB diff. */
   readonly said: string;
   readonly coming: Advance;
 }
 
-/** The same, where it is that change which is made, and nothing has come between. */
-function comingOf(
-  staged: StagedAhead | undefined,
+/**
+ * Returns the simulation that was computed in advance, if `patch` is the staged change and the state has not changed
+ * since.
+ */
+function reuseStagedSimulation(
+  staged: StagedSimulation | undefined,
   now: Moment,
   patch: string | undefined,
 ): Advance | undefined {
   if (!staged || staged.from !== now || patch === undefined) return undefined;
   const changes = /<\/version>([^]*)<\/diff>/.exec(patch)?.[1];
-  const all = /<diff\b[^>]*>([^]*)<\/diff>/.exec(staged.said)?.[1];
-  return changes !== undefined && changes === all ? staged.coming : undefined;
+  const stagedChanges = /<diff\b[^>]*>([^]*)<\/diff>/.exec(staged.said)?.[1];
+  return changes !== undefined && changes === stagedChanges
+    ? staged.coming
+    : undefined;
 }
 
-/** Whether a script works on the configuration of this moment. */
-const isOf = (script = "", { text }: Moment): boolean =>
+/** Whether a staging script contains the configuration of this state. */
+const usesConfigurationOf = (script = "", { text }: Moment): boolean =>
   script !== "" && script.includes(`${splitStatusSection(text)[0]}<status/>`);
 
 const newBoundary = (): string => `paper-${randomBytes(12).toString("hex")}`;
 
-/** Has a node compute what becomes of a configuration, once a patch is applied to it. */
-async function advance(
-  member: Member,
+/** Applies an optional patch to a copy of the CIB on a node, and simulates transitions until the scheduler is idle. */
+async function runScheduler(
+  clusterNode: Member,
   text: string,
   patch?: string,
 ): Promise<Advance> {
   const boundary = newBoundary();
-  const { stdout, stderr } = await member.host.exec(["/bin/sh", "-s"], {
+  const { stdout, stderr } = await clusterNode.host.exec(["/bin/sh", "-s"], {
     stdin: advanceScript(text, patch, boundary),
-    timeoutSeconds: simulationSeconds,
+    timeoutSeconds: simulationTimeoutSeconds,
     reads: true,
   });
-  const found = advanceIn(member, stdout, boundary);
-  if (!found)
+  const result = parseSchedulerResult(clusterNode, stdout, boundary);
+  if (!result)
     throw new PacemakerError(
       "cluster",
-      `what the cluster would do could not be computed on ${member.node}: the script ended early and printed\n` +
+      `what the cluster would do could not be computed on ${clusterNode.node}: the script ended early and printed\n` +
         `${indent(`${stdout}${stderr}`.slice(-2000))}\nNothing was changed.`,
-      member.host.address,
+      clusterNode.host.address,
     );
-  return found;
+  return result;
 }
 
-/** Reads what such a script has printed; undefined where it ended early. */
-function advanceIn(
-  member: Member,
+/** Parses the output of a scheduler script. Returns undefined if the script ended early. */
+function parseSchedulerResult(
+  clusterNode: Member,
   stdout: string,
   boundary: string,
 ): Advance | undefined {
-  const advanced = readAdvanced(stdout, boundary);
-  if (!advanced) return undefined;
-  const moment: Moment = {
-    text: dropOrphanHistory(advanced.cib),
-    status: parse(member, "crm_mon", advanced.mon, parseStatus),
-    printed: advanced.mon,
+  const output = readAdvanced(stdout, boundary);
+  if (!output) return undefined;
+  const state: Moment = {
+    text: dropOrphanHistory(output.cib),
+    status: parse(clusterNode, "crm_mon", output.mon, parseStatus),
+    printed: output.mon,
   };
   return {
-    moment,
-    actions: advanced.simulations.flatMap((one) =>
-      parse(member, "crm_simulate", one, parseSimulatedActions),
+    moment: state,
+    actions: output.simulations.flatMap((xml) =>
+      parse(clusterNode, "crm_simulate", xml, parseSimulatedActions),
     ),
-    ...(advanced.refused ? { refused: advanced.refused } : {}),
+    ...(output.refused ? { refused: output.refused } : {}),
   };
 }

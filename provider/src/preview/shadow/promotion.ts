@@ -1,7 +1,8 @@
 /**
- * Promotion in a rehearsal. An agent sets its promotion scores when it runs, and crm_simulate runs no agent. Without scores, a
- * promotable clone that the rehearsal starts would never be promoted, and nothing that depends on the promotion would start. The
- * rehearsal therefore assumes scores, and leaves all other conditions of a promotion to Pacemaker's scheduler.
+ * Promotion in a dry run. An agent sets its promotion scores when it runs, and crm_simulate runs no agent. Without
+ * scores, a promotable clone that the dry run starts would never be promoted, and nothing that depends on the promotion
+ * would start. The dry run therefore assumes scores, and leaves all other conditions of a promotion to Pacemaker's
+ * scheduler.
  */
 import { isCloneOrBundle } from "../../model/inherited";
 import { splitStatusSection } from "../../model/resourceHistory";
@@ -23,7 +24,7 @@ import {
 import type { Effect } from "../effects";
 import type { Moment } from "./cluster";
 
-/** A promotable clone that the rehearsal has started, and for which the real cluster has no promotion score. */
+/** A promotable clone that the dry run has started, and for which the real cluster has no promotion score. */
 interface AssumedPromotion {
   readonly clone: string;
   /** The names of the node attributes that hold its promotion scores. */
@@ -32,7 +33,7 @@ interface AssumedPromotion {
   readonly dependents: ReadonlySet<string>;
 }
 
-/** The start of the ids of the attribute sets with assumed scores. They exist only in the copy of the CIB. */
+/** The id prefix of the attribute sets with assumed scores. These sets exist only in the copy of the CIB. */
 const setPrefix = "pulumi-assumed-promotion";
 
 const assumedSets = new RegExp(
@@ -47,15 +48,15 @@ const assumedSets = new RegExp(
  * `maxDisruption` see the move that the agent's choice can cause.
  */
 export function withAssumedScores(
-  first: Moment,
+  initial: Moment,
   now: Moment,
 ): string | undefined {
-  const promotions = assumedPromotions(first, now);
+  const promotions = assumedPromotions(initial, now);
   if (promotions.length === 0) return undefined;
   const scoresOn = (node: string): [name: string, value: string][] =>
     promotions.flatMap(({ attributes, dependents }) => {
       const runsDependent = [...dependents].some((id) =>
-        first.status.resources.get(id)?.nodes.includes(node),
+        initial.status.resources.get(id)?.nodes.includes(node),
       );
       return attributes.map((name): [string, string] => [
         name,
@@ -109,11 +110,11 @@ function withTransientAttributes(
 
 /** Marks the starts, restarts and moves that wait for an assumed promotion. */
 export function withAwaitedPromotions(
-  first: Moment,
+  initial: Moment,
   now: Moment,
   effects: readonly Effect[],
 ): readonly Effect[] {
-  const promotions = assumedPromotions(first, now);
+  const promotions = assumedPromotions(initial, now);
   return effects.map((effect) => {
     const clones = promotions
       .filter(({ dependents }) => dependents.has(effect.resource))
@@ -125,22 +126,23 @@ export function withAwaitedPromotions(
   });
 }
 
-function assumedPromotions(first: Moment, now: Moment): AssumedPromotion[] {
-  // If a clone already runs and has no score, its agent has decided so.
+/** Returns the promotable clones that started between the two states and have no real promotion score. */
+function assumedPromotions(initial: Moment, now: Moment): AssumedPromotion[] {
+  // A clone that was already running without a score gets none, because its agent chose not to set one.
   const started = [...now.status.resources].filter(
     ([id, resource]) =>
       runsAsPromotable(resource) &&
-      !runsAsPromotable(first.status.resources.get(id)),
+      !runsAsPromotable(initial.status.resources.get(id)),
   );
   if (started.length === 0) return [];
   const placement = parsePlacement(now.text);
   const realAttributes = new Set([
-    ...parsePlacement(first.text).nodes.flatMap(({ attributes }) => [
+    ...parsePlacement(initial.text).nodes.flatMap(({ attributes }) => [
       ...attributes.keys(),
     ]),
     ...placement.nodes.flatMap(({ attributes }) =>
       [...attributes]
-        .filter(([, one]) => !one.isTransient)
+        .filter(([, attribute]) => !attribute.isTransient)
         .map(([name]) => name),
     ),
   ]);
@@ -150,7 +152,7 @@ function assumedPromotions(first: Moment, now: Moment): AssumedPromotion[] {
     if (clone === undefined) continue;
     // Each instance of a globally unique clone has a score of its own.
     const names = [id, ...instances.map((_, index) => `${id}:${index}`)].map(
-      (one) => `master-${one}`,
+      (instance) => `master-${instance}`,
     );
     byClone.set(clone, [...(byClone.get(clone) ?? []), ...names]);
   }
@@ -194,17 +196,17 @@ function dependentsOfPromotion(
       dependents: primitives(then),
     })),
   ];
-  const own = primitivesIn(placement, clone);
-  const found = new Set(
+  const clonePrimitives = primitivesIn(placement, clone);
+  const dependentIds = new Set(
     links
       .filter(
         ({ on, needsPromotion }) =>
-          needsPromotion && on.some((id) => own.includes(id)),
+          needsPromotion && on.some((id) => clonePrimitives.includes(id)),
       )
       .flatMap(({ dependents }) => dependents),
   );
-  // The loop also visits what it adds to the set.
-  for (const id of found) {
+  // Iterating over a Set also visits the ids added during the loop, so this finds indirect dependents too.
+  for (const id of dependentIds) {
     const parent = placement.objects.get(
       placement.objects.get(id)?.parent ?? "",
     );
@@ -215,7 +217,8 @@ function dependentsOfPromotion(
     const linked = links
       .filter(({ on }) => on.includes(id))
       .flatMap(({ dependents }) => dependents);
-    for (const one of [...laterMembers, ...linked]) found.add(one);
+    for (const dependent of [...laterMembers, ...linked])
+      dependentIds.add(dependent);
   }
-  return found;
+  return dependentIds;
 }

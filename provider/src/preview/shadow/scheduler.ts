@@ -1,4 +1,7 @@
-/** The script that has a node compute what becomes of a CIB, and what it prints. */
+/**
+ * Builds the shell script that runs Pacemaker's scheduler on a copy of the CIB, parses its output, and edits the copy's
+ * status section.
+ */
 import { runPython } from "../../common/python";
 import { readNodeScript } from "../../common/nodeScripts";
 import {
@@ -8,13 +11,14 @@ import {
 import type { ExecResult } from "../../ssh";
 import { file, ownFolder, sectionsOf } from "../../cluster/transaction/script";
 
-/** After so many transitions a cluster that still has something to do is taken as it is. */
-const transitions = 6;
+/** The simulation stops after this many transitions, even if actions remain. */
+const maxTransitions = 6;
 
 /**
- * A script for `sh` that applies a patch to a copy of a CIB, has crm_simulate plan what comes of it, and writes down that it has
- * happened, until nothing is left to do. The live cluster is not touched. It is meant for the shell's standard input; `boundary` must be a word that
- * occurs nowhere in the texts.
+ * Returns a script for the standard input of `sh`. It applies a patch to a copy of the CIB, then computes transitions
+ * with crm_simulate and records them as done until no action is left. The live cluster is not changed.
+ *
+ * @param boundary a word that occurs in neither the CIB nor the patch
  */
 export function advanceScript(
   cib: string,
@@ -25,11 +29,11 @@ export function advanceScript(
     // The braces make the shell read all of it before it runs any.
     "{",
     ...ownFolder,
-    ...tellingParts(boundary),
+    ...defineSectionFunction(boundary),
     ...file("cib.xml", cib, boundary),
     ...(patch === undefined
       ? []
-      : [...file("patch.xml", patch, boundary), ...patched]),
+      : [...file("patch.xml", patch, boundary), ...applyPatchLines]),
     ...transitionLines(boundary),
     "exit 0",
     "}",
@@ -38,46 +42,50 @@ export function advanceScript(
 }
 
 /**
- * The same as the end of a staging script, for what was staged there, where that changes anything: `$work/new.xml` is the changed
- * configuration of this CIB, without its status.
+ * Returns the lines that run the same simulation at the end of a staging script, if staging changed anything. They
+ * expect the changed configuration of `cib`, without its status section, in `$work/new.xml`.
  */
 export function advanceStaged(cib: string, boundary: string): string[] {
   const [configuration, status] = splitStatusSection(cib);
   const epoch = Number(/ epoch="(\d+)"/.exec(configuration)?.[1]);
   return [
     `[ "$code" -eq 1 ] || exit 0`,
-    ...tellingParts(boundary),
+    ...defineSectionFunction(boundary),
     ...file("status.xml", status, boundary),
     `sed -z -e 's/ epoch="${epoch}"/ epoch="${epoch + 1}"/' -e 's|<status/>.*||' "$work/new.xml" >"$work/cib.xml"`,
     `cat "$work/status.xml" >>"$work/cib.xml"`,
-    ...transitionLines(boundary, onlyRests),
+    ...transitionLines(boundary, createsOnlyStoppedResources),
   ];
 }
 
 /**
- * Whether all that the difference in `$work/out` brings are resources that are to stay stopped: with them, the cluster has no more to
- * do than without.
+ * A shell condition that is true if the CIB diff in `$work/out` only creates resources with `target-role=Stopped`. Such
+ * a change causes no action, so the scheduler need not run.
  */
-const onlyRests =
+const createsOnlyStoppedResources =
   `[ "$(grep -o '<change [^>]*' "$work/out" | sed 's/ position=.*//' | sort -u)" = ` +
   `'<change operation="create" path="/cib/configuration/resources"' ] && ` +
   `[ "$(grep -o '<primitive ' "$work/out" | wc -l)" -eq "$(grep -o ' name="target-role" value="Stopped"' "$work/out" | wc -l)" ]`;
 
-const tellingParts = (boundary: string): string[] => [
+const defineSectionFunction = (boundary: string): string[] => [
   `section() { printf '%s %s %s\\n' ${boundary} "$1" "$2"; }`,
 ];
 
-const patched = [
+const applyPatchLines = [
   `CIB_file="$work/cib.xml" cibadmin --patch --xml-pipe <"$work/patch.xml" >"$work/said" 2>&1`,
   "code=$?",
   `section patch "$code"`,
   `cat "$work/said"`,
 ];
 
-const shows = `CIB_file="$work/cib.xml" crm_mon --output-as=xml --inactive`;
+const crmMonCommand = `CIB_file="$work/cib.xml" crm_mon --output-as=xml --inactive`;
 
-/** @param rests a command that succeeds where nothing is left to do to begin with */
-function transitionLines(boundary: string, rests = "false"): string[] {
+/**
+ * Returns the script lines that simulate transitions, and then print the final CIB and status.
+ *
+ * @param skipCondition a shell command that succeeds if no transition needs to be simulated
+ */
+function transitionLines(boundary: string, skipCondition = "false"): string[] {
   return [
     ...file(
       "transition.py",
@@ -86,16 +94,17 @@ function transitionLines(boundary: string, rests = "false"): string[] {
     ),
     `transition() { ${runPython} "$work/transition.py" "$@"; }`,
     "shown=",
-    `if ${rests}; then turn=${transitions}; else turn=0; fi`,
-    `while [ "$turn" -lt ${transitions} ]; do`,
+    `if ${skipCondition}; then turn=${maxTransitions}; else turn=0; fi`,
+    `while [ "$turn" -lt ${maxTransitions} ]; do`,
     `turn=$((turn + 1))`,
-    // Mostly there is nothing left to do after the first transition, if not before it: how things stand is read at the same time.
-    `${shows} >"$work/mon" 2>/dev/null & showing=$!`,
+    // The scheduler is usually idle after at most one transition, so crm_mon runs in parallel with it to save time.
+    `${crmMonCommand} >"$work/mon" 2>/dev/null & showing=$!`,
     `crm_simulate --xml-file "$work/cib.xml" --run --save-graph "$work/graph.xml" --output-as=xml >"$work/said" 2>/dev/null || exit 1`,
     `section simulation "$turn"`,
     `cat "$work/said"`,
     `wait "$showing" && shown=yes || shown=`,
-    // Looks, and memories that go, are no actions. What cannot happen would be planned for ever.
+    // Stop when no runnable action is left. Probes and history cleanup are not listed under <actions>, and blocked
+    // actions would be scheduled again in every round.
     `sed -n '/<actions>/,/<\\/actions>/p' "$work/said" | grep '_action ' | grep -qv ' blocked="true"' || break`,
     "shown=",
     `transition "$work/cib.xml" "$work/graph.xml" 2>/dev/null && continue`,
@@ -106,22 +115,22 @@ function transitionLines(boundary: string, rests = "false"): string[] {
     "section cib 0",
     `cat "$work/cib.xml"`,
     "section mon 0",
-    `if [ -n "$shown" ]; then cat "$work/mon"; else ${shows} || exit 1; fi`,
+    `if [ -n "$shown" ]; then cat "$work/mon"; else ${crmMonCommand} || exit 1; fi`,
     "section end 0",
   ];
 }
 
-/** What the script printed, in parts. */
+/** The sections of the scheduler script's output. */
 export interface Advanced {
   readonly cib: string;
   readonly mon: string;
-  /** crm_simulate's words, one text for each transition. */
+  /** The XML output of crm_simulate for each transition. */
   readonly simulations: readonly string[];
-  /** What cibadmin said, where it did not take the patch. */
+  /** The output of cibadmin if it rejected the patch. */
   readonly refused?: ExecResult;
 }
 
-/** @returns undefined where it ended early. */
+/** Splits the output of the scheduler script into its sections. Returns undefined if the script ended early. */
 export function readAdvanced(
   output: string,
   boundary: string,
@@ -146,57 +155,61 @@ export function readAdvanced(
   };
 }
 
-/** What a cleanup forgets: the failed operations of a resource, and how often it failed. */
+/**
+ * Simulates `crm_resource --cleanup`: removes the failed operations and the fail counts of these resources from the
+ * CIB.
+ */
 export function withoutFailures(text: string, ...ids: string[]): string {
   const cleaned = new Set(ids);
   const [configuration, status] = splitStatusSection(text);
-  const isOf = (name: string) => cleaned.has(name.split(/[:#]/)[0]!);
+  const isCleaned = (name: string) => cleaned.has(name.split(/[:#]/)[0]!);
   return (
     configuration +
     status
-      .replace(resourceHistoryPattern, (memory, name: string) =>
-        isOf(name)
-          ? memory.replace(/<lrm_rsc_op [^>]*\/>/g, (operation) =>
+      .replace(resourceHistoryPattern, (history, name: string) =>
+        isCleaned(name)
+          ? history.replace(/<lrm_rsc_op [^>]*\/>/g, (operation) =>
               /_last_failure_0"|op-status="[1-9]/.test(operation)
                 ? ""
                 : operation,
             )
-          : memory,
+          : history,
       )
       .replace(
         /<nvpair [^>]*name="(?:fail-count|last-failure)-([^"]*)"[^>]*\/>/g,
-        (pair, name: string) => (isOf(name) ? "" : pair),
+        (pair, name: string) => (isCleaned(name) ? "" : pair),
       )
   );
 }
 
 /**
- * A CIB as the others have it right after these nodes were lost: without power, so that nobody knows what they still do.
+ * Returns the CIB as the surviving nodes see it right after these nodes lose power, when the state of the lost nodes is
+ * unknown.
  *
- * crm_simulate has an option for it, with which Pacemaker 3.0's ends before it has an outcome.
+ * crm_simulate has an option for this, but in Pacemaker 3.0 it exits without a result when that option is used.
  */
 export function withLost(
   cib: string,
   nodes: readonly string[],
   isQuorate: boolean,
 ): string {
-  const value = (tag: string, name: string): string | undefined =>
+  const getAttribute = (tag: string, name: string): string | undefined =>
     new RegExp(` ${name}="([^"]*)"`).exec(tag)?.[1];
-  const set = (tag: string, name: string, text: string): string =>
-    value(tag, name) === undefined
+  const setAttribute = (tag: string, name: string, text: string): string =>
+    getAttribute(tag, name) === undefined
       ? tag.replace(/\s*(\/?>)$/, ` ${name}="${text}"$1`)
       : tag.replace(new RegExp(` ${name}="[^"]*"`), ` ${name}="${text}"`);
   const withQuorum = cib.replace(/<cib [^>]*>/, (tag) =>
-    set(tag, "have-quorum", isQuorate ? "1" : "0"),
+    setAttribute(tag, "have-quorum", isQuorate ? "1" : "0"),
   );
   return withQuorum.replace(/<node_state [^>]*>/g, (tag) =>
-    nodes.includes(value(tag, "uname") ?? "")
+    nodes.includes(getAttribute(tag, "uname") ?? "")
       ? [
           ["in_ccm", "false"],
           ["crmd", "offline"],
           ["join", "down"],
           ["expected", "member"],
-        ].reduce((text, [name, to]) => set(text, name!, to!), tag)
+        ].reduce((text, [name, to]) => setAttribute(text, name!, to!), tag)
       : tag,
   );
 }

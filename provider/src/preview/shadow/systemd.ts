@@ -1,21 +1,24 @@
+/** Simulates systemd for a shadow cluster, from the `systemctl` commands that the dry run has skipped. */
 import type { ClusterStatus } from "../../model/status";
 import { fullUnitName, shortUnitName } from "../../model/unit";
 import type { Effect } from "../effects";
 
-/** What would run on a node, and is no look. */
+/** A command that would change a node. The dry run records it instead of running it. */
 export interface Aside {
   readonly node: string;
   readonly argv: readonly string[];
 }
 
-/** The units that Pacemaker ran on a node at first, and runs there no longer: they have ended as if they had been stopped. */
+/**
+ * Returns a `systemctl stop` command for each unit that Pacemaker ran on the node initially, and no longer runs there.
+ */
 export function endedOn(
-  first: ClusterStatus,
+  initial: ClusterStatus,
   now: ClusterStatus,
   node: string,
 ): Aside[] {
   const runsNow = new Set(unitsOn(now, node));
-  return unitsOn(first, node)
+  return unitsOn(initial, node)
     .filter((unit) => !runsNow.has(unit))
     .map((unit) => ({ node, argv: ["/usr/bin/systemctl", "stop", unit] }));
 }
@@ -27,26 +30,27 @@ const unitsOn = ({ resources }: ClusterStatus, node: string): string[] =>
       : [],
   );
 
-/** Changes what `systemctl show` printed of the units that were stopped or disabled as if the commands had run. */
+/** Rewrites the output of `systemctl show` as if the skipped commands had stopped or disabled their units. */
 export function rewriteShown(
   text: string,
   node: string,
-  asides: readonly Aside[],
+  skippedCommands: readonly Aside[],
 ): string {
-  const here = asides.filter(
-    (one) => one.node === node && one.argv[0]?.endsWith("/systemctl"),
+  const nodeCommands = skippedCommands.filter(
+    (command) =>
+      command.node === node && command.argv[0]?.endsWith("/systemctl"),
   );
-  if (here.length === 0) return text;
+  if (nodeCommands.length === 0) return text;
   return text
     .split("\n\n")
     .map((block) => {
-      const named = new Set(
+      const unitNames = new Set(
         [...block.matchAll(/^(?:Id|Names)=(.*)$/gm)].flatMap(([, names]) =>
           names!.split(" "),
         ),
       );
-      const words = here
-        .filter(({ argv }) => named.has(argv.at(-1)!))
+      const words = nodeCommands
+        .filter(({ argv }) => unitNames.has(argv.at(-1)!))
         .flatMap(({ argv }) => argv);
       const isDisabled = words.includes("disable");
       const isStopped = words.includes("stop") || words.includes("--now");
@@ -61,42 +65,44 @@ export function rewriteShown(
     .join("\n\n");
 }
 
-/** The units that are stopped on the nodes, since only Pacemaker may run them from then on. */
-export function stoppedUnits(asides: readonly Aside[]): Effect[] {
+/** Returns a stop effect for each unit that is stopped on the nodes so that Pacemaker can take control of it. */
+export function stoppedUnits(skippedCommands: readonly Aside[]): Effect[] {
   const stopped = new Map<string, Aside>();
-  for (const aside of asides) {
-    const [program = "", verb, ...words] = aside.argv;
+  for (const skipped of skippedCommands) {
+    const [program = "", verb, ...words] = skipped.argv;
     if (!program.endsWith("/systemctl")) continue;
-    const key = `${aside.node} ${words.at(-1)}`;
-    // What is refused in the end starts them again.
+    const key = `${skipped.node} ${words.at(-1)}`;
+    // If the change is refused later, its rollback starts the unit again.
     if (verb === "start" || verb === "enable") stopped.delete(key);
     else if (verb === "stop" || words.includes("--now"))
-      stopped.set(key, aside);
+      stopped.set(key, skipped);
   }
-  const units = nodesBy([...stopped.values()], ({ argv }) => argv.at(-1)!);
+  const units = groupNodesBy([...stopped.values()], ({ argv }) => argv.at(-1)!);
   return [...units].map(([resource, from]) => ({
     ...{ resource, what: "stops", from, to: [], isUnit: true },
   }));
 }
 
-/** "systemctl disable --now postfix.service on node-01, node-02". */
-export function asidesInWords(asides: readonly Aside[]): string[] {
-  const commands = nodesBy(asides, ({ argv: [program = "", ...words] }) =>
-    [program.split("/").at(-1), ...words].join(" "),
+/** Formats each distinct command with its nodes: "systemctl disable --now postfix.service on node-01, node-02". */
+export function asidesInWords(skippedCommands: readonly Aside[]): string[] {
+  const commands = groupNodesBy(
+    skippedCommands,
+    ({ argv: [program = "", ...words] }) =>
+      [program.split("/").at(-1), ...words].join(" "),
   );
   return [...commands].map(
     ([command, nodes]) => `${command} on ${nodes.join(", ")}`,
   );
 }
 
-function nodesBy(
-  asides: readonly Aside[],
-  keyOf: (aside: Aside) => string,
+function groupNodesBy(
+  skippedCommands: readonly Aside[],
+  keyOf: (skipped: Aside) => string,
 ): Map<string, string[]> {
   const nodes = new Map<string, string[]>();
-  for (const aside of asides) {
-    const known = nodes.get(keyOf(aside)) ?? [];
-    nodes.set(keyOf(aside), [...new Set([...known, aside.node])].sort());
+  for (const skipped of skippedCommands) {
+    const known = nodes.get(keyOf(skipped)) ?? [];
+    nodes.set(keyOf(skipped), [...new Set([...known, skipped.node])].sort());
   }
   return nodes;
 }
