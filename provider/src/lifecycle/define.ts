@@ -53,7 +53,7 @@ export const inputsOf =
   <Shape extends z.ZodRawShape>(shape: Shape & MatchingShape<Args, Shape>) =>
     z.strictObject(shape as Shape);
 
-/** What a resource type declares. The names of its inputs and their defaults come from the schema. */
+/** The definition of a resource type. The names of its inputs and their defaults come from the schema. */
 type Definition<Schema extends z.ZodObject, Outputs> =
   z.output<Schema> extends CommonInputs
     ? Omit<

@@ -38,7 +38,7 @@ export function excessesBeside(
   effects: readonly Effect[],
   deletedIds: readonly string[],
 ): Excess[] {
-  return limits.flatMap(([id, limit]) => {
+  return limits.flatMap(([id, limit]): Excess[] => {
     const contentId = cib.clones.get(id)?.content ?? id;
     const coveredIds = [
       id,

@@ -63,7 +63,7 @@ export async function enforceMaxDisruption(
     isGated(operations) || limitsBeside(session, [resourceId]).length > 0;
   if (!isLimited || type.traits.managesFiles) return;
   const batch = session.preview.gateBatch ?? openBatch(session);
-  const change = { coming: resourceChange, operations };
+  const change: BatchedChange = { coming: resourceChange, operations };
   batch.changes.push(change);
   const { excesses: ofOwnLimits, beside } = await batch.found;
   const [otherViolation] = beside.get(change) ?? [];
@@ -146,7 +146,7 @@ function openBatch(session: ClusterSession): GateBatch {
       beside: await checkLimitsOfOthers(session, changes, effects, simulate),
     };
   });
-  const batch = { changes, found: violations };
+  const batch: GateBatch = { changes, found: violations };
   session.preview.gateBatch = batch;
   return batch;
 }

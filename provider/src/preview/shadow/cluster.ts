@@ -72,21 +72,21 @@ export async function paperOf(
   real: ClusterSession,
   isMuted: boolean,
 ): Promise<Paper> {
-  const { member, began } = await begin(real);
-  return shadowClusterFrom(real, isMuted, member, await began);
+  const { member, baseline } = await begin(real);
+  return shadowClusterFrom(real, isMuted, member, await baseline);
 }
 
 /** Starts simulating the actions that the cluster has pending. The result is cached for each read of the CIB. */
 export async function begin(
   session: ClusterSession,
-): Promise<{ readonly member: Member; readonly began: Promise<Advance> }> {
+): Promise<{ readonly member: Member; readonly baseline: Promise<Advance> }> {
   const observation = await observeShared(session);
   const baseline =
     session.preview.baselines.get(observation) ??
     runScheduler(observation.member, observation.whole);
   session.preview.baselines.set(observation, baseline);
   baseline.catch(() => session.preview.baselines.delete(observation));
-  return { member: observation.member, began: baseline };
+  return { member: observation.member, baseline };
 }
 
 /** Creates a shadow cluster that starts from `baseline` and runs its simulations on `clusterNode`. */

@@ -26,7 +26,7 @@ export function advanceScript(
   boundary: string,
 ): string {
   const lines = [
-    // The braces make the shell read all of it before it runs any.
+    // The braces make the shell read the whole script before it runs any command.
     "{",
     ...ownFolder,
     ...defineSectionFunction(boundary),
