@@ -148,7 +148,10 @@ test("what is declared is judged before any node has it", () => {
 
 test("whether Postfix would listen at an address that is there", () => {
   const why = (value: string, services: string[] = []) =>
-    findListeningProblems(settings({ inet_interfaces: value }, services), ip);
+    findListeningProblems(
+      settings({ inet_interfaces: value }, services),
+      ip,
+    ).map(({ text }) => text);
   assert.deepEqual(why("$myhostname, localhost"), []);
   assert.deepEqual(why("192.0.2.9", [`${ip}:smtp inet n - y - - smtpd`]), []);
   for (const value of ["loopback-only", "localhost", "192.0.2.9"])

@@ -33,6 +33,7 @@ import {
 } from "./transaction/stage";
 import type { ClusterSession } from "../session/clusterSession";
 import type { Snapshot } from "./cibCache";
+import { simulate } from "./simulate";
 
 /** The CIB and the cluster status at one moment, as read through one node of the quorate partition. */
 export interface Observation {
@@ -47,7 +48,6 @@ export interface Observation {
 const cibadmin = "/usr/sbin/cibadmin";
 const crmAdmin = "/usr/sbin/crmadmin";
 const crmResource = "/usr/sbin/crm_resource";
-const crmSimulate = "/usr/sbin/crm_simulate";
 
 /** CRM_EX_OLD: the exit code of cibadmin if a patch was computed for another version of the CIB. */
 const exitOldCib = 103;
@@ -231,7 +231,7 @@ export const observePlans = (
         // If a new node had to be chosen, use its status: the DC may have changed when the previous node was lost.
         ...dcQueryOptions(member, freshStatus ?? status),
       ]);
-      return simulate(member, stdin);
+      return readScheduledActions(member, stdin);
     }),
   );
 
@@ -242,29 +242,22 @@ export function plansIn(
 ): Promise<SchedulerSnapshot> {
   const actions =
     session.cibCache.scheduledActions.get(observation) ??
-    onMember(session, (member) => simulate(member, observation.whole));
+    onMember(session, (member) =>
+      readScheduledActions(member, observation.whole),
+    );
   session.cibCache.scheduledActions.set(observation, actions);
   return actions;
 }
 
 /** Runs crm_simulate on the given CIB XML and parses the scheduled actions. */
-async function simulate(
+async function readScheduledActions(
   member: Member,
   cibXml: string,
 ): Promise<SchedulerSnapshot> {
-  const text = await read(
-    member,
-    [
-      crmSimulate,
-      "--xml-pipe",
-      // `--run` only computes the transition. `--simulate` also executes it, and only that shows the pending removal of
-      // deleted resources' history. It takes a minute of CPU time to start 300 resources, so it is used only if such
-      // history exists.
-      dropOrphanHistory(cibXml) === cibXml ? "--run" : "--simulate",
-      "--output-as=xml",
-    ],
-    { stdin: cibXml, rights: "none" },
-  );
+  // Only acting out the transition shows the pending removal of deleted resources' history. That takes a minute of CPU
+  // time for 300 starts, so it is done only if such history exists.
+  const execute = dropOrphanHistory(cibXml) !== cibXml;
+  const text = await simulate(member, cibXml, { execute, rights: "none" });
   return parse(member, "crm_simulate", text, parseSchedulerSnapshot);
 }
 

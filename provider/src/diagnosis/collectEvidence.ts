@@ -4,6 +4,7 @@ import { parseSimulatedStatus } from "../model/simulatedStatus";
 import { onMember, read } from "../cluster/nodes/nodeSet";
 import type { Evidence } from "./causes/evidence";
 import type { ClusterSession } from "../session/clusterSession";
+import { simulate } from "../cluster/simulate";
 
 /**
  * Reads the complete CIB, including its status section, and the scheduler's scores.
@@ -17,13 +18,7 @@ export async function collectEvidence(
     return await onMember(session, async (member) => {
       const [cib, simulation] = await Promise.all([
         read(member, ["/usr/sbin/cibadmin", "--query"]),
-        read(member, [
-          "/usr/sbin/crm_simulate",
-          "--live-check",
-          "--run",
-          "--show-scores",
-          "--output-as=xml",
-        ]),
+        simulate(member, undefined, { showScores: true }),
       ]);
       return {
         placement: parsePlacement(cib),

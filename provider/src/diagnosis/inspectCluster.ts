@@ -8,7 +8,6 @@ import type { ClusterStatus } from "../model/status";
 import {
   onMember,
   parse,
-  reachEach,
   read,
   readStatus,
   readView,
@@ -16,6 +15,8 @@ import {
 } from "../cluster/nodes/nodeSet";
 import type { Evidence } from "./causes/evidence";
 import type { ClusterSession } from "../session/clusterSession";
+import { simulate } from "../cluster/simulate";
+import { onEachNode } from "../cluster/nodes/onEach";
 
 /** The state of a cluster at one moment, with everything that is needed to diagnose it. */
 export interface ClusterInspection {
@@ -59,24 +60,12 @@ export async function inspectCluster(
   }
 }
 
-/** Runs `crm_simulate` on a complete CIB. Returns its XML output, with the score of each node for each resource. */
-export function simulateScores(member: Member, cib: string): Promise<string> {
-  return read(
-    member,
-    [
-      ...["/usr/sbin/crm_simulate", "--xml-pipe", "--run"],
-      ...["--show-scores", "--output-as=xml"],
-    ],
-    { stdin: cib },
-  );
-}
-
 async function inspectFromNode(
   member: Member,
   status: ClusterStatus,
 ): Promise<ClusterInspection> {
   const cibXml = await read(member, ["/usr/sbin/cibadmin", "--query"]);
-  const simulation = await simulateScores(member, cibXml);
+  const simulation = await simulate(member, cibXml, { showScores: true });
   return parse(member, "cibadmin or crm_simulate", cibXml, () =>
     parseInspection(member.node, status, cibXml, simulation),
   );
@@ -118,18 +107,13 @@ interface Partition {
 
 /** Returns each reachable node's view of the cluster. The view with the most online nodes comes first. */
 async function readPartitions(session: ClusterSession): Promise<Partition[]> {
-  const views = await Promise.all(
-    reachEach(session).map(async (attempt) => {
-      const outcome = await attempt;
-      if (!("member" in outcome)) return [];
-      const { member } = outcome;
-      return readView(member).then(
-        (status) => [{ member, status }],
-        () => [],
-      );
-    }),
+  const views = await onEachNode(session, (member) =>
+    readView(member).then(
+      (status) => [{ member, status }],
+      () => [],
+    ),
   );
   const onlineCount = ({ status }: Partition): number =>
     status.nodes.filter(({ online }) => online).length;
-  return views.flat().sort((a, b) => onlineCount(b) - onlineCount(a));
+  return views.sort((a, b) => onlineCount(b) - onlineCount(a));
 }

@@ -14,6 +14,7 @@ import { optInRemedy } from "./causes/location";
 import { formatDiagnostic, type Diagnostic } from "./diagnostic";
 import { diagnoseNotStarted } from "./explain";
 import type { Evidence } from "./causes/evidence";
+import { simulate } from "../cluster/simulate";
 
 /**
  * Simulates adding a service to a copy of the CIB, to see whether Pacemaker would start it. The cluster is not changed.
@@ -27,14 +28,9 @@ export async function explainNoEligibleNode(
   const { id } = service;
   const liveCib = await read(member, ["/usr/sbin/cibadmin", "--query"]);
   const hypotheticalCib = withHypotheticalService(liveCib, service);
-  const simulation = await read(
-    member,
-    [
-      ...["/usr/sbin/crm_simulate", "--xml-pipe", "--run"],
-      ...["--show-scores", "--output-as=xml"],
-    ],
-    { stdin: hypotheticalCib },
-  );
+  const simulation = await simulate(member, hypotheticalCib, {
+    showScores: true,
+  });
   const evidence = {
     placement: parsePlacement(hypotheticalCib),
     simulated: parseSimulatedStatus(simulation),

@@ -1,8 +1,8 @@
 /** Files that one resource of a program delivers and another one needs, such as a systemd unit or a resource agent. */
-import { reachEach } from "../cluster/nodes/nodeSet";
 import { PacemakerError } from "../common/errors";
 import type { ClusterSession } from "../session/clusterSession";
 import type { Properties, ResourceType } from "./resourceType";
+import { onEachNode } from "../cluster/nodes/onEach";
 
 interface Resource {
   readonly type: ResourceType;
@@ -52,15 +52,11 @@ async function isMissingOnAnyNode(
   file: string,
 ): Promise<boolean> {
   const argv = ["/usr/bin/test", "-e", file];
-  const missing = await Promise.all(
-    reachEach(session).map(async (reaching) => {
-      const reached = await reaching;
-      if (!("member" in reached)) return false;
-      const result = await reached.member.host
-        .exec(argv, { reads: true })
-        .catch(() => undefined);
-      return result?.code === 1;
-    }),
-  );
-  return missing.includes(true);
+  const nodes = await onEachNode(session, async ({ host, node }) => {
+    const result = await host
+      .exec(argv, { reads: true })
+      .catch(() => undefined);
+    return result?.code === 1 ? [node] : [];
+  });
+  return nodes.length > 0;
 }

@@ -15,6 +15,7 @@ import type { PacemakerError } from "../common/errors";
 import type { Cib } from "../model/cib";
 import type { ClusterSession } from "../session/clusterSession";
 import { isDeclared } from "../manifest/queries";
+import { poll, pollNeverEnds } from "../common/poll";
 
 /** How long to wait for a missing object to appear in the CIB. */
 export const thereSeconds = 120;
@@ -50,44 +51,52 @@ export async function untilThere(
     readonly firstRead?: (session: ClusterSession) => Promise<Observation>;
   } = {},
 ): Promise<Observation> {
-  const deadline = Date.now() + thereSeconds * 1000;
-  let pushCount = session.cibCache.pushCount;
-  let observation = await firstRead(session);
-  for (;;) {
+  let { pushCount } = session.cibCache;
+  let observation: Observation | undefined;
+  /** What the next round waits for: nothing, this run's next push, or only a short pause. */
+  let awaited: "nothing" | "push" | "pause" = "nothing";
+  const rounds = poll({
+    intervalMs: () =>
+      awaited === "push"
+        ? 2 * pollIntervalMs - (Date.now() % pollIntervalMs)
+        : 200,
+    pause: async (delayMs) => {
+      if (awaited === "push")
+        await untilPushed(session, pushCount, delayMs, signal);
+      else if (awaited === "pause")
+        await sleep(delayMs, undefined, { signal }).catch(() => undefined);
+    },
+  });
+  for await (const round of rounds) {
+    pushCount = session.cibCache.pushCount;
+    if (observation && awaited !== "nothing") {
+      if (signal.aborted) return observation;
+      if (!shouldPoll()) continue;
+    }
+    observation = await (observation ? observeRecent : firstRead)(session);
     const missing = findMissing(observation.cib);
     if (missing.length === 0) return observation;
-    if (Date.now() > deadline) throw timeoutError(missing.join(", "));
+    if (round.isPast(thereSeconds)) throw timeoutError(missing.join(", "));
     // Recreate objects that another writer has overwritten. Skip this if we pushed during the read, which may then be
     // stale.
     if (
       pushCount === session.cibCache.pushCount &&
       (await madeAgain(session, missing))
     ) {
-      pushCount = session.cibCache.pushCount;
-      observation = await observeRecent(session);
+      awaited = "nothing";
       continue;
     }
-    // If this process is to create all missing objects, wait for its next push instead of polling often.
     const isCreatedByThisRun = missing.every(
       (id) =>
         isDeclared(session.program, id) &&
-        !(session.program.unchanged.get(id) === false),
+        session.program.unchanged.get(id) !== false,
     );
     // In a dry run, no other process can add an object to the shadow CIB, so waiting is pointless.
     if (!isCreatedByThisRun && session.isShadow)
       throw timeoutError(missing.join(", "));
-    do {
-      const delayMs = isCreatedByThisRun
-        ? 2 * pollIntervalMs - (Date.now() % pollIntervalMs)
-        : 200;
-      await (isCreatedByThisRun
-        ? untilPushed(session, pushCount, delayMs, signal)
-        : sleep(delayMs, undefined, { signal }).catch(() => undefined));
-      if (signal.aborted) return observation;
-      pushCount = session.cibCache.pushCount;
-    } while (!shouldPoll());
-    observation = await observeRecent(session);
+    awaited = isCreatedByThisRun ? "push" : "pause";
   }
+  return pollNeverEnds();
 }
 
 /**

@@ -2,7 +2,6 @@
  * Hands a systemd unit or an IP address over from one resource of a program to another, in whichever order Pulumi
  * updates them.
  */
-import { setTimeout as sleep } from "node:timers/promises";
 import { PacemakerError } from "../common/errors";
 import type { Cib, Primitive } from "../model/cib";
 import { indexBy, type Lookup } from "../model/lookup";
@@ -18,12 +17,10 @@ import {
   type Observation,
 } from "../cluster/cibReader";
 import type { ClusterSession } from "../session/clusterSession";
+import { poll, pollNeverEnds } from "../common/poll";
 
 /** The base timeout for another resource to release a unit or address. Long stop timeouts extend it. */
 const handoverTimeoutSeconds = 120;
-
-/** The time until the first progress message. It doubles for each further message. */
-const firstProgressMs = 10_000;
 
 /** The unit or IP address that a resource is about to take. */
 export interface Taking {
@@ -59,18 +56,16 @@ export async function awaitHandover(
   session: ClusterSession,
   request: Taking,
 ): Promise<Observation> {
-  const startedAt = Date.now();
-  let nextProgressMs = firstProgressMs;
   const awaited = new Set<string>();
   // Without a unit or address there is nothing to wait for, so the shared read from before our first change is recent
   // enough.
   const takesNothing = request.unit === undefined && request.ip === undefined;
-  for (;;) {
+  for await (const round of poll({ intervalMs: 200 })) {
     const observation = await (takesNothing ? observeShared : observeRecent)(
       session,
     );
     const releasing = findReleasingHolders(session, observation.cib, request);
-    const elapsedMs = Date.now() - startedAt;
+    const elapsedMs = round.elapsedMs();
     if (releasing.length === 0 && awaited.size > 0) {
       await waitUntilReleased(session, observation.cib, [...awaited]);
       return observeRecent(session);
@@ -92,8 +87,7 @@ export async function awaitHandover(
           `${resourceId} (dependsOn, with, after), or Pulumi runs with --parallel=1, each waits for the other: change ` +
           `${releasing.join(", ")} first, in a run of its own. Nothing was changed.`,
       );
-    if (elapsedMs > nextProgressMs) {
-      nextProgressMs *= 2;
+    if (round.isProgressDue()) {
       session.reporter.progress(
         `${releasing.join(", ")} to give up ${unit ?? ip}`,
         elapsedMs / 1000,
@@ -101,8 +95,8 @@ export async function awaitHandover(
         `${resourceId} takes it then`,
       );
     }
-    await sleep(200);
   }
+  return pollNeverEnds();
 }
 
 /**

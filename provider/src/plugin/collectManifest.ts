@@ -40,8 +40,13 @@ export class PluginProgram {
     const declaration = describeResource(type, inputs);
     this.declarations.set(urn, { declaration, connection });
     if (isNew) this.live.delete(urn);
-    const { exclusiveValues, limits } = buildManifest(
-      [...this.declarations.values()]
+    const declared = [...this.declarations.values()];
+    // The exclusive values cover all clusters of the program, and the limits only this resource's cluster.
+    const { exclusiveValues } = buildManifest(
+      declared.map((other) => other.declaration),
+    );
+    const { limits } = buildManifest(
+      declared
         .filter(
           (other) =>
             holdsUnknown([other.connection, connection]) ||

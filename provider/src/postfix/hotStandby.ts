@@ -153,12 +153,12 @@ export function hotStandbyError(
 
 /**
  * Returns the reasons why Postfix would not listen at `ip`, even if its node holds that address when Postfix starts.
- * Each reason is a sentence that includes the fix.
+ * Each has the parameter that causes it, and a sentence that includes the fix.
  */
 export function findListeningProblems(
   { parameters, services }: PostfixSettings,
   ip: string,
-): string[] {
+): { readonly parameter: string; readonly text: string }[] {
   const interfaces = splitList(parameters.get("inet_interfaces") ?? "all");
   const protocols = splitList(parameters.get("inet_protocols") ?? "all");
   const requiredProtocol = isIPv6(ip) ? "ipv6" : "ipv4";
@@ -176,11 +176,19 @@ export function findListeningProblems(
     ...(mayListen || isBound
       ? []
       : [
-          `inet_interfaces is "${interfaces.join(" ")}", which leaves out ${ip}: set it to all, or name the address`,
+          {
+            parameter: "inet_interfaces",
+            text: `inet_interfaces is "${interfaces.join(" ")}", which leaves out ${ip}: set it to all, or name the address`,
+          },
         ]),
     ...(protocols.includes("all") || protocols.includes(requiredProtocol)
       ? []
-      : [formatProtocolProblem(protocols, ip)]),
+      : [
+          {
+            parameter: "inet_protocols",
+            text: formatProtocolProblem(protocols, ip),
+          },
+        ]),
   ];
 }
 

@@ -20,10 +20,10 @@ import {
   type SimulatedStatus,
 } from "../model/simulatedStatus";
 import { onMember, parse } from "../cluster/nodes/nodeSet";
-import { simulateScores } from "../diagnosis/inspectCluster";
 import type { Effect } from "./effects";
 import type { Paper } from "./shadow/cluster";
 import { withAwaitedPromotions } from "./shadow/promotion";
+import { simulate } from "../cluster/simulate";
 
 /**
  * Annotates each effect whose target node is uncertain, because other nodes have the same score or because it waits for
@@ -71,7 +71,7 @@ async function withEqualNodes(
     parse(
       clusterNode,
       "crm_simulate",
-      await simulateScores(clusterNode, text),
+      await simulate(clusterNode, text, { showScores: true }),
       parseSimulatedStatus,
     ),
   );

@@ -13,11 +13,11 @@ import {
   renderXml,
   type XmlElement,
 } from "../../model/xml";
-import { read } from "../nodes/nodeSet";
 import { observe } from "../cibReader";
 import { collectEvidence } from "../../diagnosis/collectEvidence";
 import { explainNotStarted } from "../../diagnosis/explain";
 import type { ClusterSession } from "../../session/clusterSession";
+import { simulate } from "../simulate";
 
 /**
  * Returns true, and logs a warning with the reasons, if the resources are stopped only because of a time-based rule, a
@@ -42,10 +42,9 @@ export async function reportIfKeptStopped(
   );
   if (stopped.length === 0 || hasFailed || !hasStartConditions(cib))
     return false;
-  const simulationXml = await read(
+  const simulationXml = await simulate(
     member,
-    ["/usr/sbin/crm_simulate", "--xml-pipe", "--run", "--output-as=xml"],
-    { stdin: withoutStartConditions(whole, cib, status) },
+    withoutStartConditions(whole, cib, status),
   );
   const starting = parseSimulatedActions(simulationXml)
     .filter(({ action, blocked }) => action === "start" && !blocked)

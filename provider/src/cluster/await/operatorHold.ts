@@ -13,8 +13,8 @@ import {
   nodeMaintenanceHold,
   type OperatorHold,
 } from "../../diagnosis/explain";
-import { simulateScores } from "../../diagnosis/inspectCluster";
 import type { ClusterSession } from "../../session/clusterSession";
+import { simulate } from "../simulate";
 
 /** Warns that the change will not take effect yet, if Pacemaker does not manage one of the resources. */
 export function warnIfHeld(
@@ -130,7 +130,9 @@ async function findIndirectHold(
     return undefined;
   const holds = findAllOperatorHolds({ status, cib });
   if (holds.length === 0) return undefined;
-  const actions = await simulateScores(member, withoutHolds(whole))
+  const actions = await simulate(member, withoutHolds(whole), {
+    showScores: true,
+  })
     .then(parseSimulatedActions)
     .catch(() => []);
   const wouldStart = (id: string): boolean =>

@@ -1,5 +1,4 @@
 /** Verifies on a node that a started resource has its IP addresses and listens on its TCP ports. */
-import { setTimeout as sleep } from "node:timers/promises";
 import { PacemakerError } from "../../common/errors";
 import {
   listensOn,
@@ -10,6 +9,7 @@ import {
 import { memberOn, type Member } from "../nodes/nodeSet";
 import { indent } from "../../common/reporter";
 import type { ClusterSession } from "../../session/clusterSession";
+import { poll } from "../../common/poll";
 
 /** An IP address that must be configured on the node, with its prefix length if that is known. */
 export interface ExpectedAddress {
@@ -37,7 +37,11 @@ export async function checkAddresses(
   const network = await readNetworkState(session, node, expected[0]!.resource);
   if (!network) return;
   const [mismatch] = findAddressMismatches(network.addresses, node, expected);
-  if (mismatch) throw mismatch.error;
+  if (mismatch)
+    throw new PacemakerError(
+      "cluster",
+      `${mismatch.resource} ${mismatch.text}`,
+    );
 }
 
 /**
@@ -53,19 +57,17 @@ export async function checkPorts(
   addresses: readonly string[],
 ): Promise<void> {
   if (ports.length === 0) return;
-  const startedAt = Date.now();
-  for (;;) {
+  for await (const round of poll({ intervalMs: 100 })) {
     const network = await readNetworkState(session, node, resource);
     const closed =
       network && describeClosedPorts(network.tables, ports, addresses);
     if (closed === undefined) return;
-    if (Date.now() - startedAt > listenTimeoutSeconds * 1000)
+    if (round.isPast(listenTimeoutSeconds))
       throw new PacemakerError(
         "cluster",
         `${resource} is Started on ${node}, but nothing listens on port ${closed}, after ${listenTimeoutSeconds} s. ` +
           `See "ss -lntp" and the service's log on ${node}, fix its configuration, and run this again.`,
       );
-    await sleep(100);
   }
 }
 
@@ -88,8 +90,7 @@ export async function isStillProved(
   { resource, node, addresses, ports }: Expected,
 ): Promise<boolean> {
   if (addresses.length === 0 && ports.length === 0) return true;
-  const startedAt = Date.now();
-  for (;;) {
+  for await (const round of poll({ intervalMs: recheckDelayMs })) {
     const network = await readNetworkStateCached(session, node, resource);
     if (!network) return true;
     const mismatches = findAddressMismatches(
@@ -103,21 +104,19 @@ export async function isStillProved(
       addresses.map(({ ip }) => ip),
     );
     if (mismatches.length === 0 && closed === undefined) return true;
-    if (Date.now() - startedAt < recheckDelayMs) {
-      // Right after a failover, the service may not be listening yet, so check once more.
-      await sleep(recheckDelayMs);
-      continue;
-    }
-    for (const { resource: id, error } of mismatches)
-      session.reporter.warn(id, error.message.slice(id.length + 1));
+    // Right after a failover, the service may not be listening yet, so check once more.
+    if (round.elapsedMs() < recheckDelayMs) continue;
+    for (const { resource: id, text } of mismatches)
+      session.reporter.warn(id, text);
     if (closed !== undefined)
       session.reporter.warn(
         resource,
         `is Started on ${node}, but nothing listens on port ${closed}: clients are refused. See "ss -lntp" and the ` +
           `service's log on ${node}, and fix its configuration; the next "pulumi up" looks again.`,
       );
-    return false;
+    break;
   }
+  return false;
 }
 
 /** Whether all the ports are open now, without waiting. Returns true if the node cannot be inspected. */
@@ -204,7 +203,7 @@ function findAddressMismatches(
   actual: readonly NodeAddress[],
   node: string,
   expected: readonly ExpectedAddress[],
-): { resource: string; error: PacemakerError }[] {
+): { resource: string; text: string }[] {
   const formatAddresses = (addresses: readonly NodeAddress[]): string =>
     addresses
       .map(({ ip, prefix, nic }) => `${ip}/${prefix} on ${nic}`)
@@ -215,11 +214,9 @@ function findAddressMismatches(
       return [
         {
           resource,
-          error: new PacemakerError(
-            "cluster",
-            `${resource} is Started on ${node}, but ${ip} is not on any interface there. Found: ${formatAddresses(actual)}. ` +
-              `"ip address show" on ${node} shows more.`,
-          ),
+          text:
+            `is Started on ${node}, but ${ip} is not on any interface there. Found: ${formatAddresses(actual)}. ` +
+            `"ip address show" on ${node} shows more.`,
         },
       ];
     const isAsDeclared =
@@ -230,11 +227,9 @@ function findAddressMismatches(
       : [
           {
             resource,
-            error: new PacemakerError(
-              "cluster",
-              `${resource} is Started on ${node}, but the address there is ${formatAddresses(matching)}, declared is ` +
-                `${ip}/${cidrNetmask}. Declare the prefix that is there, or take that address off the node and run this again.`,
-            ),
+            text:
+              `is Started on ${node}, but the address there is ${formatAddresses(matching)}, declared is ` +
+              `${ip}/${cidrNetmask}. Declare the prefix that is there, or take that address off the node and run this again.`,
           },
         ];
   });

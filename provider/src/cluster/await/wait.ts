@@ -1,5 +1,4 @@
 /** The polling loop that waits for the cluster to reach a state after a change. */
-import { setTimeout as sleep } from "node:timers/promises";
 import { PacemakerError } from "../../common/errors";
 import type { SchedulerSnapshot } from "../../model/simulatedActions";
 import {
@@ -21,6 +20,7 @@ import {
   formatDiagnostics,
   formatDiagnostic,
 } from "../../diagnosis/diagnostic";
+import { poll, pollNeverEnds } from "../../common/poll";
 
 /** Describes the state that `waitFor` waits for. */
 export interface Wait<Result> {
@@ -53,9 +53,6 @@ export interface Wait<Result> {
     status: ClusterStatus,
   ) => readonly Diagnostic[] | Promise<readonly Diagnostic[]>;
 }
-
-/** The time until the first progress message. It doubles for each further message. */
-const firstProgressMs = 10_000;
 
 const minPollIntervalMs = 25;
 const maxPollIntervalMs = 100;
@@ -93,12 +90,11 @@ export async function waitFor<Result>(
     const result = await checkReached(wait, seen.status, readPlans);
     if (result !== undefined) return result;
   }
-  const startedAt = Date.now();
-  let pollIntervalMs = minPollIntervalMs;
+  const intervalMs = (pauses: number): number =>
+    Math.min(maxPollIntervalMs, minPollIntervalMs * 1.3 ** pauses);
   let idleSince: number | undefined;
-  let lastBusyAt = startedAt;
-  let nextProgressMs = firstProgressMs;
-  for (;;) {
+  let lastBusyAt = Date.now();
+  for await (const round of poll({ intervalMs })) {
     const status = await readStatusWithRetry(session);
     const readPlans = () => observePlans(session, status);
     const result = await checkReached(wait, status, readPlans);
@@ -107,7 +103,7 @@ export async function waitFor<Result>(
       session.cibCache.invalidate();
       return result;
     }
-    const elapsedMs = Date.now() - startedAt;
+    const elapsedMs = round.elapsedMs();
     if (elapsedMs > wait.timeoutSeconds * 1000) {
       // With a start-delay, the first monitor operation can stay pending for minutes after everything else has
       // finished.
@@ -133,8 +129,7 @@ export async function waitFor<Result>(
           `Fix the cause and run this again.`,
       );
     }
-    if (elapsedMs > nextProgressMs) {
-      nextProgressMs *= 2;
+    if (round.isProgressDue()) {
       const [firstDiagnostic] = await wait.explain(status);
       session.reporter.progress(
         wait.what,
@@ -178,9 +173,8 @@ export async function waitFor<Result>(
         }
       }
     }
-    await sleep(pollIntervalMs);
-    pollIntervalMs = Math.min(maxPollIntervalMs, pollIntervalMs * 1.3);
   }
+  return pollNeverEnds();
 }
 
 /**
@@ -209,16 +203,19 @@ function acceptDespitePlans<Result>(
 async function readStatusWithRetry(
   session: ClusterSession,
 ): Promise<ClusterStatus> {
-  const deadline = Date.now() + statusOutageTimeoutMs;
-  for (;;) {
+  for await (const round of poll({ intervalMs: maxPollIntervalMs })) {
     try {
       return await observeStatus(session);
     } catch (error) {
-      if (!isLost(error) || !session.nodes.isReached || Date.now() > deadline)
+      if (
+        !isLost(error) ||
+        !session.nodes.isReached ||
+        round.elapsedMs() > statusOutageTimeoutMs
+      )
         throw error;
-      await sleep(maxPollIntervalMs);
     }
   }
+  return pollNeverEnds();
 }
 
 /** Ignores the error of a lost node, because the next poll repeats the query. Rethrows any other error. */

@@ -10,6 +10,7 @@ import {
 } from "../../diagnosis/explain";
 import { lookAt, type Looked, type LookRequest, type Who } from "./script";
 import type { ClusterSession } from "../../session/clusterSession";
+import { onEachHost } from "../nodes/onEach";
 
 /** A reachable node, with the state of its files and the cluster's view of its resources. */
 export interface FilesNode {
@@ -180,33 +181,34 @@ async function inspectAllHosts(
       },
     ]),
   );
-  await new Promise<void>((resolve) => {
-    const inspections = hosts.map(async (address) => {
-      try {
-        const host = await session.nodes.open(session.connection, address);
-        const target = { host, user: userOf(session.connection), resource };
-        const inspection = await lookAt(target, request);
-        answered.push({ address, who: target, looked: inspection });
-        lost.delete(address);
-      } catch (error) {
-        lost.set(address, { address, error: asPacemakerError(error) });
-        return;
-      }
-      const status = chooseClusterStatus(answered);
-      const answeredNodes = answered.map(({ looked: inspection }) =>
-        resolveNodeName(inspection, status),
-      );
-      // Trust only a status with quorum, because an isolated node reports all the others as offline.
-      if (
-        status?.quorate &&
-        status.nodes.every(
-          ({ name, online, isRemote }) =>
-            !online || isRemote || answeredNodes.includes(name),
-        )
+  const inspectHost = async (address: string): Promise<void> => {
+    try {
+      const host = await session.nodes.open(session.connection, address);
+      const target = { host, user: userOf(session.connection), resource };
+      const inspection = await lookAt(target, request);
+      answered.push({ address, who: target, looked: inspection });
+      lost.delete(address);
+    } catch (error) {
+      lost.set(address, { address, error: asPacemakerError(error) });
+    }
+  };
+  const isEnough = (): boolean => {
+    const status = chooseClusterStatus(answered);
+    const answeredNodes = answered.map(({ looked: inspection }) =>
+      resolveNodeName(inspection, status),
+    );
+    // Trust only a status with quorum, because an isolated node reports all the others as offline.
+    return (
+      status?.quorate === true &&
+      status.nodes.every(
+        ({ name, online, isRemote }) =>
+          !online || isRemote || answeredNodes.includes(name),
       )
-        setTimeout(resolve, remainingHostsGraceMs);
-    });
-    void Promise.all(inspections).then(() => resolve());
+    );
+  };
+  await onEachHost(session, inspectHost, {
+    isEnough,
+    graceMs: remainingHostsGraceMs,
   });
   const hostIndex = ({ address }: { address: string }) =>
     hosts.indexOf(address);

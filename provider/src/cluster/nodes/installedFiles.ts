@@ -1,8 +1,9 @@
 /** Inspects the files that `healthCheck` and `reportCrashes` install on the nodes. This needs no privileges. */
 import { createHash } from "node:crypto";
 import { healthCheckAgentFiles } from "../../postfix/healthCheck/agentFiles";
-import { reachEach, type Member } from "./nodeSet";
+import type { Member } from "./nodeSet";
 import type { ClusterSession } from "../../session/clusterSession";
+import { onEachNode } from "./onEach";
 
 /**
  * Returns the nodes where a file of the health check agent is missing or differs from this version's. Unreachable nodes
@@ -18,17 +19,11 @@ export async function nodesWithOtherAgent(
       return `${hash}  ${path}\n`;
     })
     .join("");
-  const outdated = await Promise.all(
-    reachEach(session).map(async (connecting) => {
-      const result = await connecting;
-      if (!("member" in result)) return [];
-      const { host, node } = result.member;
-      const argv = ["/usr/bin/sha256sum", "--check", "--status"];
-      const { code } = await host.exec(argv, { stdin, reads: true });
-      return code === 0 ? [] : [node];
-    }),
-  );
-  return outdated.flat();
+  return onEachNode(session, async ({ host, node }) => {
+    const argv = ["/usr/bin/sha256sum", "--check", "--status"];
+    const { code } = await host.exec(argv, { stdin, reads: true });
+    return code === 0 ? [] : [node];
+  });
 }
 
 /** Returns the paths of the systemd drop-ins under /etc/systemd/system on a node, using one command for all units. */

@@ -106,19 +106,27 @@ function routeOf({ hosts, port = 22, proxy }: Connection): unknown[] {
  * reject: a failure is returned in the result.
  */
 export function reachEach(session: ClusterSession): Promise<Reach>[] {
-  return session.connection.hosts.map(async (address): Promise<Reach> => {
-    let host: Host | undefined;
-    try {
-      host = await session.nodes.open(session.connection, address);
-      return { address, member: await identifyNode(session, address, host) };
-    } catch (error) {
-      return {
-        address,
-        error: asPacemakerError(error),
-        ...(host ? { host } : {}),
-      };
-    }
-  });
+  return session.connection.hosts.map((address) =>
+    connectToHost(session, address),
+  );
+}
+
+/** Connects to one host and reads its node name. It never rejects: a failure is returned in the result. */
+export async function connectToHost(
+  session: ClusterSession,
+  address: string,
+): Promise<Reach> {
+  let host: Host | undefined;
+  try {
+    host = await session.nodes.open(session.connection, address);
+    return { address, member: await identifyNode(session, address, host) };
+  } catch (error) {
+    return {
+      address,
+      error: asPacemakerError(error),
+      ...(host ? { host } : {}),
+    };
+  }
 }
 
 /**

@@ -1,9 +1,10 @@
 /** Finds the nodes on which a systemd unit can be stopped and disabled, and reports the nodes on which it cannot. */
 import { PacemakerError } from "../../common/errors";
 import type { ClusterStatus } from "../../model/status";
-import { reachEach, type Member, type Reach } from "./nodeSet";
+import { type Member, type Reach, connectToHost } from "./nodeSet";
 import type { Warn } from "../../common/reporter";
 import type { ClusterSession } from "../../session/clusterSession";
+import { onEachHost } from "./onEach";
 
 /**
  * Returns the nodes on which a resource's unit can be stopped and disabled, and those to retry in a later run.
@@ -92,36 +93,30 @@ async function reachNodes(
       error: new PacemakerError("timeout", `${address} has not answered yet.`),
     });
   const online = nodes.filter((node) => node.online && !node.pending);
-  await new Promise<void>((resolve) => {
-    const recordResult = async (connecting: Promise<Reach>): Promise<void> => {
-      const result = await connecting;
-      const { address } = result;
-      const member =
-        "member" in result
-          ? result.member
-          : await identifyStoppedNode(result, nodes);
-      if (member) {
-        const nodeStatus = nodes.find(({ name }) => name === member.node);
-        const isStranded =
-          "member" in result &&
-          nodeStatus !== undefined &&
-          (!nodeStatus.online || nodeStatus.pending);
-        members.set(address, { ...member, isStranded });
-        lost.delete(address);
-      } else if ("error" in result) {
-        lost.set(address, { address, error: result.error });
-      }
-      const reachedNames = new Set(
-        [...members.values()].map(({ node }) => node),
-      );
-      if (online.every(({ name }) => reachedNames.has(name)))
-        // Wait briefly for other hosts that answer quickly, such as a node whose Pacemaker is stopped.
-        setTimeout(resolve, gracePeriodMs);
-    };
-    void Promise.all(reachEach(session).map(recordResult)).then(() =>
-      resolve(),
-    );
-  });
+  const recordResult = async (address: string): Promise<void> => {
+    const result = await connectToHost(session, address);
+    const member =
+      "member" in result
+        ? result.member
+        : await identifyStoppedNode(result, nodes);
+    if (member) {
+      const nodeStatus = nodes.find(({ name }) => name === member.node);
+      const isStranded =
+        "member" in result &&
+        nodeStatus !== undefined &&
+        (!nodeStatus.online || nodeStatus.pending);
+      members.set(address, { ...member, isStranded });
+      lost.delete(address);
+    } else if ("error" in result) {
+      lost.set(address, { address, error: result.error });
+    }
+  };
+  const isEnough = (): boolean => {
+    const reachedNames = new Set([...members.values()].map(({ node }) => node));
+    return online.every(({ name }) => reachedNames.has(name));
+  };
+  // The grace period is for other hosts that answer quickly, such as a node whose Pacemaker is stopped.
+  await onEachHost(session, recordResult, { isEnough, graceMs: gracePeriodMs });
   return {
     members: session.connection.hosts.flatMap(
       (address) => members.get(address) ?? [],

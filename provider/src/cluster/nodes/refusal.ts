@@ -31,15 +31,13 @@ export async function refusal(
   const user = /^uid=\d+\(([^)]+)\)/.exec(idResult?.stdout ?? "")?.[1];
   if (user === undefined || !/\(haclient\)/.test(idResult?.stdout ?? ""))
     return error;
-  return new PacemakerError(
-    "rights",
-    error.message.replace(
-      notInGroupRemedy,
-      `${user} is in the group haclient, so it is an ACL of the cluster that forbids it ("pcs acl" shows them). ` +
-        `Give it a role that may: "pcs acl role create pulumi write xpath /cib", then "pcs acl user create ${user} pulumi" ` +
-        `("pcs acl role assign pulumi to user ${user}" where it has roles already); or let it use sudo.`,
-    ),
-    error.host,
+  return failure(
+    member,
+    command,
+    result,
+    `${user} is in the group haclient, so it is an ACL of the cluster that forbids it ("pcs acl" shows them). ` +
+      `Give it a role that may: "pcs acl role create pulumi write xpath /cib", then "pcs acl user create ${user} pulumi" ` +
+      `("pcs acl role assign pulumi to user ${user}" where it has roles already); or let it use sudo.`,
   );
 }
 
@@ -69,6 +67,7 @@ function failure(
   member: Member,
   command: string,
   result: ExecResult,
+  rightsRemedy = notInGroupRemedy,
 ): PacemakerError {
   const location = `${member.node === member.host.address ? "" : `${member.node}, `}${member.host.label}`;
   const output = result.stderr.trim() || result.stdout.trim() || "no output";
@@ -79,7 +78,7 @@ function failure(
           `Pacemaker does not run on that node: "pcs cluster start" starts it.`,
         ]
       : result.code === exitInsufficientPrivileges
-        ? ["rights", notInGroupRemedy]
+        ? ["rights", rightsRemedy]
         : result.code === 127
           ? [
               "configuration",

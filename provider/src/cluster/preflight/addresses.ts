@@ -9,8 +9,8 @@ import { runPython } from "../../common/python";
 import { readNodeScript } from "../../common/nodeScripts";
 import type { Member } from "../nodes/nodeSet";
 import { observeShared } from "../cibReader";
-import { lookedAt } from "./agents";
 import type { ClusterSession } from "../../session/clusterSession";
+import { lookedAt } from "../nodes/onEach";
 
 /**
  * A shell command that pings its arguments in parallel and prints those that answer, which takes one second in total.

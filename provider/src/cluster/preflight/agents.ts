@@ -1,5 +1,4 @@
 /** Runs a resource agent's own validation on each node where the resource may run. */
-import { withTimeoutFallback } from "../../common/deferred";
 import { PacemakerError } from "../../common/errors";
 import { parseAgentValidation, type AgentValidation } from "../../model/agent";
 import type { Cib } from "../../model/cib";
@@ -8,16 +7,14 @@ import {
   parsePlacement,
   type Placement,
 } from "../../model/placement";
-import { isLost, memberOn, reachEach, type Member } from "../nodes/nodeSet";
+import type { Member } from "../nodes/nodeSet";
 import { bannedNodes } from "../../diagnosis/causes/location";
 import { indent } from "../../common/reporter";
 import type { Observation } from "../cibReader";
 import type { ClusterSession } from "../../session/clusterSession";
+import { lookedAt } from "../nodes/onEach";
 
 const crmResource = "/usr/sbin/crm_resource";
-
-/** How long to wait for a connection to a node before it is skipped. */
-const nodeTimeoutMs = 5000;
 
 /** An OCF resource agent and the options to validate. */
 export interface Configured {
@@ -126,30 +123,6 @@ function describeValidationFailure({
 }: AgentValidation): string {
   if (reason !== "") return reason.replaceAll("\n", "; ");
   return isMissing ? "it is not installed" : "it does not say why";
-}
-
-/** Runs a query on the named nodes in parallel and returns the results by node. Unreachable nodes are omitted. */
-export async function lookedAt<Answer>(
-  session: ClusterSession,
-  nodes: readonly string[],
-  query: (member: Member) => Promise<Answer>,
-): Promise<ReadonlyMap<string, Answer>> {
-  const attempts = reachEach(session);
-  const queries = nodes.map(async (node) => {
-    const member = await withTimeoutFallback(
-      nodeTimeoutMs,
-      memberOn(session, node, attempts),
-      () => undefined,
-    );
-    if (!member) return [];
-    try {
-      return [[node, await query(member)] as const];
-    } catch (error) {
-      if (isLost(error)) return [];
-      throw error;
-    }
-  });
-  return new Map((await Promise.all(queries)).flat());
 }
 
 function validateCached(

@@ -8,8 +8,9 @@ import {
 import type { Member } from "../nodes/nodeSet";
 import { indent } from "../../common/reporter";
 import type { Observation } from "../cibReader";
-import { lookedAt, nodesInQuestion, placed, warnOfUnseen } from "./agents";
+import { nodesInQuestion, placed, warnOfUnseen } from "./agents";
 import type { ClusterSession } from "../../session/clusterSession";
+import { lookedAt } from "../nodes/onEach";
 
 const crmResource = "/usr/sbin/crm_resource";
 

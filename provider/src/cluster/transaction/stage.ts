@@ -17,6 +17,7 @@ import { indent } from "../../common/reporter";
 import { readNodeScript } from "../../common/nodeScripts";
 import { file, ownFolder, sectionsOf, unable } from "./script";
 import { addedErrors, referenceCib } from "./verifyCib";
+import { simulateCommand } from "../simulate";
 
 /** The first and the last lines of every staging script. */
 const scriptHeader = "# Applies commands to a copy of the configuration.\n{\n";
@@ -125,7 +126,7 @@ export function stagingScript(
 /** Returns the script lines that run crm_simulate on the old or the new copy of the CIB. */
 function simulationLines(copy: "old" | "new"): string[] {
   return [
-    `run crm_simulate --xml-file "$work/${copy}.xml" --run --output-as=xml`,
+    `run ${simulateCommand(`"$work/${copy}.xml"`)}`,
     `section simulate-${copy} "$code"`,
   ];
 }

@@ -13,6 +13,7 @@ import { votesOf } from "../../cluster/nodes/votes";
 import { findOperatorHold } from "../../diagnosis/explain";
 import type { Observation } from "../../cluster/cibReader";
 import type { DrillTarget } from "./target";
+import { simulateCommand, crmSimulatePath } from "../../cluster/simulate";
 
 interface DrillRequest {
   readonly kind: DrillKind;
@@ -150,7 +151,7 @@ export async function assertDrillIsSafe(
   // exits before it prints a result.
   const script = `file=$(mktemp) && trap 'rm -f "$file"' EXIT && /usr/sbin/cibadmin --query >"$file" &&
 CIB_file="$file" /usr/sbin/crm_attribute --node ${target.node} --name standby --update on &&
-/usr/sbin/crm_simulate --xml-file "$file" --simulate --output-as=xml`;
+${simulateCommand('"$file"', { program: crmSimulatePath, execute: true })}`;
   const simulated = await read(member, ["/bin/sh", "-c", script]);
   const outcome = parse(
     member,

@@ -7,6 +7,7 @@ import { observe, observePlans } from "../../cluster/cibReader";
 import type { DrillClient } from "./client";
 import type { DrillTarget } from "./target";
 import type { ClusterSession } from "../../session/clusterSession";
+import { poll } from "../../common/poll";
 
 /** How many of the client's connection attempts must succeed before the drill takes its next step. */
 export const requiredAnswerCount = 25;
@@ -23,11 +24,9 @@ export async function pollDrillCondition(
   signal: AbortSignal | undefined,
   condition: () => boolean | Promise<boolean>,
 ): Promise<boolean> {
-  const deadline = Date.now() + seconds * 1000;
-  while (!(await condition())) {
-    if (signal?.aborted) return true;
-    if (Date.now() > deadline) return false;
-    await sleep(200, undefined, { signal }).catch(() => undefined);
+  for await (const round of poll({ intervalMs: 200, signal })) {
+    if ((await condition()) || signal?.aborted) break;
+    if (round.isPast(seconds)) return false;
   }
   return true;
 }

@@ -245,14 +245,16 @@ export const nodeRules = {
               .flatMap((ip) =>
                 findListeningProblems(instanceSnapshot.settings, ip),
               )
-              .map((reason) =>
-                JSON.stringify([reason, instanceSnapshot.folder]),
+              .map(({ text, parameter }) =>
+                JSON.stringify([text, parameter, instanceSnapshot.folder]),
               );
       };
       return groupNodesByValue(evidence, listenProblems).map(([value, on]) => {
-        const [reason, folder] = JSON.parse(value) as [string, string];
-        // Each reason starts with the name of the Postfix parameter that causes it.
-        const [parameter = ""] = reason.split(" ");
+        const [reason, parameter, folder] = JSON.parse(value) as [
+          string,
+          string,
+          string,
+        ];
         return {
           object: primitive.id,
           why: `On ${on.join(", ")}, nobody answers at the address: ${reason}.`,

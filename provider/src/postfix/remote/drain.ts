@@ -1,5 +1,4 @@
 /** Delivers the queued mail of a node on which Postfix is stopped, by running Postfix there temporarily. */
-import { setTimeout as sleep } from "node:timers/promises";
 import { PacemakerError } from "../../common/errors";
 import {
   countDrained,
@@ -15,6 +14,7 @@ import { indent } from "../../common/reporter";
 import type { Member } from "../../cluster/nodes/nodeSet";
 import { findNode, readQueue } from "./queues";
 import type { ClusterSession } from "../../session/clusterSession";
+import { poll } from "../../common/poll";
 
 export interface Drained extends DrainCount {
   readonly node: string;
@@ -112,15 +112,20 @@ async function waitForDeliveryAttempts(
   member: Member,
   { instance, seconds, tell, signal }: DrainOptions,
 ): Promise<Drained["endedBy"]> {
-  const deadline = Date.now() + seconds * 1000;
-  for (let emptyPolls = 0; emptyPolls < 2;) {
+  let emptyPolls = 0;
+  let isFirstRound = true;
+  for await (const round of poll({ intervalMs: 1000, signal })) {
+    // Postfix has only just started, so the queue is first read after one pause.
+    if (!isFirstRound) {
+      const queue = await readQueue(session, member, instance);
+      if (!queue.runs) return "postfix";
+      tell(queue);
+      emptyPolls = queue.active + queue.incoming === 0 ? emptyPolls + 1 : 0;
+      if (emptyPolls === 2) break;
+    }
+    isFirstRound = false;
     if (signal.aborted) return "person";
-    if (Date.now() > deadline) return "time";
-    await sleep(1000, undefined, { signal }).catch(() => undefined);
-    const queue = await readQueue(session, member, instance);
-    if (!queue.runs) return "postfix";
-    tell(queue);
-    emptyPolls = queue.active + queue.incoming === 0 ? emptyPolls + 1 : 0;
+    if (round.isPast(seconds)) return "time";
   }
   return undefined;
 }

@@ -81,7 +81,7 @@ async function warnOfMove(session: ClusterSession, move: Move): Promise<void> {
   if (!targetSettings)
     return warnMoveUnchecked(session, move, "no answer by ssh");
   const reasons = addresses.flatMap((ip) =>
-    findListeningProblems(targetSettings, ip),
+    findListeningProblems(targetSettings, ip).map(({ text }) => text),
   );
   if (reasons.length > 0)
     session.reporter.warn(

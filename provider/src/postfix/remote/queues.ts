@@ -12,11 +12,12 @@ import { indent } from "../../common/reporter";
 import {
   asPacemakerError,
   parse,
-  reachEach,
   type Member,
   type Reach,
+  connectToHost,
 } from "../../cluster/nodes/nodeSet";
 import type { ClusterSession } from "../../session/clusterSession";
+import { onEachHost } from "../../cluster/nodes/onEach";
 
 /** A host whose mail queue could not be read. */
 export interface UnknownQueue {
@@ -54,35 +55,32 @@ export async function readQueues(
   const stopWaiting = new AbortController();
   const waitEnded = once(stopWaiting.signal, "abort");
   const timer = setTimeout(() => stopWaiting.abort(), hostTimeoutMs);
-  const { hosts } = session.connection;
+
   const found = new Map<string, QueueStatus>();
   const unknown: UnknownQueue[] = [];
   const answeredNodes = new Set<string>();
-  await Promise.all(
-    reachEach(session).map(async (connecting, index) => {
-      const address = hosts[index]!;
-      const reach = await Promise.race([
-        connecting,
-        waitEnded.then(() => undefined),
-      ]);
-      const member = reach && (await toQueueNode(reach));
-      if (!member) {
-        const error =
-          reach && "error" in reach ? reach.error : hostTimeoutError(address);
-        unknown.push({ address, error });
-        return;
-      }
-      const { node } = member;
-      answeredNodes.add(node);
-      if (online?.every((onlineNode) => answeredNodes.has(onlineNode)))
-        setTimeout(() => stopWaiting.abort(), remainingHostsGraceMs).unref();
-      try {
-        found.set(node, await readQueue(session, member, instance));
-      } catch (error) {
-        unknown.push({ address, node, error: asPacemakerError(error) });
-      }
-    }),
-  );
+  await onEachHost(session, async (address) => {
+    const reach = await Promise.race([
+      connectToHost(session, address),
+      waitEnded.then(() => undefined),
+    ]);
+    const member = reach && (await toQueueNode(reach));
+    if (!member) {
+      const error =
+        reach && "error" in reach ? reach.error : hostTimeoutError(address);
+      unknown.push({ address, error });
+      return;
+    }
+    const { node } = member;
+    answeredNodes.add(node);
+    if (online?.every((onlineNode) => answeredNodes.has(onlineNode)))
+      setTimeout(() => stopWaiting.abort(), remainingHostsGraceMs).unref();
+    try {
+      found.set(node, await readQueue(session, member, instance));
+    } catch (error) {
+      unknown.push({ address, node, error: asPacemakerError(error) });
+    }
+  });
   clearTimeout(timer);
   return { instance, found, unknown };
 }
@@ -142,12 +140,10 @@ export async function findNode(
   session: ClusterSession,
   name: string,
 ): Promise<Member> {
-  const attempts = await Promise.all(
-    reachEach(session).map(async (connecting) => {
-      const reach = await connecting;
-      return { reach, member: await toQueueNode(reach) };
-    }),
-  );
+  const attempts = await onEachHost(session, async (address) => {
+    const reach = await connectToHost(session, address);
+    return { reach, member: await toQueueNode(reach) };
+  });
   const sameHost = attempts.filter(
     ({ member }) => member && isSameHost(member.node, name),
   );

@@ -30,6 +30,7 @@ import {
 import { withAssumedScores } from "./promotion";
 import { endedOn, rewriteShown, type Aside } from "./systemd";
 import type { ClusterSession } from "../../session/clusterSession";
+import { crmSimulatePath } from "../../cluster/simulate";
 
 /** The CIB and the status of a shadow cluster at one point in time. */
 export interface Moment {
@@ -173,7 +174,7 @@ function shadowClusterFrom(
     if (tool === "crmadmin") return ok("in state S_IDLE: ok\n");
     if (tool === "crm_resource" && firstArgument === "--cleanup")
       return cleanUp(argv[argv.indexOf("--resource") + 1] ?? "");
-    if (options.reads !== true && program !== "/usr/sbin/crm_simulate") {
+    if (options.reads !== true && program !== crmSimulatePath) {
       skippedCommands.push({ node, argv });
       return ok();
     }

@@ -10,6 +10,7 @@ import {
 } from "../../model/resourceHistory";
 import type { ExecResult } from "../../ssh";
 import { file, ownFolder, sectionsOf } from "../../cluster/transaction/script";
+import { simulateCommand } from "../../cluster/simulate";
 
 /** The simulation stops after this many transitions, even if actions remain. */
 const maxTransitions = 6;
@@ -99,7 +100,7 @@ function transitionLines(boundary: string, skipCondition = "false"): string[] {
     `turn=$((turn + 1))`,
     // The scheduler is usually idle after at most one transition, so crm_mon runs in parallel with it to save time.
     `${crmMonCommand} >"$work/mon" 2>/dev/null & showing=$!`,
-    `crm_simulate --xml-file "$work/cib.xml" --run --save-graph "$work/graph.xml" --output-as=xml >"$work/said" 2>/dev/null || exit 1`,
+    `${simulateCommand('"$work/cib.xml"', { saveGraph: '"$work/graph.xml"' })} >"$work/said" 2>/dev/null || exit 1`,
     `section simulation "$turn"`,
     `cat "$work/said"`,
     `wait "$showing" && shown=yes || shown=`,
@@ -108,7 +109,7 @@ function transitionLines(boundary: string, skipCondition = "false"): string[] {
     `sed -n '/<actions>/,/<\\/actions>/p' "$work/said" | grep '_action ' | grep -qv ' blocked="true"' || break`,
     "shown=",
     `transition "$work/cib.xml" "$work/graph.xml" 2>/dev/null && continue`,
-    `crm_simulate --xml-file "$work/cib.xml" --simulate --save-output "$work/next.xml" >/dev/null 2>&1 || exit 1`,
+    `${simulateCommand('"$work/cib.xml"', { execute: true, saveOutput: '"$work/next.xml"' })} >/dev/null 2>&1 || exit 1`,
     `mv "$work/next.xml" "$work/cib.xml"`,
     `transition --acted-out "$work/cib.xml" "$work/graph.xml" 2>/dev/null`,
     "done",

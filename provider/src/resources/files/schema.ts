@@ -1,7 +1,7 @@
 /** The input schemas that SynchronizedFiles and PostfixConfiguration share. */
 import { z } from "zod";
 import { padFileMode } from "../../model/files";
-import { text, wrong } from "../../lifecycle/schema";
+import { text } from "../../lifecycle/schema";
 
 /** Whether the value is a normalized absolute path without control characters or braces, which mark placeholders. */
 function isPath(value: string): boolean {
@@ -43,9 +43,7 @@ const expectedFiles = `an object such as { "/etc/haproxy/haproxy.cfg": { content
 export const fileMap = z
   .record(z.string(), file, {
     error: (issue) =>
-      issue.code === "invalid_type"
-        ? wrong(undefined, expectedFiles).replace("is missing: it ", "")
-        : undefined,
+      issue.code === "invalid_type" ? `must be ${expectedFiles}` : undefined,
   })
   .superRefine((files, context) => {
     if (Object.keys(files).length === 0)

@@ -1,6 +1,5 @@
 /** The resource type behind `Alert`. */
 import { z } from "zod";
-import { reachEach } from "../../cluster/nodes/nodeSet";
 import { observeShared } from "../../cluster/cibReader";
 import { PacemakerError } from "../../common/errors";
 import {
@@ -23,6 +22,7 @@ import {
 } from "../../lifecycle/schema";
 import { sameObject } from "../../lifecycle/replacements";
 import { settingsLife, withKept } from "./lifecycle";
+import { onEachNode } from "../../cluster/nodes/onEach";
 
 const isSingleLine = (value: string): boolean =>
   value !== "" && !/\p{Cc}/u.test(value);
@@ -101,19 +101,13 @@ const lifecycle = settingsLife<Inputs, object>({
    * unnoticed.
    */
   async look(session, _observation, { resourceId, path }) {
-    const nodesWithoutAgent = await Promise.all(
-      reachEach(session).map(async (attempt) => {
-        const outcome = await attempt;
-        if (!("member" in outcome)) return [];
-        const { member } = outcome;
-        // Skip a node that cannot be reached.
-        const result = await member.host
-          .exec(["/usr/bin/test", "-x", path], { reads: true })
-          .catch(() => undefined);
-        return result?.code === 1 ? [member.node] : [];
-      }),
-    );
-    const nodes = nodesWithoutAgent.flat();
+    const nodes = await onEachNode(session, async (member) => {
+      // Skip a node that cannot be reached.
+      const result = await member.host
+        .exec(["/usr/bin/test", "-x", path], { reads: true })
+        .catch(() => undefined);
+      return result?.code === 1 ? [member.node] : [];
+    });
     if (nodes.length > 0)
       throw new PacemakerError(
         "conflict",
