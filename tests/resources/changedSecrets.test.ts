@@ -1,17 +1,14 @@
 import assert from "node:assert/strict";
-import { afterEach, test } from "node:test";
+import { test } from "node:test";
 import { readPreview } from "../../provider/src/commands/preview/steps";
-import { reportBy } from "../../provider/src/common/reporter";
-import { tellChanged } from "../../provider/src/preview/secrets";
+import { reportChangedInputs } from "../../provider/src/preview/secrets";
 import { unknownValue } from "../../provider/src/lifecycle/schema";
-import { setUrn } from "../support/deployment";
+import { MessageLog } from "../../provider/src/common/reporter";
 
 type Inputs = Record<string, unknown>;
 
 const type = "pulumi-nodejs:dynamic/pacemaker:Primitive";
 const urn = `urn:pulumi:test::project::${type}::db`;
-
-afterEach(() => reportBy(undefined));
 
 /** As Pulumi's preview shows them: all that begins with "hush" is a secret. */
 const shown = (inputs: Inputs): unknown =>
@@ -20,13 +17,12 @@ const shown = (inputs: Inputs): unknown =>
 /** @param changed the inputs of which the provider says that they differ; undefined where it says nothing */
 function read(olds: Inputs, news: Inputs, changed?: string[]) {
   const diagnostics: object[] = [];
-  reportBy((message) => {
+  const log = new MessageLog((message) => {
     assert.doesNotMatch(atob(message.text.split(" ").at(-1)!), /hush/);
     diagnostics.push({ urn: message.urn, message: `${message.text}\n` });
     return Promise.resolve();
   });
-  setUrn(news, urn);
-  if (changed) tellChanged(changed, olds, news);
+  if (changed) reportChangedInputs(log, urn, changed, olds, news);
   diagnostics.push({ urn, message: "db: something else" });
   const [oldState, newState] = [olds, news].map((inputs) => ({
     ...{ urn, type, inputs: shown(inputs) },

@@ -8,6 +8,10 @@ import {
   Tag,
   type ConnectionArgs,
 } from "../../provider/src";
+import {
+  ManifestDecoder,
+  resourceInfoOf,
+} from "../../provider/src/manifest/codec";
 
 /** By name: the inputs of each resource that a program declares. */
 function startProgram(isPreview = false): Map<string, Record<string, unknown>> {
@@ -22,6 +26,9 @@ function startProgram(isPreview = false): Map<string, Record<string, unknown>> {
   void pulumi.runtime.setMocks(mocks, "project", "stack", isPreview);
   return registered;
 }
+
+const manifestOf = (inputs: Record<string, unknown>) =>
+  new ManifestDecoder().decode(inputs.__manifest);
 
 afterEach(() => pulumi.runtime.disconnect());
 
@@ -62,11 +69,8 @@ for (const [way, connect] of Object.entries(ways))
     }
     await pulumi.runtime.disconnect();
     for (const city of Object.keys(clusters)) {
-      const told = registered.get(`${city}-web`)?.__awaited as string;
-      assert.deepEqual(
-        (JSON.parse(told) as Record<string, unknown>)[`web ${way}`],
-        [`${city}-not-03`],
-      );
+      const { constraints } = manifestOf(registered.get(`${city}-web`)!);
+      assert.deepEqual(constraints![`web ${way}`], [`${city}-not-03`]);
     }
   });
 
@@ -84,10 +88,11 @@ test("a program that runs after another one in the same process knows nothing of
   };
   await run("node-01");
   const second = await run("node-02");
-  const awaited = JSON.parse(second.__awaited as string) as object;
-  assert.deepEqual(awaited, { again: ["location-again-node-02-INFINITY"] });
-  assert.equal(second.__count, "2");
-  assert.equal(second.__called, '"again"');
+  assert.deepEqual(manifestOf(second).constraints, {
+    again: ["location-again-node-02-INFINITY"],
+  });
+  assert.equal(resourceInfoOf(second).resourceCount, 2);
+  assert.equal(resourceInfoOf(second).displayName, '"again"');
 });
 
 test("what is refused for its placement is not made either", async () => {
@@ -119,12 +124,11 @@ test("behind another jump host, the same address is in another cluster", async (
       ...{ resourceId: "vip", ip: `10.0.0.${last}`, avoids: `${city}-03` },
     });
   await pulumi.runtime.disconnect();
-  const told = (name: string) =>
-    JSON.parse(registered.get("paris-vip")![name] as string);
-  assert.deepEqual(told("__awaited"), {
+  const manifest = manifestOf(registered.get("paris-vip")!);
+  assert.deepEqual(manifest.constraints, {
     vip: ["location-vip-paris-03--INFINITY"],
   });
-  assert.deepEqual(told("__program"), { vip: ["10.0.0.26"] });
+  assert.deepEqual(manifest.exclusiveValues, { vip: ["10.0.0.26"] });
 });
 
 test("what is put on a tag is put on what the tag names", async () => {
@@ -136,7 +140,7 @@ test("what is put on a tag is put on what the tag names", async () => {
   const away = { node: "node-03", score: "-INFINITY" };
   new LocationConstraint("away", { connection, resource: tag, ...away });
   await pulumi.runtime.disconnect();
-  const told = JSON.parse(registered.get("named")!.__awaited as string);
+  const told = manifestOf(registered.get("named")!).constraints!;
   assert.deepEqual(
     [told.named, told.theirs, told.other],
     [["away"], ["away"], undefined],

@@ -1,10 +1,10 @@
 import { newCluster } from "./fakeSsh";
 import test, { afterEach, beforeEach, mock } from "node:test";
 import assert from "node:assert/strict";
-import { forgetObservations } from "../../provider/src/cluster/cibReader";
 import { PacemakerError } from "../../provider/src/common/errors";
 import { clone, primitive } from "../support/provider";
 import { sessionFor } from "../support/deployment";
+import { encodeManifest } from "../../provider/src/manifest/codec";
 
 beforeEach(() => {
   mock.method(process.stderr, "write", () => true);
@@ -50,7 +50,7 @@ test("a clone that was stopped to go, and is still there, is started after a ref
   const { props: whole } = await clone.read("web-clone", outs);
   assert.equal(whole!.incomplete, undefined);
   cluster.edit("resource meta web target-role=Stopped pulumi-staged=web-clone");
-  forgetObservations(sessionFor(connection));
+  sessionFor(connection).cibCache.invalidate();
   const { props } = await clone.read("web-clone", outs);
   assert.equal(props!.incomplete, true);
   await clone.update("web-clone", props!, inputs);
@@ -60,14 +60,16 @@ test("a clone that was stopped to go, and is still there, is started after a ref
 test("what is in a clone is not replaced, also where the clone is to have another id", async () => {
   const { connection } = await made();
   const web = { connection, resourceId: "web", agent: "ocf:heartbeat:nginx" };
-  const __awaited = JSON.stringify({ web: ["newer"], web2: ["newer"] });
+  const __manifest = encodeManifest({
+    constraints: { web: ["newer"], web2: ["newer"] },
+  });
   for (const change of [
     { agent: "ocf:heartbeat:apache" },
     { resourceId: "web2" },
   ]) {
     const { failures } = await primitive.check(web, {
       ...{ ...web, ...change },
-      __awaited,
+      __manifest,
     });
     assert.match(
       failures.map(({ reason }) => reason).join("\n"),

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { holdsIn } from "../../provider/src/model/holds";
 import { parseCib } from "../../provider/src/model/cib";
 import { locationConstraint, primitive } from "../support/provider";
-import { sessionFor } from "../support/deployment";
+import { encodeManifest } from "../../provider/src/manifest/codec";
 
 const person = listen();
 
@@ -34,7 +34,7 @@ function banned() {
 }
 
 const inventory = (all: string[], retained: string[] = []) => ({
-  __inventory: JSON.stringify({ all, protected: [], retained }),
+  __manifest: encodeManifest({ inventory: { all, protected: [], retained } }),
 });
 
 test("a constraint stays until its own resource is deleted, and the resource prefers its node", async () => {
@@ -112,7 +112,6 @@ test("a later run that declares the constraint again takes it back and ends the 
   await locationConstraint.delete("ban", { ...state, ownResources: ["a"] });
   // Another connection object gives the handlers the empty memory of a new run.
   const later = { ...connection, user: "later" };
-  sessionFor(later, sessionFor(connection).open);
   await locationConstraint.create({ ...state, connection: later, score: "-5" });
   assert.deepEqual(holds(), []);
   assert.match(cluster.constraints, /id="ban" .*score="-5"/);

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { driftOf } from "../../provider/src/commands/status/drift";
 import { resourceTypes } from "../../provider/src/resources/registry";
+import { sessionFor } from "../support/deployment";
 
 const declared = (kind: string, state: Record<string, unknown>) => ({
   name: String(state.resourceId),
@@ -12,11 +13,11 @@ const declared = (kind: string, state: Record<string, unknown>) => ({
 
 test("what an update has left to do is told, also of files, which are not compared", async () => {
   const { connection } = newCluster();
-  const tag = resourceTypes.get("tag")!.normalise({
+  const tag = resourceTypes.get("tag")!.normalize({
     ...{ connection, resourceId: "t", resources: [] },
   } as never) as object;
   const files = { connection, resourceId: "files" };
-  const found = await driftOf([
+  const found = await driftOf(sessionFor(connection).deployment, [
     declared("synchronizedFiles", { ...files, pendingNodes: ["node-03"] }),
     declared("postfixConfiguration", {
       ...files,

@@ -3,7 +3,6 @@ import { listen } from "./person";
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { forgetObservations } from "../../provider/src/cluster/cibReader";
 import { PacemakerError } from "../../provider/src/common/errors";
 import {
   alert,
@@ -13,9 +12,9 @@ import {
   systemdResource,
   tag,
 } from "../support/provider";
-import { noteDeclared } from "../../provider/src/manifest/manifest";
-import { noteReplaced } from "../../provider/src/lifecycle/replacements";
+import { recordReplacement } from "../../provider/src/lifecycle/replacements";
 import { sessionFor } from "../support/deployment";
+import { declareResource } from "./declare";
 
 const person = listen();
 
@@ -192,10 +191,10 @@ describe("the agent is asked on every node", () => {
     const refusals = async () =>
       (await floatingIp.check({}, inputs)).failures.length;
     assert.equal(await refusals(), 1);
-    noteDeclared(sessionFor(connection), "primitive", {
+    declareResource(connection, "primitive", {
       ...{ resourceId: "vlan", agent: "ocf:heartbeat:iface-vlan" },
       ...{ options: { vlan_interface: "eth0", vlan_id: 10 } },
-    } as { resourceId: string });
+    });
     assert.equal(await refusals(), 0);
   });
 
@@ -291,7 +290,7 @@ test("what the program itself brings to the nodes may not be there yet", async (
     resourceId: "own",
     files: { [path]: {}, "/etc/systemd/system/app@.service": {} },
   };
-  noteDeclared(sessionFor(connection), "synchronizedFiles", own);
+  declareResource(connection, "synchronizedFiles", own);
   assert.deepEqual(await reasons(), ["", ""]);
   assert.match(
     person.said,
@@ -340,7 +339,7 @@ test("what is made anew is judged whole, whatever stands in the cluster", async 
   const refused = async () =>
     (await primitive.check({}, inputs)).failures.map(({ reason }) => reason);
   assert.deepEqual(await refused(), []);
-  noteReplaced(inputs, inputs);
+  recordReplacement(sessionFor(connection), inputs, inputs);
   assert.match((await refused())[0] ?? "", /gone is no parameter/);
 });
 
@@ -367,7 +366,7 @@ test("a fencing device that waits for a constraint which is declared no more has
   const state = { connection, resourceId: "power", agent: "fence_some" };
   cluster.edit("resource create power stonith:fence_some");
   const isIncomplete = async () => {
-    forgetObservations(sessionFor(connection));
+    sessionFor(connection).cibCache.invalidate();
     const { props } = await stonithDevice.read("power", state);
     return (props as { incomplete?: true }).incomplete;
   };

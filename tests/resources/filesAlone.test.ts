@@ -2,14 +2,15 @@ import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PacemakerError } from "../../provider/src/common/errors";
-import { handlers } from "../../provider/src/lifecycle/handlers";
+import { createHandlers } from "../../provider/src/lifecycle/handlers";
 import { resourceTypes } from "../../provider/src/resources/registry";
+import { sessionFor } from "../support/deployment";
 
 test("files are brought also where Pacemaker runs nowhere", async () => {
   const { cluster, connection } = newCluster();
   for (const node of cluster.nodes)
     node.openFails = new PacemakerError("connect", "Pacemaker runs nowhere");
-  const files = handlers({
+  const files = createHandlers(sessionFor(connection).deployment, {
     ...resourceTypes.get("synchronizedFiles")!,
     apply: () => Promise.resolve({ existed: true, outputs: {} }),
   } as never);

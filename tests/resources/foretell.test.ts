@@ -9,6 +9,7 @@ import {
   systemdResource,
 } from "../support/provider";
 import { PacemakerError } from "../../provider/src/common/errors";
+import { encodeManifest } from "../../provider/src/manifest/codec";
 
 /** What was written to the person during the test. */
 let told: string[];
@@ -225,7 +226,10 @@ test("a service that stood by hot keeps the program's constraints, and not those
   // The next preview is another process.
   const later = { ...connection, user: `${connection.user}-later` };
   const olds = { ...hot, connection: later };
-  await resourceGroup.check(olds, { ...olds, __awaited: `{"s":["own"]}` });
+  await resourceGroup.check(olds, {
+    ...olds,
+    __manifest: encodeManifest({ constraints: { s: ["own"] } }),
+  });
   await resourceGroup.diff(
     "web",
     { ...outs, connection: later },
@@ -380,7 +384,10 @@ test("a constraint that is replaced under its own id is not said to be refused",
     ...{ node: "node-01", score: "-500" },
   };
   const news = { ...olds, score: "-INFINITY" };
-  await locationConstraint.check(olds, { ...news, __replaceOn: `["score"]` });
+  await locationConstraint.check(olds, {
+    ...news,
+    __resource: { replaceOnChanges: ["score"] },
+  });
   const { replaces } = await locationConstraint.diff("ban", olds, news);
   assert.deepEqual(replaces, ["score"]);
   assert.doesNotMatch(told.join("\n"), /will be refused/);

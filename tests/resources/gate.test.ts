@@ -14,6 +14,8 @@ import {
 } from "../../provider/src/preview/disruption/violations";
 import { excessesBeside } from "../../provider/src/preview/disruption/limits";
 import type { Operation } from "../../provider/src/preview/dryRun";
+import { resourceTypes } from "../../provider/src/resources/registry";
+import { encodeManifest } from "../../provider/src/manifest/codec";
 
 const effect = (
   resource: string,
@@ -29,7 +31,7 @@ const change = (
 ): Operation => ({
   urn: resourceId,
   name: resourceId,
-  kind: "floatingIp",
+  type: resourceTypes.get("floatingIp")!,
   verb: "update",
   inputs: { resourceId, ...inputs },
   isReplacement: false,
@@ -154,7 +156,7 @@ Nothing was changed. To let it through once, run it with PACEMAKER_MAX_DISRUPTIO
     const { cluster, connection } = newCluster();
     const given = { connection, resourceId: "a", ip: "192.0.2.9" };
     const limits = (all: object) => ({
-      ...{ ...given, __limits: JSON.stringify(all) },
+      ...{ ...given, __manifest: encodeManifest({ limits: all }) },
     });
     const { outs } = await floatingIp.create(given);
     const { epoch } = cluster.version;

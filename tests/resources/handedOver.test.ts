@@ -207,8 +207,8 @@ test("of what is replaced on a change, what is the same stays, and what is not c
   ];
   await clusterProperties.check({}, olds);
   const { outs } = await clusterProperties.create(olds);
-  const __replaceOn = JSON.stringify(["properties"]);
-  await clusterProperties.check(olds, { ...news, __replaceOn });
+  const __resource = { replaceOnChanges: ["properties"] };
+  await clusterProperties.check(olds, { ...news, __resource });
   const { replaces } = await clusterProperties.diff("one", outs!, news);
   assert.deepEqual(replaces, ["properties"]);
   await clusterProperties.check({}, news);

@@ -3,6 +3,7 @@ import test, { afterEach, beforeEach, mock } from "node:test";
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { floatingIp, systemdResource } from "../support/provider";
+import { encodeManifest } from "../../provider/src/manifest/codec";
 
 type Properties = Record<string, unknown>;
 
@@ -32,7 +33,7 @@ async function setting(of: "unit" | "ip") {
   });
   const old = await kind.create(inputs("old", first));
   const program = (declared: Record<string, string[]>) => ({
-    __program: JSON.stringify(declared),
+    __manifest: encodeManifest({ exclusiveValues: declared }),
   });
   return { cluster, kind, old, inputs, program, first, second };
 }
@@ -49,7 +50,7 @@ for (const of of ["unit", "ip"] as const)
           ...declared,
         });
         assert.deepEqual(failures, []);
-        assert.equal("__program" in checked, false);
+        assert.equal("__manifest" in checked, false);
         await kind.update("old", old.outs, checked);
       };
       const take = async () => {
@@ -109,7 +110,7 @@ test("three that rotate are refused in preview: each would wait for the next", a
   const program = { a: ["app@2"], b: ["app@3"], c: ["app@1"] };
   const { failures } = await systemdResource.check(states[0]!.outs!, {
     ...inputs("a", "app@2"),
-    __program: JSON.stringify(program),
+    __manifest: encodeManifest({ exclusiveValues: program }),
   });
   assert.match(failures[0]?.reason ?? "", /b manages systemd:app@2 already/);
 });
@@ -125,7 +126,9 @@ test("an instance of a template is handed over like any other unit", async () =>
   await systemdResource.create(inputs("b", "app@2"));
   const { failures } = await systemdResource.check(outs!, {
     ...inputs("a", "app@2"),
-    __program: JSON.stringify({ a: ["app@2"], b: ["app@3"] }),
+    __manifest: encodeManifest({
+      exclusiveValues: { a: ["app@2"], b: ["app@3"] },
+    }),
   });
   assert.deepEqual(failures, []);
 });
@@ -141,7 +144,9 @@ test("two that wait for each other are told how to go on", async () => {
     {},
     {
       ...inputs("next", 30),
-      __program: JSON.stringify({ next: ["192.0.2.30"], old: ["192.0.2.31"] }),
+      __manifest: encodeManifest({
+        exclusiveValues: { next: ["192.0.2.30"], old: ["192.0.2.31"] },
+      }),
     },
   );
   const now = Date.now.bind(Date);

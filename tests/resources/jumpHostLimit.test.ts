@@ -7,14 +7,15 @@ import * as pulumi from "@pulumi/pulumi";
 import { FloatingIp, SmtpStack } from "../../provider/src";
 import { findConnection } from "../../provider/src/commands/connection";
 import { resolveHost } from "../../provider/src/commands/sshConfig/resolve";
-import { provider } from "../../provider/src/plugin/provider";
+import { createProvider } from "../../provider/src/plugin/provider";
 import { wrapped } from "../../provider/src/plugin/secrets";
 import { connectionInput } from "../../provider/src/sdk/connection";
-import { createPool } from "../../provider/src/ssh/pool";
 import { chainJson, chainOf, tooDeep } from "../ssh/jumpChain";
 import { makeKey, scratch } from "../ssh/keys";
 import { startSshd } from "../ssh/sshd";
 import { connectionTo } from "../ssh/support";
+import { PluginConfig } from "../../provider/src/plugin/service";
+import { pool, startRun } from "../support/deployment";
 
 const tooMany = [17, 5000];
 const ip = "192.0.2.25";
@@ -22,7 +23,6 @@ const ip = "192.0.2.25";
 test("a command runs through 16 jump hosts", async (t) => {
   const key = makeKey();
   const sshd = await startSshd({ authorized: [key.public] });
-  const pool = createPool();
   t.after(async () => {
     await pool.closeAll();
     await sshd.stop();
@@ -73,6 +73,7 @@ describe("a program", () => {
 });
 
 describe("the plugin", () => {
+  const provider = createProvider(startRun(), new PluginConfig());
   const urn = "urn:pulumi:test::infra::pacemaker:index:FloatingIp::web";
   const providerUrn =
     "urn:pulumi:test::infra::pulumi:providers:pacemaker::default";
@@ -125,6 +126,7 @@ describe("the plugin", () => {
 });
 
 describe("the command line", () => {
+  const cli = { pool, deployment: startRun() };
   const folder = scratch();
   after(() => folder.remove());
 
@@ -141,7 +143,7 @@ describe("the command line", () => {
 
   test("accepts 16 jump hosts", async () => {
     assert.deepEqual(
-      await findConnection({ connection: file(chainJson(16)) }),
+      await findConnection(cli, { connection: file(chainJson(16)) }),
       chainOf(16),
     );
     let host = await resolveHost("node", { file: proxyJump(16) });
@@ -152,7 +154,7 @@ describe("the command line", () => {
   for (const count of tooMany) {
     test(`refuses ${count} jump hosts in --connection`, async () => {
       await assert.rejects(
-        findConnection({ connection: file(chainJson(count)) }),
+        findConnection(cli, { connection: file(chainJson(count)) }),
         {
           message: `connection proxy: ${tooDeep}`,
         },

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as pulumi from "@pulumi/pulumi";
 import { Clone, Primitive, ResourceGroup } from "../../provider/src";
+import { resourceInfoOf } from "../../provider/src/manifest/codec";
 
 test("an update passes the URN, and a group or a clone gets its retained and protected resources", async () => {
   const registered = new Map<string, Record<string, unknown>>();
@@ -29,7 +30,7 @@ test("an update passes the URN, and a group or a clone gets its retained and pro
   new Clone("web-clone", { connection, resource: web }, { protect: true });
   await pulumi.runtime.disconnect();
   assert.equal(
-    registered.get("a")?.__urn,
+    resourceInfoOf(registered.get("a")!).urn,
     "urn:pulumi:stack::project::pulumi-nodejs:dynamic/pacemaker:Primitive::a",
   );
   assert.deepEqual(registered.get("web")?.__kept, {

@@ -2,11 +2,9 @@ import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import test, { afterEach, beforeEach, mock } from "node:test";
 import { resourceGroup, systemdResource } from "../support/provider";
-import {
-  noteIgnored,
-  tellTaken,
-} from "../../provider/src/preview/lintFindings";
+import { tellTaken } from "../../provider/src/preview/lintFindings";
 import { sessionFor } from "../support/deployment";
+import { encodeManifest } from "../../provider/src/manifest/codec";
 
 let told: string[];
 beforeEach(() => {
@@ -36,11 +34,10 @@ async function change(ignored?: string[], longestOutage?: string) {
   told = [];
   const { inputs, failures } = await resourceGroup.check(old!, {
     ...asked,
-    ...(ignored && { __ignored: JSON.stringify(ignored) }),
-    ...(longestOutage && { __longestOutage: longestOutage }),
+    __manifest: encodeManifest({ ignoredFindings: ignored, longestOutage }),
   });
   assert.deepEqual(failures, []);
-  assert.ok(!("__ignored" in inputs) && !("__longestOutage" in inputs));
+  assert.ok(!("__manifest" in inputs));
   await resourceGroup.diff("web", old!, inputs);
   // Where a member is replaced, Pulumi asks twice.
   await resourceGroup.diff("web", old!, inputs);
@@ -101,7 +98,7 @@ test("a new address that another machine has is told before it is made, unless t
     "lint: c: 2001:db8::82 answers, though the cluster runs it nowhere: another machine has it, and both would once it starts. " +
       `Take it away there ("ip neighbour show 2001:db8::82" on a node shows whose it is), or correct "ip". (address-elsewhere)`,
   ]);
-  noteIgnored(cluster, ["address-elsewhere"]);
+  cluster.program.merge({ ignoredFindings: ["address-elsewhere"] });
   await tellTaken(cluster, addresses);
   assert.equal(pinged.length, 1);
 });

@@ -3,7 +3,6 @@ import { newCluster } from "./fakeSsh";
 import { listen } from "./person";
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { forgetObservations } from "../../provider/src/cluster/cibReader";
 import {
   floatingIp,
   resourceGroup,
@@ -22,7 +21,7 @@ async function running(more: object = {}) {
   const common = { connection, monitorInterval: "30s" };
   const inputs = { ...common, resourceId: "vip", ip: "192.0.2.31", ...more };
   const { outs } = await floatingIp.create(inputs);
-  forgetObservations(sessionFor(connection));
+  sessionFor(connection).cibCache.invalidate();
   person.said = "";
   const update = (changes: object) =>
     floatingIp.update("vip", outs!, { ...inputs, ...changes });
@@ -159,7 +158,7 @@ describe("in maintenance mode", () => {
     };
     const { outs } = await resourceGroup.create({ ...cold, standby: "hot" });
     cluster.maintenance = true;
-    forgetObservations(sessionFor(common.connection));
+    sessionFor(common.connection).cibCache.invalidate();
     const commits = cluster.commits.length;
     await assert.rejects(
       resourceGroup.update("web", outs!, cold),

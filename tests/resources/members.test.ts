@@ -2,15 +2,14 @@ import { newCluster } from "./fakeSsh";
 import { listen } from "./person";
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
-import { forgetObservations } from "../../provider/src/cluster/cibReader";
 import {
   floatingIp,
   locationConstraint,
   resourceGroup,
   systemdResource,
 } from "../support/provider";
-import { noteAwaited } from "../../provider/src/manifest/manifest";
 import { sessionFor } from "../support/deployment";
+import { encodeManifest } from "../../provider/src/manifest/codec";
 
 type Properties = Record<string, unknown>;
 type State = { id: string; outs: Properties };
@@ -163,7 +162,7 @@ describe("a group that goes", () => {
         "resource group remove web vip",
         "resource meta vip target-role=Stopped pulumi-staged=web",
       );
-      forgetObservations(sessionFor(own.connection));
+      sessionFor(own.connection).cibCache.invalidate();
       const { props } = await resourceGroup.read("web", outs);
       if (isDeleted) await resourceGroup.delete("web", props!);
       else
@@ -188,8 +187,8 @@ describe("a group that goes", () => {
     };
     const { outs: made } = await locationConstraint.create(apart);
     here.cluster.constraints = "";
-    forgetObservations(sessionFor(connection));
-    noteAwaited(sessionFor(connection), { alone: ["apart"] });
+    sessionFor(connection).cibCache.invalidate();
+    sessionFor(connection).program.merge({ constraints: { alone: ["apart"] } });
     await locationConstraint.check(made!, apart);
     await locationConstraint.diff(
       "apart",
@@ -242,7 +241,9 @@ describe("a group that goes", () => {
     const { outs } = await resourceGroup.create(
       here.group("web", ["own", "alone"]),
     );
-    noteAwaited(sessionFor(inputs.connection), { alone: ["apart"] });
+    sessionFor(inputs.connection).program.merge({
+      constraints: { alone: ["apart"] },
+    });
     await resourceGroup.update("web", outs, here.group("web", ["own"]));
     assert.equal(here.cluster.runsOn("alone"), undefined);
     await locationConstraint.create({
@@ -664,13 +665,16 @@ test("what is made again starts, though Pulumi asked about its constraint before
   };
   here.cluster.constraints = `<rsc_location id="away" rsc="a" node="node-03" score="-INFINITY"/>`;
   here.cluster.edit("resource meta a priority=1");
-  await floatingIp.check(outs, { ...a, __awaited: `{"a":["away"]}` });
+  await floatingIp.check(outs, {
+    ...a,
+    __manifest: encodeManifest({ constraints: { a: ["away"] } }),
+  });
   const { changes } = await locationConstraint.diff("away", away, away);
   assert.equal(changes, false);
   await floatingIp.delete("a", outs);
   // pcs takes it away with the resource.
   here.cluster.constraints = "";
-  forgetObservations(sessionFor(a.connection));
+  sessionFor(a.connection).cibCache.invalidate();
   await floatingIp.create(a);
   assert.ok(here.cluster.runsOn("a"));
   assert.match(here.cluster.constraints, /away/);
@@ -681,8 +685,11 @@ test("what is replaced starts, though nobody asks about its constraint", async (
   const a = here.address("a", { group: undefined });
   const { outs } = await floatingIp.create(a);
   here.cluster.constraints = `<rsc_location id="away" rsc="a" node="node-03" score="-INFINITY"/>`;
-  await floatingIp.check({}, { ...a, __awaited: `{"a":["away"]}` });
-  forgetObservations(sessionFor(a.connection));
+  await floatingIp.check(
+    {},
+    { ...a, __manifest: encodeManifest({ constraints: { a: ["away"] } }) },
+  );
+  sessionFor(a.connection).cibCache.invalidate();
   await floatingIp.delete("a", outs);
   assert.equal(here.cluster.constraints, "");
   await floatingIp.create(a);
@@ -695,13 +702,16 @@ test("what waits for a constraint that is taken out of the program starts", asyn
   const a = here.address("a", { group: undefined });
   const declare = (olds: object, more: object = {}) =>
     floatingIp.check(olds as typeof a, { ...a, ...more });
-  await declare({}, { __awaited: `{"a":["wrong"]}` });
+  await declare(
+    {},
+    { __manifest: encodeManifest({ constraints: { a: ["wrong"] } }) },
+  );
   const { outs } = await floatingIp.create(a);
   assert.equal(here.cluster.runsOn("a"), undefined);
   const compare = () => floatingIp.diff("a", outs!, a);
   // The program still has it, and mends it: that starts what waits.
   assert.equal((await compare()).changes, false);
-  await declare(a, { __awaited: "{}" });
+  await declare(a, { __manifest: encodeManifest({ constraints: {} }) });
   assert.equal((await compare()).changes, true);
   const { outs: next } = await floatingIp.update("a", outs!, a);
   assert.ok(here.cluster.runsOn("a"));
@@ -711,7 +721,10 @@ test("what waits for a constraint that is taken out of the program starts", asyn
 test("a constraint that is gone is asked about once", async () => {
   const here = setting();
   const a = here.address("a", { group: undefined });
-  await floatingIp.check({}, { ...a, __awaited: `{"a":["c1"]}` });
+  await floatingIp.check(
+    {},
+    { ...a, __manifest: encodeManifest({ constraints: { a: ["c1"] } }) },
+  );
   let state = (await floatingIp.create(a)).outs!;
   await locationConstraint.create({
     ...{ connection: a.connection, resourceId: "c1", resource: "a" },
@@ -734,7 +747,10 @@ test("a constraint that is gone is asked about once", async () => {
 test("a refresh, which runs no program, finds nothing to change of what has a constraint", async () => {
   const here = setting();
   const a = here.address("a", { group: undefined });
-  await floatingIp.check({}, { ...a, __awaited: `{"a":["c1"]}` });
+  await floatingIp.check(
+    {},
+    { ...a, __manifest: encodeManifest({ constraints: { a: ["c1"] } }) },
+  );
   const { outs } = await floatingIp.create(a);
   assert.deepEqual(outs!.waits, ["c1"]);
   // In a process of its own, which has the cluster in a handle of its own.
@@ -779,8 +795,8 @@ describe("a member that is to stand alone", () => {
     const { members, web } = await made(here, "a", "b");
     await resourceGroup.update("web", web.outs, here.group("web", ["a"]));
     const b = { ...members.b!.outs, group: undefined };
-    const __awaited = JSON.stringify({ b: ["c1"] });
-    await floatingIp.check(members.b!.outs, { ...b, __awaited });
+    const __manifest = encodeManifest({ constraints: { b: ["c1"] } });
+    await floatingIp.check(members.b!.outs, { ...b, __manifest });
     await floatingIp.update("b", members.b!.outs, b);
     await locationConstraint.create({
       connection: members.b!.outs.connection,

@@ -4,8 +4,7 @@ import assert from "node:assert/strict";
 import test, { describe } from "node:test";
 import * as provider from "../support/provider";
 import { unknownValue } from "../../provider/src/lifecycle/schema";
-import { noteDeclared } from "../../provider/src/manifest/manifest";
-import { sessionFor } from "../support/deployment";
+import { declareResource } from "./declare";
 
 const person = listen();
 
@@ -115,7 +114,7 @@ for (const [kind, advice, inputs] of places)
           meta: { "remote-node": "guest-02" },
         },
       ])
-        noteDeclared(sessionFor(connection), "primitive", declared);
+        declareResource(connection, "primitive", declared);
       for (const node of [
         nodes[0]!,
         "remote-01",

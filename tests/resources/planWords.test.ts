@@ -2,7 +2,6 @@
 import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { leaveToWholePlan } from "../../provider/src/preview/changePreview";
 import type { Effect } from "../../provider/src/preview/effects";
 import type { Paper } from "../../provider/src/preview/shadow/cluster";
 import { observe } from "../../provider/src/cluster/cibReader";
@@ -14,6 +13,7 @@ import type {
 } from "../../provider/src/preview/dryRun";
 import { listen } from "./person";
 import { sessionFor } from "../support/deployment";
+import { resourceTypes } from "../../provider/src/resources/registry";
 
 const person = listen();
 
@@ -23,7 +23,11 @@ const result = (
   more: Partial<Operation> = {},
 ): Rehearsed => ({
   operation: {
-    ...{ urn: resourceId, name: resourceId, kind: "primitive" },
+    ...{
+      urn: resourceId,
+      name: resourceId,
+      type: resourceTypes.get("primitive")!,
+    },
     ...{ verb: "update", inputs: { resourceId }, isReplacement: false },
     after: [],
     ...more,
@@ -59,7 +63,7 @@ async function told(
     "resource create c ocf:heartbeat:Dummy",
   );
   const cluster = sessionFor(connection);
-  if (isUntold) leaveToWholePlan(cluster);
+  if (isUntold) cluster.preview.coversWholeProgram = true;
   const { whole: text, status } = await observe(cluster);
   const first = { text, status };
   const paper = { first, now: () => first, asides: [] } as unknown as Paper;
@@ -123,7 +127,10 @@ test("of several changes, each resource has one line, and the summary has those 
     await told(
       [
         ...[result("a", "changed"), result("b", "changed"), same("c")],
-        ...[same("d"), result("g", "changed", { kind: "resourceGroup" })],
+        ...[
+          same("d"),
+          result("g", "changed", { type: resourceTypes.get("resourceGroup")! }),
+        ],
         result("old", "deleted", { ...replaced, verb: "delete" }),
         result("new", "created", { ...replaced, verb: "create" }),
       ],
@@ -165,7 +172,9 @@ test("what is refused, or not looked at, is not said to do nothing", async () =>
         result("b", "not looked at"),
         result("c", "changed"),
         result("same", "not reached", { verb: "same" }),
-        result("files", "not looked at", { kind: "synchronizedFiles" }),
+        result("files", "not looked at", {
+          type: resourceTypes.get("synchronizedFiles")!,
+        }),
         result("old", "refused", { ...replaced, verb: "delete" }),
         result("new", "not reached", { ...replaced, verb: "create" }),
       ],

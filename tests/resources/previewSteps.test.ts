@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { suite, test } from "node:test";
 import { readPreview } from "../../provider/src/commands/preview/steps";
 import { readStates } from "../../provider/src/commands/stackState";
+import { resourceTypes } from "../../provider/src/resources/registry";
 
 const type = (kind: string) => `pulumi-nodejs:dynamic/pacemaker:${kind}`;
 const urn = (kind: string, name: string) =>
@@ -52,13 +53,21 @@ suite("what Pulumi says it will do", () => {
     ]);
     assert.deepEqual(operations, [
       {
-        ...{ urn: urn("FloatingIp", "ip"), name: "ip", kind: "floatingIp" },
+        ...{
+          urn: urn("FloatingIp", "ip"),
+          name: "ip",
+          type: resourceTypes.get("floatingIp")!,
+        },
         ...{ verb: "create", inputs: { resourceId: "ip" } },
         isReplacement: false,
         after: ["other", urn("ResourceGroup", "g")],
       },
       {
-        ...{ urn: urn("ResourceGroup", "g"), name: "g", kind: "resourceGroup" },
+        ...{
+          urn: urn("ResourceGroup", "g"),
+          name: "g",
+          type: resourceTypes.get("resourceGroup")!,
+        },
         ...{ verb: "same", inputs: { resourceId: "g" } },
         previous: { resourceId: "g", activeNode: "node-01" },
         isReplacement: false,
@@ -108,7 +117,7 @@ suite("what Pulumi says it will do", () => {
       return { op: "delete", urn, oldState: { urn, type } };
     });
     assert.deepEqual(
-      read(steps).operations.map(({ kind, verb }) => [kind, verb]),
+      read(steps).operations.map(({ type, verb }) => [type?.name, verb]),
       [["floatingIp", "delete"]],
     );
   });
@@ -203,7 +212,11 @@ suite("what Pulumi says it will do", () => {
     );
     const inputs = { resourceId: "kept", options: { password: "[secret]" } };
     assert.deepEqual(operations.at(-1), {
-      ...{ urn: urn("Primitive", "kept"), name: "kept", kind: "primitive" },
+      ...{
+        urn: urn("Primitive", "kept"),
+        name: "kept",
+        type: resourceTypes.get("primitive")!,
+      },
       ...{ verb: "same", inputs, isReplacement: false },
       previous: { ...inputs, activeNode: "node-01" },
       after: [urn("Primitive", "changed")],

@@ -15,6 +15,7 @@ import {
 import { transact } from "../../provider/src/cluster/transaction/transact";
 import { sessionFor } from "../support/deployment";
 import { isDeclared } from "../../provider/src/manifest/queries";
+import { encodeManifest } from "../../provider/src/manifest/codec";
 
 const person = listen();
 
@@ -81,7 +82,7 @@ test("a member whose group nobody declares is told so in each run, while it wait
     // Each run is a process of its own, and looks by itself.
     const connection = { ...b.connection, user: `run-${(runs += 1)}` };
     const wanted = { ...b, connection };
-    const given = { ...wanted, __groups: JSON.stringify(groups) };
+    const given = { ...wanted, __manifest: encodeManifest({ groups }) };
     const { inputs } = await floatingIp.check(isNew ? {} : wanted, given);
     assert.deepEqual(inputs, wanted);
     return person.said;
@@ -156,7 +157,7 @@ test("two resources of one id are refused, of one kind or of two; one that is as
     name: string,
     olds: object = inputs,
   ) => {
-    const given = { ...inputs, __called: name };
+    const given = { ...inputs, __resource: { displayName: name } };
     const { failures } = await kind.check(olds as never, given as never);
     return failures.map(({ reason }) => reason);
   };
@@ -199,13 +200,16 @@ test("what an object names, and the program declares, is known before it is aske
     score: "5",
   };
   assert.deepEqual(
-    await locationConstraint.check({}, { ...constraint, __own: `["spool"]` }),
+    await locationConstraint.check(
+      {},
+      { ...constraint, __manifest: encodeManifest({ declaredIds: ["spool"] }) },
+    ),
     { inputs: constraint, failures: [] },
   );
-  const cluster = sessionFor(connection);
-  assert.equal(isDeclared(cluster, "spool"), true);
-  assert.equal(isDeclared(cluster, "c"), true);
-  assert.equal(isDeclared(cluster, "node-01"), false);
+  const { program } = sessionFor(connection);
+  assert.equal(isDeclared(program, "spool"), true);
+  assert.equal(isDeclared(program, "c"), true);
+  assert.equal(isDeclared(program, "node-01"), false);
 });
 
 test("what is asked about is made in one transaction, though each begins a while after the last", async () => {

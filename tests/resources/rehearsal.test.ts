@@ -2,7 +2,6 @@
 import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { forgetObservations } from "../../provider/src/cluster/cibReader";
 import { clone, primitive, resourceGroup } from "../support/provider";
 import { unknownValue } from "../../provider/src/lifecycle/schema";
 import {
@@ -12,6 +11,8 @@ import {
 } from "../../provider/src/preview/dryRun";
 import { listen } from "./person";
 import { sessionFor } from "../support/deployment";
+import { resourceTypes } from "../../provider/src/resources/registry";
+import { encodeManifest } from "../../provider/src/manifest/codec";
 
 const person = listen();
 
@@ -35,18 +36,18 @@ function paperCluster() {
 
 const operation = (
   verb: Operation["verb"],
-  kind: string,
+  typeName: string,
   inputs: Record<string, unknown>,
   more: Partial<Operation> = {},
 ): Operation => {
   const name = String(inputs.resourceId);
+  const type = resourceTypes.get(typeName)!;
   return {
-    ...{ urn: name, name, kind, verb, inputs, isReplacement: false, after: [] },
+    ...{ urn: name, name, type, verb, inputs, isReplacement: false, after: [] },
     ...more,
   };
 };
 
-// It stands first: the program of a process is all that Pulumi has asked about.
 test("what a replaced group was to survive is asked of nobody", async () => {
   const { cluster, connection } = paperCluster();
   cluster.edit("resource create a ocf:heartbeat:Dummy");
@@ -54,7 +55,7 @@ test("what a replaced group was to survive is asked of nobody", async () => {
   const { outs } = await resourceGroup.create(group);
   const { inputs } = await resourceGroup.check(outs, {
     ...{ connection, resourceId: "g2", members: ["a"] },
-    ...{ __count: "1", __called: `"g"` },
+    __resource: { resourceCount: 1, displayName: `"g"` },
   });
   await resourceGroup.diff("g", outs!, inputs);
   assert.match(person.said, /^foreseen: g2?: /m);
@@ -63,7 +64,7 @@ test("what a replaced group was to survive is asked of nobody", async () => {
 
 test("what cannot be foreseen is not waited for by what names it", async () => {
   const { connection } = paperCluster();
-  const { results } = await rehearseProgram(connection, [
+  const { results } = await rehearseProgram(sessionFor(connection), [
     operation("create", "floatingIp", {
       ...{ connection, resourceId: "ip", group: "g" },
       ip: "04da6b54-80e4-46f7-96ec-b56ff0331ba9",
@@ -88,7 +89,7 @@ test("nor is a service whose unit the program has yet to bring to the nodes", as
   });
   const unit = "/etc/systemd/system/app.service";
   const outcomeWith = async (given: Partial<Operation>) => {
-    const { results } = await rehearseProgram(connection, [
+    const { results } = await rehearseProgram(sessionFor(connection), [
       operation("update", "synchronizedFiles", files("/etc/app", unit), given),
       operation(
         ...(["create", "systemdResource"] as const),
@@ -113,7 +114,7 @@ test("what is replaced does not wait for a constraint that goes for good", async
     ...{ connection, resourceId, agent: "ocf:heartbeat:Dummy" },
   });
   const replaced = { urn: "p", isReplacement: true };
-  const { results } = await rehearseProgram(connection, [
+  const { results } = await rehearseProgram(sessionFor(connection), [
     operation("delete", "primitive", primitive("old"), {
       ...replaced,
       after: ["away"],
@@ -139,7 +140,7 @@ test(
       ip,
       monitorInterval: "30s",
     });
-    const { results } = await rehearseProgram(connection, [
+    const { results } = await rehearseProgram(sessionFor(connection), [
       operation("same", "floatingIp", address("gone", "192.0.2.7")),
       operation("same", "floatingIp", address("held", "192.0.2.9")),
       operation("create", "tag", {
@@ -160,7 +161,7 @@ test(
 
 test("options that are a secret as a whole are none of their own", async () => {
   const { connection, asked } = paperCluster();
-  const { results } = await rehearseProgram(connection, [
+  const { results } = await rehearseProgram(sessionFor(connection), [
     operation("create", "primitive", {
       ...{ connection, resourceId: "db", agent: "ocf:heartbeat:pgsql" },
       options: "[secret]",
@@ -175,7 +176,7 @@ test("an alert with secrets disturbs nobody, and Postfix's settings that are not
   const alert = { connection, resourceId: "page", path: "/bin/true" };
   const hiding = { ...alert, recipients: "[secret]" };
   const postfix = { connection, resourceId: "mail", main: "[secret]" };
-  const { results } = await rehearseProgram(connection, [
+  const { results } = await rehearseProgram(sessionFor(connection), [
     operation("same", "alert", { ...alert, options: "[secret]" }),
     operation(
       "update",
@@ -207,7 +208,7 @@ test("a setting that another resource declares now is not taken away", async () 
     ...{ connection, resourceId },
     properties: { "no-quorum-policy": "freeze" },
   });
-  await rehearseProgram(connection, [
+  await rehearseProgram(sessionFor(connection), [
     operation("create", "clusterProperties", given("other")),
     operation("delete", "clusterProperties", { ...given("one"), before: {} }),
   ]);
@@ -241,10 +242,13 @@ test("what stands in a clone of the program is changed on paper by itself", asyn
   cluster.edit("resource create web ocf:heartbeat:nginx");
   await clone.create({ connection, resourceId: "web-clone", resource: "web" });
   const web = { connection, resourceId: "web", agent: "ocf:heartbeat:nginx" };
-  await primitive.check(web, { ...web, __awaited: `{"web":["web-clone"]}` });
-  forgetObservations(sessionFor(connection));
+  await primitive.check(web, {
+    ...web,
+    __manifest: encodeManifest({ constraints: { web: ["web-clone"] } }),
+  });
+  sessionFor(connection).cibCache.invalidate();
   const changed = { ...web, options: { port: "81" } };
-  const { results } = await rehearseProgram(connection, [
+  const { results } = await rehearseProgram(sessionFor(connection), [
     operation("update", "primitive", changed, { previous: web }),
   ]);
   assert.doesNotMatch(results[0]!.why ?? "", /is part of the clone/);
@@ -258,7 +262,7 @@ test("an address that is a secret is the one that is there", async () => {
     monitorInterval: "30s",
   };
   const changed = { ...vip, meta: { priority: 1 } };
-  const { results } = await rehearseProgram(connection, [
+  const { results } = await rehearseProgram(sessionFor(connection), [
     operation("update", "floatingIp", changed, { previous: vip }),
     operation("create", "floatingIp", { ...vip, resourceId: "new" }),
   ]);

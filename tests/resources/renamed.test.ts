@@ -4,11 +4,7 @@ import assert from "node:assert/strict";
 import test, { mock } from "node:test";
 import { PacemakerError } from "../../provider/src/common/errors";
 import { floatingIp } from "../support/provider";
-import {
-  connectionNow,
-  noteOfProgram,
-} from "../../provider/src/manifest/codec";
-import { sessionFor, setUrn } from "../support/deployment";
+import { startRun, sessionFor, setUrn } from "../support/deployment";
 
 listen();
 
@@ -63,7 +59,12 @@ async function withoutUrns() {
   };
   const { id, outs } = await floatingIp.create({ ...inputs });
   const check = async (olds: Record<string, unknown>) =>
-    (await floatingIp.check(olds, { ...inputs, __urn: urnOf("new") })).inputs;
+    (
+      await floatingIp.check(olds, {
+        ...inputs,
+        __resource: { urn: urnOf("new") },
+      })
+    ).inputs;
   const staysAfterDelete = async () => {
     await floatingIp.delete(id, outs);
     return cluster.runsOn(id) !== undefined;
@@ -75,7 +76,7 @@ test("a renamed resource stays if the requests' URNs cannot be seen", async () =
   const { check, staysAfterDelete } = await withoutUrns();
   const { outs } = await floatingIp.create(await check({}));
   assert.equal(await staysAfterDelete(), true);
-  assert.equal(outs.__urn, undefined, "a stored URN would go stale");
+  assert.equal(outs.__resource, undefined, "a stored URN would go stale");
 });
 
 test("it also stays in the run after an interrupted rename", async () => {
@@ -127,17 +128,29 @@ test("what leaves the program as its key changes is deleted with the new key", a
   assert.equal(cluster.runsOn("gone"), undefined);
 });
 
-test("what leaves a cluster is not looked for in another one that has one of its nodes, or its addresses", () => {
+test("what leaves a cluster is not looked for in another one that has one of its nodes, or its addresses", async () => {
   const old = { hosts: ["10.9.0.1", "10.9.0.2", "10.9.0.3"], user: "moved" };
+  const opened = new Set<object>();
+  const { checkedSessions } = startRun((connection) => {
+    opened.add(connection);
+    throw new PacemakerError("auth", "refused");
+  });
+  /** Returns the connections that a delete opens for a state with the old connection. */
+  const usedByDelete = async () => {
+    opened.clear();
+    const state = { connection: old, resourceId: "gone", ip: "192.0.2.32" };
+    await assert.rejects(floatingIp.delete("gone", state), /refused/);
+    return [...opened];
+  };
   for (const other of [
     { ...old, hosts: ["10.9.0.3", "10.9.0.4", "10.9.0.5"] },
     { ...old, proxy: { hosts: ["bastion.branch.example"] } },
     { ...old, port: 2202 },
   ]) {
-    noteOfProgram(sessionFor(other), {});
-    assert.equal(connectionNow(old), old);
+    checkedSessions.add(sessionFor(other));
+    assert.deepEqual(await usedByDelete(), [old]);
   }
   const renewed = { ...old, privateKey: "new" };
-  noteOfProgram(sessionFor(renewed), {});
-  assert.deepEqual(connectionNow(old), renewed);
+  checkedSessions.add(sessionFor(renewed));
+  assert.deepEqual(await usedByDelete(), [renewed]);
 });

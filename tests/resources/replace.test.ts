@@ -2,7 +2,7 @@ import { newCluster } from "./fakeSsh";
 import { stopsSlowly } from "./slow";
 import test, { afterEach, beforeEach, describe, mock } from "node:test";
 import assert from "node:assert/strict";
-import { noteBereft } from "../../provider/src/operations/restore";
+import { markDependentsDirty } from "../../provider/src/operations/restore";
 import { announce } from "../../provider/src/cluster/transaction/batchSlots";
 import { parseCib } from "../../provider/src/model/cib";
 import type { Connection } from "../../provider/src/common/connection";
@@ -16,6 +16,7 @@ import {
   tag,
 } from "../support/provider";
 import { sessionFor, setUrn } from "../support/deployment";
+import { encodeManifest } from "../../provider/src/manifest/codec";
 
 type Properties = Record<string, unknown>;
 
@@ -314,7 +315,7 @@ test("so does a fencing level, whose id is of Pacemaker's making", async () => {
   const device = `<primitive id="plug" class="stonith" type="fence_x"/>`;
   const levels = `<fencing-topology><fencing-level id="fl-one-1" target="one" index="1" devices="plug"/></fencing-topology>`;
   const text = cibWith(device).replace("</configuration>", levels + "$&");
-  noteBereft(sessionFor(connection), parseCib(text), "plug");
+  markDependentsDirty(sessionFor(connection), parseCib(text), "plug");
   const changed = async (node: string) => {
     const inputs = { level: 1, node, devices: ["plug"] };
     const state = { connection, resourceId: `${node}-1`, ...inputs };
@@ -338,7 +339,7 @@ test("so does a constraint on a tag, which goes with the last that it names", as
   const state = { connection, resourceId: "ban", ...inputs };
   const found = [];
   for (const id of both) {
-    noteBereft(sessionFor(connection), parseCib(text), id);
+    markDependentsDirty(sessionFor(connection), parseCib(text), id);
     found.push((await locationConstraint.diff("ban", state, state)).changes);
   }
   assert.deepEqual(found, [false, true]);
@@ -467,9 +468,11 @@ test("two fencing levels of a node may swap their numbers", async () => {
     ...{ connection, resourceId: `${id}-level`, node: "node-01" },
     ...{ level: index, devices: [id] },
   });
-  const __own = JSON.stringify(["ipmi-level", "pdu-level"]);
+  const __manifest = encodeManifest({
+    declaredIds: ["ipmi-level", "pdu-level"],
+  });
   const swapped = async (id: string, from: number, to: number) => {
-    const news = { ...declared(id, to), __own };
+    const news = { ...declared(id, to), __manifest };
     return (await stonithLevel.check(declared(id, from), news)).failures;
   };
   assert.deepEqual(await swapped("ipmi", 1, 2), []);
@@ -525,7 +528,6 @@ describe("a constraint that was made with its resource", () => {
     const state = await bannedFrom(connection, { parent: "Primitive" });
     const hosts = [...connection.hosts].reverse();
     const next = { ...connection, hosts };
-    sessionFor(next, sessionFor(connection).open);
     await primitive.check(own(connection), own(next));
     assert.equal(await left(state), false);
   });
@@ -627,7 +629,9 @@ test("what starts with a constraint that was made ahead is proved", async () => 
     {},
     {
       ...a,
-      __awaited: JSON.stringify({ a: ["location-a-node-01-200"] }),
+      __manifest: encodeManifest({
+        constraints: { a: ["location-a-node-01-200"] },
+      }),
     },
   );
   await floatingIp.delete("a", a);
@@ -671,7 +675,7 @@ test("what a person has replaced on a change is replaced", async () => {
   const replaces = async (...paths: string[]) => {
     await floatingIp.check(inputs, {
       ...next,
-      __replaceOn: JSON.stringify(paths),
+      __resource: { replaceOnChanges: paths },
     });
     return (await floatingIp.diff("a", inputs, next)).replaces;
   };
@@ -684,7 +688,7 @@ test("what a person has replaced on a change is replaced", async () => {
     options: { arp_count: "5", iflabel },
   });
   const [olds, news] = [labelled("1"), labelled("2")];
-  const __replaceOn = JSON.stringify(["options.arp_count"]);
-  await floatingIp.check(olds, { ...news, __replaceOn });
+  const __resource = { replaceOnChanges: ["options.arp_count"] };
+  await floatingIp.check(olds, { ...news, __resource });
   assert.deepEqual((await floatingIp.diff("a", olds, news)).replaces, []);
 });

@@ -12,7 +12,7 @@ import { resourceTypes } from "../../provider/src/resources/registry";
 const kind = resourceTypes.get("locationConstraint")!;
 
 const inputs = (more: object) =>
-  kind.normalise({
+  kind.normalize({
     connection: { hosts: ["localhost"] },
     resourceId: "near",
     resource: "app",

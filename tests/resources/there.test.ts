@@ -73,11 +73,11 @@ test("what somebody else makes is found", async () => {
 
 test("on a copy of the cluster, nobody else makes it", async () => {
   const fake = new FakeCluster();
-  const paper = { ...handle(fake), isPaper: true } as const;
+  const shadow = handle(fake).fork(fake.open, { isMuted: true });
   const begun = Date.now();
   await assert.rejects(
     untilThere(
-      paper,
+      shadow,
       () => ["b"],
       (missing) => new PacemakerError("conflict", `${missing} is missing`),
     ),

@@ -19,7 +19,6 @@ test("the whole program is looked at when Pulumi has asked about its last resour
     resourceId: `ip${last}`,
     ip: `192.0.2.${last}`,
   }));
-  const count = { __count: "3" };
   const made = await floatingIp.create(inputs[0]!);
   const later = { ...connection, user: `${connection.user}-later` };
   for (const one of [...inputs, made.outs]) one.connection = later;
@@ -29,12 +28,11 @@ test("the whole program is looked at when Pulumi has asked about its last resour
   const check = (at: number, olds: object = {}) =>
     floatingIp.check(olds as Record<string, unknown>, {
       ...inputs[at]!,
-      ...count,
-      __called: `"ip${at}"`,
+      __resource: { resourceCount: 3, displayName: `"ip${at}"` },
     });
   const { inputs: checked, failures } = await check(0, inputs[0]);
   assert.deepEqual(failures, []);
-  assert.equal("__count" in checked, false);
+  assert.equal("__resource" in checked, false);
   // One ignores all changes: Pulumi leaves it what its state has, and nothing of the program.
   const ignoring = inputs[1]!;
   await floatingIp.check(ignoring, ignoring);
