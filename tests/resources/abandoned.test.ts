@@ -2,24 +2,29 @@
 import { newCluster } from "./fakeSsh";
 import { listen } from "./person";
 import assert from "node:assert/strict";
-import test, { afterEach, describe } from "node:test";
+import test, { describe } from "node:test";
 import {
   clone,
   floatingIp,
   resourceGroup,
   systemdResource,
 } from "../support/provider";
+import type { Engine } from "../../provider/src/pulumi/engine";
+import { sessionFor } from "../support/deployment";
 
 type Properties = Record<string, unknown>;
 
 const person = listen();
 
-const { argv } = process;
-afterEach(() => (process.argv = argv));
-
 /** Makes this a provider process whose CLI cannot be found, so that any resource may be left out of the run. */
 function hideCommandLine(): void {
-  process.argv = ["node", "/cmd/dynamic-provider/index.js", "127.0.0.1:4711"];
+  const engine: Engine = {
+    cliArguments: () => undefined,
+    isUpdating: () => false,
+    urnOf: () => undefined,
+  };
+  // All sessions of the current run share one PulumiHost.
+  Object.assign(sessionFor({ hosts: ["node-01"] }).pulumi, { engine });
 }
 
 /** The same properties in a later run, which knows nothing of the earlier one. */

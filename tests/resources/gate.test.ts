@@ -155,7 +155,7 @@ Nothing was changed. To let it through once, run it with PACEMAKER_MAX_DISRUPTIO
   test("holds for whoever changes another resource, where the program has said so", async () => {
     const { cluster, connection } = newCluster();
     const given = { connection, resourceId: "a", ip: "192.0.2.9" };
-    const limits = (all: object) => ({
+    const limits = (all: Record<string, string>) => ({
       ...{ ...given, __manifest: encodeManifest({ limits: all }) },
     });
     const { outs } = await floatingIp.create(given);
