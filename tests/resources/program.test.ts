@@ -181,8 +181,8 @@ test("two resources of one id are refused, of one kind or of two; one that is as
   assert.equal((await reasons(clusterProperties, properties, '"b"')).length, 1);
   const node = { ...common, node: "node-01", attributes: { rack: "a" } };
   assert.deepEqual(await reasons(nodeAttributes, node, '"a"'), []);
-  // In another cluster, the same id is another object's.
-  const elsewhere = { ...dummy, connection: newCluster().connection };
+  // Another connection counts as another cluster. newCluster() would start a new run, which knows no ids.
+  const elsewhere = { ...dummy, connection: { ...connection, user: "other" } };
   assert.deepEqual(await reasons(primitive, elsewhere, '"b"'), []);
   // The id that it gives up is free.
   const renamed = { ...dummy, resourceId: "other" };
