@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import test, { after } from "node:test";
-import { shownByPs } from "../provider/src/pulumi/engine";
+import { readPsField } from "../provider/src/pulumi/processTree";
 
 const folder = mkdtempSync(join(tmpdir(), "pacemaker-engine-"));
 after(() => rmSync(folder, { recursive: true }));
@@ -39,7 +39,9 @@ function learnt(
     script,
     `require(${JSON.stringify(require.resolve("tsx/cjs"))});
 const engine = require(${JSON.stringify(require.resolve("../provider/src/pulumi/engine"))});
-console.log(JSON.stringify({ address: engine.engineAddress(), isPreview: engine.isPreviewAlone(), asksAboutAll: engine.asksAboutAll() }));`,
+const { PulumiHost } = require(${JSON.stringify(require.resolve("../provider/src/pulumi/host"))});
+const host = new PulumiHost(engine.connectEngine());
+console.log(JSON.stringify({ address: engine.engineAddress(), isPreview: host.isPreviewCommand(), asksAboutAll: host.checksAllResources() }));`,
   );
   const CHAIN = JSON.stringify([...between, ["node", path, ...words]]);
   return JSON.parse(
@@ -131,7 +133,7 @@ test(
   { skip: !hasPs && "there is no such ps" },
   () => {
     const pid = String(process.pid);
-    assert.equal(shownByPs("ppid", pid), String(process.ppid));
-    assert.match(shownByPs("command", pid), /node/);
+    assert.equal(readPsField("ppid", pid), String(process.ppid));
+    assert.match(readPsField("command", pid), /node/);
   },
 );

@@ -1,10 +1,9 @@
 /** Runs a command of `pulumi-pacemaker` in this process, against a generated cluster. */
-import { findConnection } from "../../provider/src/commands/connection";
 import { run } from "../../provider/src/commands/run";
-import { clusterOf } from "../../provider/src/cluster/nodes/nodeSet";
 import { generateCluster } from "./cluster";
 import { generatedNodes } from "./nodes";
 import { nodeNames } from "./services";
+import { createPool } from "../../provider/src/ssh/pool";
 
 export interface CommandResult {
   readonly code: number;
@@ -25,16 +24,15 @@ export async function runOnGenerated(
 ): Promise<CommandResult> {
   const hosts = nodeNames.map((node) => `${node}.run-${serial}.invalid`);
   const cluster = generateCluster(size, serial);
-  clusterOf(
-    await findConnection({ host: hosts }),
-    generatedNodes(cluster, hosts),
-  );
+  // `run` creates a deployment of its own on this pool.
+  const pool = { ...createPool(), openHost: generatedNodes(cluster, hosts) };
   const stdout: string[] = [];
   const stderr: string[] = [];
   const before = process.cpuUsage();
   const code = await run(
     [...words, ...hosts.flatMap((host) => ["--host", host])],
     { out: (text) => stdout.push(text), err: (text) => stderr.push(text) },
+    pool,
   );
   const { user, system } = process.cpuUsage(before);
   return {

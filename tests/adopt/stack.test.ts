@@ -258,10 +258,10 @@ for (const [what, { resources, constraints, args }] of Object.entries(cases))
       const given = Object.entries(registered.get(id)!).filter(
         ([name]) => name !== "connection" && !name.startsWith("__"),
       );
-      const { normalise } = resourceTypes.get(kind)!;
+      const { normalize } = resourceTypes.get(kind)!;
       assert.deepEqual(
-        normalise(Object.fromEntries(given)),
-        normalise({ ...inputs, resourceId: id }),
+        normalize(Object.fromEntries(given)),
+        normalize({ ...inputs, resourceId: id }),
       );
     }
   });

@@ -107,7 +107,7 @@ describe("the program for a whole cluster", () => {
       .map(({ kind, id, inputs }) => [
         kind.charAt(0).toUpperCase() + kind.slice(1),
         plain(
-          resourceTypes.get(kind)!.normalise({ ...inputs, resourceId: id }),
+          resourceTypes.get(kind)!.normalize({ ...inputs, resourceId: id }),
         ),
       ]);
     assert.ok(found.length >= 40);

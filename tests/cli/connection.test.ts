@@ -11,6 +11,7 @@ import { readState } from "../../provider/src/commands/stackState";
 import type { Connection } from "../../provider/src/common/connection";
 import { FakeCluster } from "../transaction/fakeCluster";
 import { sessionFor } from "../support/deployment";
+import { createCli } from "../support/cli";
 
 const connection = { hosts: ["192.0.2.11"], user: "pulumi" };
 
@@ -42,7 +43,7 @@ test("a connection that is configured as one text, such as a secret, is the prog
       secret: true,
     },
   });
-  assert.deepEqual(await findConnection({}), connection);
+  assert.deepEqual(await findConnection(createCli(), {}), connection);
 });
 
 test("so is a list of findings that are not looked for", async (t) => {
@@ -96,13 +97,16 @@ test("options count before what the stack's connection says, or a file's", async
   const knownHosts = file("known_hosts", "# mine");
   const saved = file("connection.json", JSON.stringify(whole));
   for (const from of [{}, { connection: saved }]) {
-    assert.deepEqual(await findConnection({ ...from, user: "me" }), {
-      ...whole,
-      user: "me",
-    });
+    assert.deepEqual(
+      await findConnection(createCli(), { ...from, user: "me" }),
+      {
+        ...whole,
+        user: "me",
+      },
+    );
     // The passphrase is the other key's, and pinned keys would count before known_hosts.
     assert.deepEqual(
-      await findConnection({
+      await findConnection(createCli(), {
         ...from,
         ...{ port: "22", identity, "known-hosts": knownHosts },
       }),
@@ -113,11 +117,11 @@ test("options count before what the stack's connection says, or a file's", async
     );
   }
   await assert.rejects(
-    findConnection({ host: ["a"], connection: saved }),
+    findConnection(createCli(), { host: ["a"], connection: saved }),
     /^Error: --host and --connection are two ways to name the nodes: give one of them$/,
   );
   await assert.rejects(
-    findConnection({ port: "ssh" }),
+    findConnection(createCli(), { port: "ssh" }),
     /^Error: connection port: must be a whole number from 1 to 65535$/,
   );
 });
@@ -142,7 +146,7 @@ for (const type of [
       ],
     };
     pulumiSays(t, { "stack export": { deployment } });
-    assert.deepEqual(await findConnection({}), connection);
+    assert.deepEqual(await findConnection(createCli(), {}), connection);
     assert.deepEqual(
       readState(JSON.stringify({ deployment }), connection).map(
         ({ kind, name }) => [kind, name],
@@ -153,7 +157,7 @@ for (const type of [
 
 test("what is wrong with a connection is said in our words", async (t) => {
   pulumiSays(t, { "config get": { value: JSON.stringify({ host: ["a"] }) } });
-  await assert.rejects(findConnection({}), ({ message }) => {
+  await assert.rejects(findConnection(createCli(), {}), ({ message }) => {
     assert.match(message, /connection hosts: is missing: it must be a list/);
     assert.doesNotMatch(message, /Invalid input|Unrecognized/);
     return true;
@@ -162,11 +166,14 @@ test("what is wrong with a connection is said in our words", async (t) => {
 
 test("a folder that is not there is said once, and is no missing program", async (t) => {
   pulumiSays(t, {});
-  await assert.rejects(findConnection({ cwd: "/no/such" }), ({ message }) => {
-    assert.equal(message.split("there is no folder /no/such").length, 2);
-    assert.doesNotMatch(message, /ENOENT/);
-    return true;
-  });
+  await assert.rejects(
+    findConnection(createCli(), { cwd: "/no/such" }),
+    ({ message }) => {
+      assert.equal(message.split("there is no folder /no/such").length, 2);
+      assert.doesNotMatch(message, /ENOENT/);
+      return true;
+    },
+  );
 });
 
 test("of a stack with resources in two clusters, none is taken by chance", async (t) => {
@@ -180,14 +187,14 @@ test("of a stack with resources in two clusters, none is taken by chance", async
   });
   const further = { hosts: ["192.0.2.12", ...connection.hosts] };
   pulumiSays(t, { "stack export": stack(connection, other, further) });
-  await assert.rejects(findConnection({}), {
+  await assert.rejects(findConnection(createCli(), {}), {
     message:
       "the stack has resources in 2 clusters: that of 192.0.2.11, and that of 192.0.2.21, 192.0.2.22. " +
       "Choose one: give its nodes with --host",
   });
   // A resource that was made before a node was added leads to the same one.
   pulumiSays(t, { "stack export": stack(connection, further) });
-  assert.deepEqual(await findConnection({}), connection);
+  assert.deepEqual(await findConnection(createCli(), {}), connection);
 });
 
 test("the same private addresses behind another jump host are another cluster's", () => {
@@ -203,7 +210,7 @@ test("the same private addresses behind another jump host are another cluster's"
   assert.equal(count(behind("a", "b"), behind("b")), 1);
   assert.equal(count(behind("a"), behind("b")), 0);
   assert.equal(count(connection, behind("b")), 1);
-  const key = (one: Connection) => sessionFor(one).key;
+  const key = (one: Connection) => sessionFor(one).nodes.key;
   assert.notEqual(key(behind("a")), key(behind("b")));
   assert.equal(key(behind("a", "b")), key(behind("b", "a")));
 });

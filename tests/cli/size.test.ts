@@ -4,9 +4,8 @@ import test, { type TestContext } from "node:test";
 import { generateCluster } from "../../bench/size/cluster";
 import { generatedNodes } from "../../bench/size/nodes";
 import { runOnGenerated } from "../../bench/size/run";
-import { findConnection } from "../../provider/src/commands/connection";
 import { run } from "../../provider/src/commands/run";
-import { sessionFor } from "../support/deployment";
+import { createPool } from "../../provider/src/ssh/pool";
 
 /** Counts the elements that the array methods which take a function visit from now on. */
 function countVisits(t: TestContext): () => number {
@@ -69,7 +68,7 @@ test("adopt simulates the cleanup of all failed resources together", async () =>
     const hosts = [1, 2, 3].map((node) => `cleanup-${size}-${node}.invalid`);
     const open = generatedNodes(generateCluster(size), hosts);
     const scripts: string[] = [];
-    sessionFor(await findConnection({ host: hosts }), async (...given) => {
+    const openHost: typeof open = async (...given) => {
       const host = await open(...given);
       return {
         ...host,
@@ -79,11 +78,15 @@ test("adopt simulates the cleanup of all failed resources together", async () =>
           return host.exec(argv, options);
         },
       };
-    });
-    await run(["adopt", ...hosts.flatMap((host) => ["--host", host])], {
-      out: () => undefined,
-      err: () => undefined,
-    });
+    };
+    await run(
+      ["adopt", ...hosts.flatMap((host) => ["--host", host])],
+      {
+        out: () => undefined,
+        err: () => undefined,
+      },
+      { ...createPool(), openHost },
+    );
     assert.match(scripts[0]!, /name="fail-count-broken/);
     assert.doesNotMatch(scripts[1]!, /name="fail-count-broken/);
     assert.match(scripts[1]!, /name="fail-count-web0_service/);
@@ -100,16 +103,20 @@ test("each command refuses a CIB that is nested 5000 deep, and names the element
     `<rsc_location id="deep" rsc="dns0">${rule}</rsc_location></constraints>`,
   );
   const host = "deep.invalid";
-  sessionFor(
-    await findConnection({ host: [host] }),
-    generatedNodes({ ...cluster, cib }, [host]),
-  );
+  const pool = {
+    ...createPool(),
+    openHost: generatedNodes({ ...cluster, cib }, [host]),
+  };
   for (const command of ["lint", "status", "explain", "graph", "adopt"]) {
     let errors = "";
-    const code = await run([command, "--host", host], {
-      out: () => undefined,
-      err: (text) => (errors += text),
-    });
+    const code = await run(
+      [command, "--host", host],
+      {
+        out: () => undefined,
+        err: (text) => (errors += text),
+      },
+      pool,
+    );
     assert.notEqual(code, 0);
     assert.match(
       errors,

@@ -17,14 +17,16 @@ import { commandName, run } from "../../provider/src/commands/run";
 import { sshConfigFile } from "../../provider/src/commands/sshConfig/option";
 import { resolveHost } from "../../provider/src/commands/sshConfig/resolve";
 import type { Connection } from "../../provider/src/common/connection";
-import { closeAll, openHost } from "../../provider/src/ssh";
+import { createPool } from "../../provider/src/ssh/pool";
 import { trustedHostKeys } from "../../provider/src/ssh/knownKeys";
 import { makeKey, scratch } from "../ssh/keys";
 import { startSshd, type Sshd } from "../ssh/sshd";
 import { start } from "./process";
+import { createCli } from "../support/cli";
 
 delete process.env.SSH_AUTH_SOCK;
 
+const pool = createPool();
 const folder = scratch();
 after(() => folder.remove());
 
@@ -54,10 +56,14 @@ const config = (text: string): string =>
 
 async function cli(...args: string[]) {
   let [stdout, stderr] = ["", ""];
-  const code = await run(args, {
-    out: (text) => (stdout += text),
-    err: (text) => (stderr += text),
-  });
+  const code = await run(
+    args,
+    {
+      out: (text) => (stdout += text),
+      err: (text) => (stderr += text),
+    },
+    pool,
+  );
   return { code, stdout, stderr };
 }
 
@@ -66,11 +72,11 @@ describe("the optional FILE", () => {
     let found: unknown;
     await command({
       ...{ usage: "", help: "", options: connectionOptions, takesWords },
-      run: (values, _, words) => {
+      run: ({ values, words }) => {
         found = [sshConfigFile(values["ssh-config"]!), ...words];
         return Promise.resolve(0);
       },
-    }).run("test", args, { out() {}, err() {} });
+    }).run("test", args, { out() {}, err() {} }, createCli(pool));
     return found;
   }
 
@@ -131,12 +137,12 @@ describe("resolving", () => {
   test("gives the host names, user, port and key, and the options take precedence", async () => {
     const values = { host: ["a", "b"], "ssh-config": config(nodes) };
     const hosts = ["127.0.0.1", "127.0.0.2"];
-    assert.deepEqual(await findConnection(values), {
+    assert.deepEqual(await findConnection(createCli(pool), values), {
       ...{ hosts, user: "admin", port: 2222 },
       ...{ privateKey: key.private, knownHosts: "" },
     });
     assert.deepEqual(
-      await findConnection({
+      await findConnection(createCli(pool), {
         ...{ ...values, user: "me", port: "23", identity: wrongKeyFile },
         "known-hosts": file("mine", "# mine"),
       }),
@@ -221,7 +227,10 @@ describe("resolving", () => {
         `Host a\nHostName 127.0.0.1\nIdentityFile ${a}\nHost b\nHostName 127.0.0.2\nIdentityFile ${b}`,
       );
       await assert.rejects(
-        findConnection({ host: ["a", "b"], "ssh-config": path }),
+        findConnection(createCli(pool), {
+          host: ["a", "b"],
+          "ssh-config": path,
+        }),
         message,
       );
     }
@@ -229,7 +238,10 @@ describe("resolving", () => {
 
   test("refuses a host that ssh would take for an option", async () => {
     await assert.rejects(
-      findConnection({ host: ["-V"], "ssh-config": config("") }),
+      findConnection(createCli(pool), {
+        host: ["-V"],
+        "ssh-config": config(""),
+      }),
       { message: '--ssh-config: "-V" is not a host name' },
     );
   });
@@ -239,7 +251,10 @@ describe("resolving", () => {
     t.after(() => (process.env.PATH = PATH));
     process.env.PATH = folder.path;
     await assert.rejects(
-      findConnection({ host: ["a"], "ssh-config": config(nodes) }),
+      findConnection(createCli(pool), {
+        host: ["a"],
+        "ssh-config": config(nodes),
+      }),
       /needs the OpenSSH client, but there is no "ssh" on the PATH/,
     );
   });
@@ -267,7 +282,7 @@ describe("connecting", () => {
     );
   });
   after(async () => {
-    await closeAll();
+    await pool.closeAll();
     await Promise.all([node.stop(), bastion.stop()]);
   });
 
@@ -286,7 +301,7 @@ describe("connecting", () => {
   });
 
   async function assertLogsIn(connection: Connection) {
-    const host = await openHost(connection, "127.0.0.1");
+    const host = await pool.openHost(connection, "127.0.0.1");
     const { stdout } = await host.exec(["printenv", "SSH_CONNECTION"]);
     assert.equal(stdout.trim().split(" ").at(-1), String(node.port));
   }
@@ -309,6 +324,7 @@ describe("connecting", () => {
 
   test("uses the identity file that the node accepts", async () => {
     const connection = await findConnection(
+      createCli(pool),
       valuesFor(
         `IdentityFile ${wrongKeyFile}\nIdentityFile ${keyFile}\nIdentityFile "${jumpKeyFile}"`,
       ),
@@ -334,6 +350,7 @@ describe("connecting", () => {
       readFileSync(opened, "utf8"),
     );
     const { connection, sshConfig } = await findConnectionWithOrigin(
+      createCli(pool),
       valuesFor(
         `IdentityFile ${lockedKeyFile}\nIdentitiesOnly yes\nIdentityAgent ${socket}`,
       ),
@@ -347,6 +364,7 @@ describe("connecting", () => {
   test("does not keep a key file if only a key of the agent is accepted", async (t) => {
     const socket = await agentWith(t, key.private);
     const connection = await findConnection(
+      createCli(pool),
       valuesFor(`IdentityFile ${wrongKeyFile}\nIdentityAgent ${socket}`),
     );
     assert.equal(connection.privateKey, undefined);
@@ -360,17 +378,21 @@ describe("connecting", () => {
       [`${line}@revoked ${line}`, /the host key is revoked/],
     ] as const) {
       const connection = await findConnection(
+        createCli(pool),
         valuesFor(
           `IdentityFile ${keyFile}\nStrictHostKeyChecking no\nUserKnownHostsFile /no/file "${file("other hosts", text)}"`,
         ),
       );
-      await assert.rejects(openHost(connection, "127.0.0.1"), message);
+      await assert.rejects(pool.openHost(connection, "127.0.0.1"), message);
     }
   });
 
   test("goes through a jump host with its own key, and adopt stores the resolved values", async () => {
     const values = valuesFor(`IdentityFile ${keyFile}\nProxyJump bastion`);
-    const { connection, sshConfig } = await findConnectionWithOrigin(values);
+    const { connection, sshConfig } = await findConnectionWithOrigin(
+      createCli(pool),
+      values,
+    );
     await assertLogsIn(connection);
     assert.match(bastion.log(), /Accepted publickey/);
     const secret = { key: "key", id: "power", name: "passwd", isOption: true };

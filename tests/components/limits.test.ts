@@ -3,6 +3,7 @@ import { endProgram, startProgram } from "./mocks";
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SmtpStack } from "pulumi-pacemaker";
+import { ManifestDecoder } from "../../provider/src/manifest/codec";
 
 test("the limit of a stack is that of all its parts, and each is told those of the others", async () => {
   const { connection, named } = startProgram({ preview: true });
@@ -17,7 +18,7 @@ test("the limit of a stack is that of all its parts, and each is told those of t
     assert.equal(inputs.maxDisruption, "reload", name);
     // That of files is judged with them alone.
     assert.deepEqual(
-      JSON.parse(String(inputs.__limits)),
+      new ManifestDecoder().decode(inputs.__manifest).limits,
       Object.fromEntries(limited.map((one) => [one, "reload"])),
     );
   }

@@ -2,11 +2,13 @@
  * Pulumi without its engine: each resource goes through the provider that Pulumi would write into the state, as the
  * provider process runs it, on a cluster in memory.
  */
-import { createRequire } from "node:module";
+import assert from "node:assert/strict";
+import { runInNewContext } from "node:vm";
 import * as pulumi from "@pulumi/pulumi";
 import { startRun } from "../support/deployment";
 import * as handlers from "../support/provider";
 import { FakeCluster } from "../transaction/fakeCluster";
+import type { Handlers } from "../../provider/src/lifecycle/handlers";
 
 type Properties = Record<string, unknown>;
 
@@ -22,17 +24,16 @@ export interface Registered {
   state: Properties;
 }
 
-interface Handlers {
-  check(
-    olds: Properties,
-    news: Properties,
-  ): Promise<{ inputs: Properties; failures: { reason: string }[] }>;
-  create(inputs: Properties): Promise<{ id: string; outs: Properties }>;
+/** Evaluates a `__provider` text, with the test's handlers in place of the package's. */
+function handlersIn(text: string): Handlers {
+  const exports = {} as { handler(): Handlers };
+  const require = (name: string) => {
+    assert.equal(name, "pulumi-pacemaker/provider");
+    return handlers;
+  };
+  runInNewContext(text, { exports, require });
+  return exports.handler();
 }
-
-const requireFromString = createRequire(
-  require.resolve("@pulumi/pulumi/package.json"),
-)("require-from-string") as (text: string) => { handler(): Handlers };
 
 const signature = "4dabf18193072939515e22adb298388d";
 
@@ -90,7 +91,7 @@ export function startProgram({
         };
         registered.push(resource);
         if (typeof given.__provider !== "string") return { id: "", state: {} };
-        const provider = requireFromString(given.__provider).handler();
+        const provider = handlersIn(given.__provider);
         const checked = await provider.check({}, given);
         if (checked.failures.length > 0)
           throw new Error(

@@ -3,6 +3,7 @@ import test, { afterEach, describe } from "node:test";
 import assert from "node:assert/strict";
 import * as pulumi from "@pulumi/pulumi";
 import { FloatingIp, SmtpStack, type SmtpStackArgs } from "pulumi-pacemaker";
+import { resourceInfoOf } from "../../provider/src/manifest/codec";
 
 const address = { ip: "192.0.2.25", cidrNetmask: 24 };
 const secrets = ["privateKey", "privateKeyPassword", "password"] as const;
@@ -61,13 +62,8 @@ test("an address, a service and their group", async () => {
     (name) => {
       const { __provider: text, ...inputs } = named(name).inputs;
       // What check takes away.
-      delete inputs.__program;
-      delete inputs.__groups;
-      delete inputs.__order;
-      delete inputs.__own;
-      delete inputs.__limits;
-      delete inputs.__called;
-      delete inputs.__urn;
+      delete inputs.__manifest;
+      delete inputs.__resource;
       delete inputs.__kept;
       assert.equal(typeof text, "string");
       return inputs;
@@ -126,7 +122,10 @@ test("what is given goes where it belongs", async () => {
   await endProgram();
   assert.equal(named("mail-stack").inputs.survives, 1);
   // In preview each is told how many there are.
-  assert.match(String(named("mail_ip").inputs.__count), /^\d+$/);
+  assert.match(
+    String(resourceInfoOf(named("mail_ip").inputs).resourceCount),
+    /^\d+$/,
+  );
   assert.equal(named("mail_ip").inputs.nic, "eth1");
   assert.equal(named("mail_ip").inputs.ip, "2001:db8::25");
   assert.equal(named("mail_ip").inputs.cidrNetmask, 64);

@@ -45,7 +45,7 @@ const execHere: Exec = async ([program, ...words], { stdin } = {}) => {
 
 let clusters = 0;
 
-function newCluster(nodes: Record<string, Exec>): Cluster {
+function newCluster(nodes: Record<string, Exec>): ClusterSession {
   const user = `files-${++clusters}`;
   return sessionFor({ hosts: Object.keys(nodes), user }, (_, address) =>
     Promise.resolve({ address, label: address, exec: nodes[address]! }),
@@ -69,7 +69,7 @@ function edited(
   activate: string[][] = [],
 ): DeclaredFiles {
   return {
-    ...{ cluster, resource, active: undefined, checks: [] },
+    ...{ session: cluster, resource, active: undefined, checks: [] },
     look: { paths: [path], texts: [path], owners: [], reports: [] },
     wanted: ({ looked }) => {
       const content = edit(looked.files[path]!.text!);
@@ -84,7 +84,9 @@ function edited(
 
 const apply = (declared: DeclaredFiles) =>
   filesLife(() => declared).apply({
-    ...{ connection: declared.cluster.connection, resourceId: "" },
+    session: declared.session,
+    inputs: { connection: declared.session.connection, resourceId: "" },
+    previous: undefined,
   });
 
 test("two resources that edit one file at the same time keep each other's lines", async (t) => {
@@ -355,7 +357,7 @@ test("nor where each node has lines of its own in the file, as Postfix's main.cf
     readonly resourceId: string;
     readonly last: string;
   }
-  const life = filesLife(({ last }: Given) =>
+  const life = filesLife((_session, { last }: Given) =>
     edited(
       cluster,
       "web",
@@ -368,11 +370,17 @@ test("nor where each node has lines of its own in the file, as Postfix's main.cf
     ...{ connection: cluster.connection, resourceId: "web" },
     last,
   });
-  const { outputs } = await life.apply(given("second"), undefined);
+  const { outputs } = await life.apply({
+    session: cluster,
+    inputs: given("second"),
+    previous: undefined,
+  });
   assert.equal(outputs?.pendingNodes?.length, 1);
   comesBack();
   const previous = { ...given("second"), ...outputs };
-  await assert.rejects(life.apply(given("third"), previous));
+  await assert.rejects(
+    life.apply({ session: cluster, inputs: given("third"), previous }),
+  );
   assert.equal(readFileSync(path, "utf8"), "one\nsecond\n");
   assert.equal(readFileSync(others.path, "utf8"), "two\nsecond\n");
 });

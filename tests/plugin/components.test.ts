@@ -2,9 +2,13 @@ import assert from "node:assert/strict";
 import { before, test } from "node:test";
 import * as pulumi from "@pulumi/pulumi";
 import { constructed } from "../../provider/src/plugin/components";
-import { completeService } from "../../provider/src/plugin/service";
+import {
+  completeService,
+  PluginConfig,
+} from "../../provider/src/plugin/service";
 import { configure } from "./configure";
 
+const config = new PluginConfig();
 const ids = new Map<string, unknown>();
 
 before(async () => {
@@ -15,7 +19,7 @@ before(async () => {
     },
     call: () => ({}),
   });
-  completeService();
+  completeService(config);
   configure({ hosts: ["192.0.2.11"] }, "0.1.0");
 });
 
@@ -35,7 +39,7 @@ test("the parts of a component are served by the process that serves the program
     },
   );
   const inputs = { ip: "192.0.2.25", cidrNetmask: 24 };
-  constructed("smtp", "pacemaker:index:SmtpStack", inputs, { parent });
+  constructed(config, "smtp", "pacemaker:index:SmtpStack", inputs, { parent });
   for (const part of ["smtp_ip", "smtp_service", "smtp-stack"])
     assert.equal(versions.get(part), "0.1.0");
 });
@@ -46,7 +50,7 @@ test("single ids of a stack may all come later", async () => {
     cidrNetmask: 24,
     ids: pulumi.output({ ip: "vip", group: "mail" }),
   };
-  constructed("mx", "pacemaker:index:SmtpStack", inputs, {});
+  constructed(config, "mx", "pacemaker:index:SmtpStack", inputs, {});
   await pulumi.runtime.disconnect();
   assert.deepEqual(
     ["mx_ip", "mx_service", "mx-stack"].map((name) => ids.get(name)),

@@ -9,14 +9,16 @@ import {
 } from "@pulumi/pulumi/proto/provider_pb";
 import * as server from "@pulumi/pulumi/provider/server";
 import { Struct } from "google-protobuf/google/protobuf/struct_pb";
-import { provider } from "../../provider/src/plugin/provider";
-import { toldOf } from "../../provider/src/plugin/collectManifest";
+import { PluginProgram } from "../../provider/src/plugin/collectManifest";
 import { revealed, wrapped } from "../../provider/src/plugin/secrets";
 import { completeService } from "../../provider/src/plugin/service";
 import { configure } from "./configure";
+import { ManifestDecoder } from "../../provider/src/manifest/codec";
+import { resourceTypes } from "../../provider/src/resources/registry";
+import { config, provider } from "./provider";
 
 listen();
-completeService();
+completeService(config);
 const urn = "urn:pulumi:test::infra::pacemaker:index:FloatingIp::web_ip";
 
 test("a provider may stand below a component", async () => {
@@ -112,15 +114,20 @@ test("a null beside what another resource tells does not stop a component", asyn
 });
 
 test("two clusters may have the same id, each with an address of its own", () => {
+  const plugin = new PluginProgram();
+  const type = resourceTypes.get("floatingIp")!;
   const told = ["192.0.2.61", "192.0.2.62"].map((ip, index) =>
-    toldOf(`${urn}-${index}`, {
-      ...{ ip, resourceId: "same_ip" },
-      connection: { hosts: [`192.0.2.${index + 1}`] },
-    }),
+    plugin.declare(
+      `${urn}-${index}`,
+      type,
+      {
+        ...{ ip, resourceId: "same_ip" },
+        connection: { hosts: [`192.0.2.${index + 1}`] },
+      },
+      true,
+      {},
+    ),
   );
-  const program = JSON.parse(told[1]!.__program as string) as object;
-  assert.deepEqual((program as Record<string, unknown>).same_ip, [
-    "192.0.2.61",
-    "192.0.2.62",
-  ]);
+  const { exclusiveValues } = new ManifestDecoder().decode(told[1]!.__manifest);
+  assert.deepEqual(exclusiveValues?.same_ip, ["192.0.2.61", "192.0.2.62"]);
 });

@@ -4,10 +4,10 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { before } from "node:test";
-import { provider } from "../../provider/src/plugin/provider";
 import { revealed, wrapped } from "../../provider/src/plugin/secrets";
 import { completeService } from "../../provider/src/plugin/service";
 import { configure } from "./configure";
+import { config, provider } from "./provider";
 
 type Properties = Record<string, unknown>;
 
@@ -23,7 +23,7 @@ const declared: readonly (readonly [string, string, Properties])[] = [
 ];
 
 listen();
-before(completeService);
+before(() => completeService(config));
 
 test("what is imported is what its program says", async () => {
   const { cluster, connection } = newCluster();

@@ -5,11 +5,11 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { readPreview } from "../../provider/src/commands/preview/steps";
 import { readState } from "../../provider/src/commands/stackState";
-import { provider } from "../../provider/src/plugin/provider";
 import { wrapped } from "../../provider/src/plugin/secrets";
 import { noted } from "../../provider/src/plugin/service";
 import { primitive } from "../support/provider";
 import { unknownValue } from "../../provider/src/lifecycle/schema";
+import { provider } from "./provider";
 
 type Properties = Record<string, unknown>;
 

@@ -2,10 +2,10 @@ import { newCluster } from "../resources/fakeSsh";
 import { listen } from "../resources/person";
 import assert from "node:assert/strict";
 import test from "node:test";
-import { provider } from "../../provider/src/plugin/provider";
 import { unknownValue } from "../../provider/src/lifecycle/schema";
 import { completeService, noted } from "../../provider/src/plugin/service";
 import { configure } from "./configure";
+import { config, provider } from "./provider";
 
 const person = listen();
 const urn = "urn:pulumi:test::infra::pacemaker:index:FloatingIp::web_ip";
@@ -85,7 +85,7 @@ test("an address gets another id, whatever the order in which the connection is 
   const { cluster, connection } = newCluster();
   cluster.edit("resource create old ocf:heartbeat:IPaddr2 ip=192.0.2.31");
   const { hosts, privateKey, user } = connection;
-  completeService();
+  completeService(config);
   configure({ user, privateKey, hosts });
   // So Pulumi hands over what it has.
   const sorted = { hosts, privateKey, user };

@@ -3,7 +3,6 @@ import { newCluster } from "../resources/fakeSsh";
 import type { FakeCluster } from "../transaction/fakeCluster";
 import assert from "node:assert/strict";
 import test from "node:test";
-import { noteProgram } from "../../provider/src/operations/handover";
 import {
   floatingIp,
   postfixConfiguration,
@@ -115,7 +114,9 @@ async function whyNot(
     return { code: 0, stdout: JSON.stringify(answer), stderr: "" };
   };
   if (declared !== undefined)
-    noteProgram(sessionFor(connection), { ip: [old], ip2: [declared] });
+    sessionFor(connection).program.merge({
+      exclusiveValues: { ip: [old], ip2: [declared] },
+    });
   const { failures } = await postfixConfiguration.check(
     {},
     {

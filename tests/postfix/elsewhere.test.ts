@@ -95,7 +95,12 @@ describe("where inet_interfaces names an address that is elsewhere", () => {
   });
 
   test("lint has its answers", () => {
-    const asked = { units: [], addresses: [], silent: [], postfix: ["-"] };
+    const asked = {
+      units: [],
+      addresses: [],
+      stoppedAddresses: [],
+      postfix: ["-"],
+    };
     const { stdout } = run(
       python,
       buildInspectionScript({ ...asked, agents: new Map() }),

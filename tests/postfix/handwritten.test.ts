@@ -14,6 +14,7 @@ import {
 } from "../../provider/src/postfix/masterCf";
 import { changedInputs } from "../../provider/src/lifecycle/changedInputs";
 import { postfixSchema } from "../../provider/src/resources/files/postfixSchema";
+import { resourceTypes } from "../../provider/src/resources/registry";
 
 describe("main.cf", () => {
   const biff = { biff: "no" };
@@ -194,9 +195,12 @@ describe("what postconf says", () => {
 });
 
 test("a state without hotAddresses needs no update", () => {
-  const kind = { inputNames: ["main", "hotAddresses"] };
+  const type = {
+    ...resourceTypes.get("postfixConfiguration")!,
+    inputNames: ["main", "hotAddresses"],
+  };
   assert.deepEqual(
-    changedInputs(kind, {}, { hotAddresses: ["192.0.2.25"] }),
+    changedInputs(type, {}, { hotAddresses: ["192.0.2.25"] }),
     [],
   );
 });

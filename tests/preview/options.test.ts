@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import type { Cluster, Member } from "../../provider/src/cluster/nodes/nodeSet";
+import type { Member } from "../../provider/src/cluster/nodes/nodeSet";
 import { refuseUnknownProperties } from "../../provider/src/cluster/preflight/properties";
 import type { Observation } from "../../provider/src/cluster/cibReader";
 import { parseCib } from "../../provider/src/model/cib";
 import { cibWith } from "../model/fixtures";
+import { createCli } from "../support/cli";
 
 const stdout = `<resource-agent name="pacemaker-schedulerd"><parameters>
   <parameter name="stop-all-resources"><content type="boolean" default="false"/></parameter>
@@ -30,7 +31,7 @@ const refuse = (
   );
   const observation = { member, cib: parseCib(text) } as unknown as Observation;
   return refuseUnknownProperties(
-    {} as Cluster,
+    createCli().deployment.session({ hosts: ["node-01.invalid"] }),
     observation,
     "properties",
     properties,

@@ -28,7 +28,6 @@ import {
 import { postfixSetupScript } from "../../provider/src/postfix/sync";
 import { pythonCommand } from "../../provider/src/common/python";
 import { createPool } from "../../provider/src/ssh/pool";
-import { readInSessions } from "../../provider/src/ssh/run";
 import { ensurePython36 } from "../../scripts/testing/python36";
 import { makeKey } from "../ssh/keys";
 import { startSshd } from "../ssh/sshd";
@@ -234,7 +233,7 @@ test("a preview reads through one session", needsPython36, async (t) => {
     await pool.closeAll();
     await sshd.stop();
   });
-  readInSessions();
+  pool.readInSessions();
   const connection = connectionTo(sshd.port, {
     user: sshd.user,
     privateKey: key.private,
@@ -364,7 +363,7 @@ esac`,
     const subjects = {
       units: [],
       addresses: [],
-      silent: [],
+      stoppedAddresses: [],
       agents: new Map(),
       postfix: ["-"],
     };

@@ -13,6 +13,7 @@ import {
   type Operation,
   type Rehearsed,
 } from "../../provider/src/preview/dryRun";
+import { resourceTypes } from "../../provider/src/resources/registry";
 
 const moment = (places: Record<string, string[]>): Moment => ({
   text: "<cib/>",
@@ -43,7 +44,8 @@ const result = (
   why?: string,
 ): Rehearsed => ({
   operation: {
-    ...{ urn: `urn::${resourceId}`, name: resourceId, kind: "primitive" },
+    ...{ urn: `urn::${resourceId}`, name: resourceId },
+    type: resourceTypes.get("primitive")!,
     ...{ verb: "create", inputs: { resourceId }, isReplacement: false },
     after: [],
   } satisfies Operation,

@@ -450,9 +450,9 @@ describe("the process", () => {
     const file = join(folder.path, `${name}.ts`);
     writeFileSync(
       file,
-      `import { openHost } from ${JSON.stringify(resolve("provider/src/ssh/index.ts"))};
+      `import { createPool } from ${JSON.stringify(resolve("provider/src/ssh/pool.ts"))};
        (async () => {
-         const host = await openHost(${JSON.stringify(jump ? { ...connection, proxy: connection } : connection)}, "${address}");
+         const host = await createPool().openHost(${JSON.stringify(jump ? { ...connection, proxy: connection } : connection)}, "${address}");
          ${body}
        })();`,
     );

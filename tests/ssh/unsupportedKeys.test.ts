@@ -9,12 +9,12 @@ import { findConnection } from "../../provider/src/commands/connection";
 import { run } from "../../provider/src/commands/run";
 import type { Connection } from "../../provider/src/common/connection";
 import { connectionSchema } from "../../provider/src/common/connectionSchema";
-import { closeAll as closeCliConnections } from "../../provider/src/ssh";
 import { createPool } from "../../provider/src/ssh/pool";
 import { makeKey, scratch } from "./keys";
 import { makePuttyKey, makeSecurityKey, securityKeyTypes } from "./otherKeys";
 import { startSshd, type Sshd } from "./sshd";
 import { connectionTo, refused } from "./support";
+import { createCli } from "../support/cli";
 
 const address = "127.0.0.1";
 const [good, wrong] = [makeKey(), makeKey()];
@@ -23,6 +23,7 @@ const putty = makePuttyKey("ssh-ed25519", 3);
 const oldPutty = makePuttyKey("ssh-rsa", 2);
 const folder = scratch();
 const pool = createPool();
+const cliPool = createPool();
 let sshd: Sshd;
 
 before(async () => {
@@ -33,7 +34,7 @@ before(async () => {
 after(async () => {
   await pool.closeAll();
   // findConnection logs in through the CLI's pool. An open connection would keep sshd's log pipe, and so this process, alive.
-  await closeCliConnections();
+  await cliPool.closeAll();
   await sshd.stop();
   folder.remove();
 });
@@ -182,7 +183,11 @@ describe("the command line", () => {
   async function lint(...args: string[]) {
     let text = "";
     const write = (more: string) => (text += more);
-    const code = await run(["lint", ...args], { out: write, err: write });
+    const code = await run(
+      ["lint", ...args],
+      { out: write, err: write },
+      cliPool,
+    );
     return { code, text };
   }
 
@@ -237,7 +242,7 @@ describe("the command line", () => {
       `IdentityFile ${securityFile}`,
       `IdentityFile ${file("good", good.private)}`,
     );
-    const connection = await findConnection({
+    const connection = await findConnection(createCli(cliPool), {
       host: ["a"],
       "ssh-config": path,
     });

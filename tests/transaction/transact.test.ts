@@ -4,7 +4,6 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { announce } from "../../provider/src/cluster/transaction/batchSlots";
 import type { Plan } from "../../provider/src/cluster/transaction/changes";
 import {
-  pushCount,
   untilPushed,
   type Observation,
 } from "../../provider/src/cluster/cibReader";
@@ -88,18 +87,20 @@ test("who waits for a change is woken by the one that the cluster takes, and by 
   const fake = withResource();
   const cluster = handle(fake);
   let [disturbances, isWoken] = [3, false];
-  const woken = untilPushed(cluster, pushCount(cluster), 60_000).then(() => {
-    isWoken = true;
-  });
+  const woken = untilPushed(cluster, cluster.cibCache.pushCount, 60_000).then(
+    () => {
+      isWoken = true;
+    },
+  );
   fake.beforePatch = () => {
     assert.equal(isWoken, false);
     if (disturbances-- > 0) fake.version.numUpdates += 1;
   };
-  const known = pushCount(cluster);
+  const known = cluster.cibCache.pushCount;
   await transact(cluster, "change a", setOnA("x"));
   await woken;
   assert.equal(count(fake, "--patch"), 4);
-  assert.equal(pushCount(cluster), known + 1);
+  assert.equal(cluster.cibCache.pushCount, known + 1);
   // What has come since is not waited for.
   await untilPushed(cluster, known, 60_000);
   const began = Date.now();

@@ -19,6 +19,7 @@ import { PacemakerError } from "../../provider/src/common/errors";
 import type { ClusterStatus } from "../../provider/src/model/status";
 import { FakeCluster, failed } from "./fakeCluster";
 import { sessionFor } from "../support/deployment";
+import type { Diagnostic } from "../../provider/src/diagnosis/diagnostic";
 
 function withResource(): FakeCluster {
   const fake = new FakeCluster();
@@ -48,7 +49,9 @@ const wait = {
   resources: ["a"],
   timeoutSeconds: 20,
   reached: (status: ClusterStatus) => status.resources.get("a")?.nodes[0],
-  explain: () => "- a is Stopped",
+  explain: (): Diagnostic[] => [
+    { code: "unknown-reason", subject: "a", text: "a is Stopped" },
+  ],
 };
 
 const handle = (fake: FakeCluster) => sessionFor(fake.connection, fake.open);

@@ -5,9 +5,10 @@ import { collectEvidence } from "../../../provider/src/diagnosis/collectEvidence
 import { explainNotStarted } from "../../../provider/src/diagnosis/explain";
 import { observe } from "../../../provider/src/cluster/cibReader";
 import { sessionFor } from "../../support/deployment";
+import type { ClusterSession } from "../../../provider/src/session/clusterSession";
 
 /** The lab's cluster, as a user's commands reach it, without ssh between. */
-export function clusterAs(lab: Lab, user = "root"): Cluster {
+export function clusterAs(lab: Lab, user = "root"): ClusterSession {
   return sessionFor({ hosts: ["node-01"], user }, async () => ({
     address: "node-01",
     label: "node-01:22",

@@ -4,10 +4,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { execOnNode, labReset, type Lab } from "../../../lab";
-import { reportBy } from "../../../provider/src/common/reporter";
 import { postfixConfiguration } from "../../support/provider";
 import { bringUp, eventually, onNode, suitesOr } from "../harness";
-import { sessionFor } from "../../support/deployment";
+import { startRun } from "../../support/deployment";
 
 const [key, cert] = ["key", "cert"].map((what) =>
   readFileSync(
@@ -313,14 +312,17 @@ for (const suite of suitesOr("trixie"))
         hosts: [`${suite}-${++count}.invalid`],
         user: "root",
       };
-      sessionFor(connection, async (_, address) => ({
-        ...{ address, label: "node-01" },
-        exec: (argv, { stdin } = {}) =>
-          execOnNode(lab, "node-01", [...prefix, ...argv], {
-            stdin,
-            timeoutMs: 180_000,
-          }),
-      }));
+      startRun(
+        async (_, address) => ({
+          ...{ address, label: "node-01" },
+          exec: (argv, { stdin } = {}) =>
+            execOnNode(lab, "node-01", [...prefix, ...argv], {
+              stdin,
+              timeoutMs: 180_000,
+            }),
+        }),
+        async ({ isWarning, text }) => void (isWarning && warnings.push(text)),
+      );
       warnings = [];
       return { connection, resourceId: "mail", ...postfix };
     }
@@ -341,10 +343,6 @@ for (const suite of suitesOr("trixie"))
       async () => {
         lab = await bringUp(suite, 1);
         await labReset(lab);
-        reportBy(
-          async ({ isWarning, text }) =>
-            void (isWarning && warnings.push(text)),
-        );
       },
       { timeout: 12 * 60_000 },
     );
