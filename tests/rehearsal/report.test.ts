@@ -54,6 +54,7 @@ const result = (
 });
 
 const paper = {
+  session: { connection: { hosts: ["192.0.2.11", "192.0.2.12"] } },
   first: moment({ web: ["one"], theirs: ["two"], kept: ["two"] }),
   now: () => moment({ web: ["one"], theirs: ["one"], kept: ["two"], late: [] }),
   pending: [{ resource: "kept", action: "start", node: "two", blocked: false }],
@@ -112,7 +113,10 @@ suite("what a rehearsal has shown", () => {
   test("is not said of another cluster's resource of the same id", () => {
     const theirs = result("web", "not looked at");
     const inputs = { resourceId: "web", connection: { hosts: ["b"] } };
-    const here = { ...paper, connection: { hosts: ["a"] } } as unknown as Paper;
+    const here = {
+      ...paper,
+      session: { connection: { hosts: ["a"] } },
+    } as unknown as Paper;
     const text = formatPreviewTable(
       buildPreviewReport(
         ["a"],
