@@ -97,7 +97,7 @@ test("other nodes are named where several changes decide together, and nobody is
   const action = { resource: "new", action: "start", blocked: false };
   const paper = (turns: number) =>
     ({
-      cluster: sessionFor(connection),
+      session: sessionFor(connection),
       first: cibWith(""),
       now: () => cibWith(""),
       turns: Array.from({ length: turns }, () => [action]),
@@ -130,7 +130,7 @@ test("a deleted resource counts as a part of the group that it was in", async ()
     `<group id="web">${ids.map(primitive).join("")}</group>`;
   const otherNodes = async (before: string) => {
     const paper = {
-      cluster: sessionFor(connection),
+      session: sessionFor(connection),
       first: cibWith(before),
       now: () => cibWith(group("ip", "new")),
       turns: [

@@ -16,7 +16,7 @@ async function tried(said: string): Promise<[string, boolean][]> {
         : undefined;
   const lost: [string, boolean][] = [];
   const paper = {
-    cluster: sessionFor(fake.connection, fake.open),
+    session: sessionFor(fake.connection, fake.open),
     now: () => ({
       status: {
         nodes: [
