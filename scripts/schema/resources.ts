@@ -1,4 +1,3 @@
-import { classFacts } from "../../provider/src/sdk/resource";
 import type { ComponentDeclaration, ResourceDeclaration } from "./classes";
 import { withMonitorsInput } from "./monitors";
 import {
@@ -84,7 +83,7 @@ export function componentSpec(
   const schemas = Object.assign({}, ...parts.map(inputsOf)) as Readonly<
     Record<string, unknown>
   >;
-  const { secrets: postfix } = classFacts("PostfixConfiguration")!;
+  const { secrets: postfix } = resourceTypeFor("PostfixConfiguration");
   const given = types.checker.getPropertiesOfType(inputs).map((one) =>
     types.property(one, {
       schema: schemas[one.name],
