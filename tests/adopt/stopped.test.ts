@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isHeldStopped } from "../../provider/src/commands/adopt";
+import { isDisabledByOperator } from "../../provider/src/commands/adopt";
 import { parseCib } from "../../provider/src/model/cib";
 import { cibWith } from "../model/fixtures";
 import { dummy } from "./primitives";
@@ -16,6 +16,6 @@ test("what an operator has disabled is not waited for, nor what comes after it, 
         `<clone id="k">${disabled("k")}${dummy("e")}</clone>`,
     ),
   );
-  const held = [..."abcde"].filter((id) => isHeldStopped(cib, id));
+  const held = [..."abcde"].filter((id) => isDisabledByOperator(cib, id));
   assert.deepEqual(held, [..."bcde"]);
 });

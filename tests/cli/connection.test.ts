@@ -6,8 +6,8 @@ import { delimiter, join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { findConnection } from "../../provider/src/commands/connection";
 import { run } from "../../provider/src/commands/run";
-import { looker } from "../../provider/src/commands/status/command";
-import { readState } from "../../provider/src/commands/stackState";
+import { createStatusReader } from "../../provider/src/commands/status/command";
+import { parseClusterResources } from "../../provider/src/commands/stackState";
 import type { Connection } from "../../provider/src/common/connection";
 import { FakeCluster } from "../transaction/fakeCluster";
 import { sessionFor } from "../support/deployment";
@@ -148,7 +148,7 @@ for (const type of [
     pulumiSays(t, { "stack export": { deployment } });
     assert.deepEqual(await findConnection(createCli(), {}), connection);
     assert.deepEqual(
-      readState(JSON.stringify({ deployment }), connection).map(
+      parseClusterResources(JSON.stringify({ deployment }), connection).map(
         ({ kind, name }) => [kind, name],
       ),
       [["tag", "a"]],
@@ -206,7 +206,7 @@ test("the same private addresses behind another jump host are another cluster's"
       },
     });
   const count = (found: object, asked: Connection) =>
-    readState(state(found), asked).length;
+    parseClusterResources(state(found), asked).length;
   assert.equal(count(behind("a", "b"), behind("b")), 1);
   assert.equal(count(behind("a"), behind("b")), 0);
   assert.equal(count(connection, behind("b")), 1);
@@ -223,7 +223,7 @@ test("status --watch compares with the stack as it is now", async (t) => {
   });
   const gone = { connection: fake.connection, resourceId: "gone" };
   pulumiSays(t, stack(resource("pacemaker:index:Tag", gone)));
-  const look = looker(sessionFor(fake.connection, fake.open), {});
+  const look = createStatusReader(sessionFor(fake.connection, fake.open), {});
   assert.equal((await look()).drift?.length, 1);
   pulumiSays(t, stack());
   t.mock.timers.tick(11_000);

@@ -7,7 +7,7 @@ import { userInfo } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, test, type TestContext } from "node:test";
 import { programHeader } from "../../provider/src/adopt/header";
-import { command } from "../../provider/src/commands/command";
+import { defineCommand } from "../../provider/src/commands/command";
 import {
   connectionOptions,
   findConnection,
@@ -70,7 +70,7 @@ async function cli(...args: string[]) {
 describe("the optional FILE", () => {
   async function parsed(takesWords: boolean, ...args: string[]) {
     let found: unknown;
-    await command({
+    await defineCommand({
       ...{ usage: "", help: "", options: connectionOptions, takesWords },
       run: ({ values, words }) => {
         found = [sshConfigFile(values["ssh-config"]!), ...words];

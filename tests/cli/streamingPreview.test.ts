@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { readPreview } from "../../provider/src/commands/preview/steps";
+import { parsePulumiPreview } from "../../provider/src/commands/preview/steps";
 import { ensurePulumi, offlineEnv, pathWith } from "../../scripts/cli";
 import { commandArgv } from "./process";
 
@@ -29,5 +29,8 @@ test("preview reads the output of Pulumi with the variable set, and refuses a sa
   assert.match(stderr, /^Pulumi's own preview failed:/);
 
   const { stdout } = run(["pulumi", "preview", "--json"]);
-  assert.throws(() => readPreview(stdout), /it is a stream of engine events/);
+  assert.throws(
+    () => parsePulumiPreview(stdout),
+    /it is a stream of engine events/,
+  );
 });

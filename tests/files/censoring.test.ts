@@ -5,7 +5,7 @@ import { mkdtempSync, realpathSync, rmSync } from "node:fs";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import test from "node:test";
-import { scriptFor } from "../../provider/src/cluster/files/script";
+import { buildFileScript } from "../../provider/src/cluster/files/script";
 import { ownWords } from "../../provider/src/model/files";
 
 const folder = realpathSync(mkdtempSync(join(tmpdir(), "pacemaker-secret-")));
@@ -22,7 +22,7 @@ function shown(content: string, check: string[]): string {
   };
   const { stdout } = spawnSync("/usr/bin/python3", ["-I", "-"], {
     encoding: "utf8",
-    input: scriptFor({
+    input: buildFileScript({
       ...{ do: "stage", id: "p", isTrial: true, paths: [], builds: [] },
       ...{ files: [file], checks: [check], reports: [] },
     }),

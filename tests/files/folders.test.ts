@@ -12,7 +12,7 @@ import {
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import test, { type TestContext } from "node:test";
-import { scriptFor } from "../../provider/src/cluster/files/script";
+import { buildFileScript } from "../../provider/src/cluster/files/script";
 
 function setUp(t: TestContext) {
   const root = realpathSync(mkdtempSync(join(tmpdir(), "pacemaker-folders-")));
@@ -22,7 +22,7 @@ function setUp(t: TestContext) {
   const run = (request: object) => {
     const { stdout, stderr, status } = spawnSync("python3", ["-I", "-"], {
       encoding: "utf8",
-      input: scriptFor({
+      input: buildFileScript({
         ...{ id: "lab", checks: [], reports: [], builds: [], owners: [] },
         ...{ activate: [], activateSeconds: 10, seen: {}, ended: [] },
         ...{ isTrial: false, paths: [path] },

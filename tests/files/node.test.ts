@@ -16,7 +16,7 @@ import {
 } from "node:fs";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
-import { scriptFor } from "../../provider/src/cluster/files/script";
+import { buildFileScript } from "../../provider/src/cluster/files/script";
 import {
   fileDifferences,
   contentDigest,
@@ -35,7 +35,7 @@ interface Answer {
 
 function run(request: Record<string, unknown>): Answer {
   const result = spawnSync("/usr/bin/python3", ["-I", "-"], {
-    input: scriptFor({
+    input: buildFileScript({
       ...{ id: "lab", checks: [], reports: [], builds: [], paths: [] },
       ...{ files: [], owners: [], activate: [], activateSeconds: 10 },
       ...{ isTrial: false, seen: {}, ended: [], ...request },
@@ -102,7 +102,7 @@ shutil.copytree = seen
     ...{ checks: [["/bin/true", `{${folder}}`]], isTrial: true },
   };
   const { stderr } = spawnSync("/usr/bin/python3", ["-I", "-"], {
-    ...{ input: spy + scriptFor(request), encoding: "utf8" },
+    ...{ input: spy + buildFileScript(request), encoding: "utf8" },
   });
   assert.equal(stderr, "700");
 });

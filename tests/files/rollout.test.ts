@@ -15,11 +15,11 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { NodeRollout } from "../../provider/src/cluster/files/rollout";
-import { lookEverywhere } from "../../provider/src/cluster/files/inspect";
+import { inspectFilesOnAllNodes } from "../../provider/src/cluster/files/inspect";
 import { PacemakerError } from "../../provider/src/common/errors";
 import {
-  filesLife,
-  permitUpTo,
+  filesLifecycle,
+  limitRolloutDisruption,
   type DeclaredFiles,
 } from "../../provider/src/resources/files/lifecycle";
 import type { Connection } from "../../provider/src/common/connection";
@@ -71,7 +71,7 @@ function edited(
   return {
     ...{ session: cluster, resource, active: undefined, checks: [] },
     look: { paths: [path], texts: [path], owners: [], reports: [] },
-    wanted: ({ looked }) => {
+    wanted: ({ inspection: looked }) => {
       const content = edit(looked.files[path]!.text!);
       return {
         files: [{ path, content, owner, group, mode: "0600" }],
@@ -83,7 +83,7 @@ function edited(
 }
 
 const apply = (declared: DeclaredFiles) =>
-  filesLife(() => declared).apply({
+  filesLifecycle(() => declared).apply({
     session: declared.session,
     inputs: { connection: declared.session.connection, resourceId: "" },
     previous: undefined,
@@ -131,7 +131,7 @@ test("files that would disturb their service more than it lets them stay where t
   const cluster = newCluster({ "192.0.2.11": execHere });
   const declared = {
     ...edited(cluster, "web", path, () => "new\n", [["/bin/true"]]),
-    permit: permitUpTo("web", "none", undefined),
+    permit: limitRolloutDisruption("web", "none", undefined),
   };
   const refused = {
     message: /of web \(maxDisruption "none"\):\n {4}web reloads/,
@@ -139,7 +139,10 @@ test("files that would disturb their service more than it lets them stay where t
   await assert.rejects(apply(declared), refused);
   assert.equal(readFileSync(path, "utf8"), "old\n");
   assert.deepEqual(readdirSync(folder), ["a.conf"]);
-  await apply({ ...declared, permit: permitUpTo("web", "reload", undefined) });
+  await apply({
+    ...declared,
+    permit: limitRolloutDisruption("web", "reload", undefined),
+  });
   assert.equal(readFileSync(path, "utf8"), "new\n");
 });
 
@@ -147,11 +150,14 @@ test("a service that does not run on a node is not disturbed there", () => {
   const at = { node: "node-01", runs: () => ["node-02"] } as never;
   const byCluster = () => Promise.resolve();
   const activation = { argv: [], byCluster };
-  permitUpTo("web", "none", "service")(at, activation);
-  assert.throws(() => permitUpTo("web", "reload", undefined)(at, activation), {
-    message: /web restarts on node-01/,
-  });
-  permitUpTo("web", "none", undefined)(at, { argv: [] });
+  limitRolloutDisruption("web", "none", "service")(at, activation);
+  assert.throws(
+    () => limitRolloutDisruption("web", "reload", undefined)(at, activation),
+    {
+      message: /web restarts on node-01/,
+    },
+  );
+  limitRolloutDisruption("web", "none", undefined)(at, { argv: [] });
 });
 
 test("a node that is cut off and answers first does not keep the others from being asked", async () => {
@@ -177,7 +183,7 @@ test("a node that is cut off and answers first does not keep the others from bei
     "192.0.2.13": answers("node-03", 400, live),
   });
   const request = { paths: [], texts: [], owners: [], reports: [] };
-  const seen = await lookEverywhere(cluster, "web", undefined, request);
+  const seen = await inspectFilesOnAllNodes(cluster, "web", undefined, request);
   assert.deepEqual(
     seen.nodes.map(({ node }) => node),
     names,
@@ -214,7 +220,7 @@ test("a node without Pacemaker is known by its host's name, however short", asyn
     "192.0.2.12": withStatus(nodes, { node: names[1]! }),
     "192.0.2.13": withStatus(nodes, { node: "", hostName: "n3", status: "" }),
   });
-  const seen = await lookEverywhere(cluster, "web", undefined, nothing);
+  const seen = await inspectFilesOnAllNodes(cluster, "web", undefined, nothing);
   assert.deepEqual(
     seen.nodes.map(({ node }) => node),
     names,
@@ -230,7 +236,7 @@ test("a node that is named by two addresses is worked on once", async () => {
     "192.0.2.12": withStatus(nodes, { node: "n2" }),
     "198.51.100.12": away,
   });
-  const seen = await lookEverywhere(cluster, "web", undefined, nothing);
+  const seen = await inspectFilesOnAllNodes(cluster, "web", undefined, nothing);
   assert.deepEqual(
     seen.nodes.map(({ node }) => node),
     ["n1", "n2"],
@@ -248,7 +254,7 @@ test("a remote node is none that has to have the files", async () => {
     "192.0.2.12": withStatus(nodes, { node: "n2" }),
     "192.0.2.13": away,
   });
-  const seen = await lookEverywhere(cluster, "web", undefined, nothing);
+  const seen = await inspectFilesOnAllNodes(cluster, "web", undefined, nothing);
   assert.deepEqual(seen.down, ["n3"]);
 });
 
@@ -357,7 +363,7 @@ test("nor where each node has lines of its own in the file, as Postfix's main.cf
     readonly resourceId: string;
     readonly last: string;
   }
-  const life = filesLife((_session, { last }: Given) =>
+  const life = filesLifecycle((_session, { last }: Given) =>
     edited(
       cluster,
       "web",
@@ -415,7 +421,7 @@ test("a node that goes back to what was before a broken-off rollout is restarted
     apply({
       ...edited(cluster, "web", path, () => "third\n"),
       activation: ({ at }: NodeRollout) =>
-        at.looked.files[path]?.isUnfinished
+        at.inspection.files[path]?.isUnfinished
           ? { argv: [], byCluster: restart }
           : { argv: [["/bin/false"]] },
     }),

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
-import { asText } from "../../provider/src/commands/lintCommand";
+import { formatLintFindings } from "../../provider/src/commands/lintCommand";
 import { run } from "../../provider/src/commands/run";
 
 async function command(...argv: string[]) {
@@ -48,7 +48,7 @@ describe("pulumi-pacemaker lint", () => {
   test("says of each finding what it is about, why it matters, and what ends it where", () => {
     const finding = { name: "enabled-unit", object: "web", why: "Why." };
     assert.equal(
-      asText([
+      formatLintFindings([
         { ...finding, command: "systemctl disable nginx", on: ["a", "b"] },
         { ...finding, command: "pcs", otherwise: "Or declare it." },
       ]),

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { smtpTargetsIn } from "../../provider/src/postfix/remote/greetings";
+import { findSmtpTargets } from "../../provider/src/postfix/remote/greetings";
 import { buildStatusReport } from "../../provider/src/commands/status/status";
 import type { Greeting } from "../../provider/src/postfix/greeting";
 import { explainAsJson, nightOn } from "./situations";
@@ -40,10 +40,10 @@ const withVerdicts = (...results: string[]) =>
 
 test("only the addresses of Postfix are probed, at the port of the health check", () => {
   const target = { ...stack, instance: "-" };
-  assert.deepEqual(smtpTargetsIn(nightOn("bookworm")), [
+  assert.deepEqual(findSmtpTargets(nightOn("bookworm")), [
     { ...target, port: 25 },
   ]);
-  assert.deepEqual(smtpTargetsIn(withVerdicts()), [{ ...target, port: 587 }]);
+  assert.deepEqual(findSmtpTargets(withVerdicts()), [{ ...target, port: 587 }]);
 });
 
 test("a stack that does not answer has failed, in explain and in status", () => {

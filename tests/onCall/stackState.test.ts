@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { readState } from "../../provider/src/commands/stackState";
+import { parseClusterResources } from "../../provider/src/commands/stackState";
 
 const secret = (plain: unknown) => ({
   "4dabf18193072939515e22adb298388d": "1b47061264138c4ac30d75fd1eb44270",
@@ -31,7 +31,7 @@ test("a stack's state gives the resources of this cluster, in plain text, and sa
     },
   });
   const connection = { hosts: ["192.0.2.12"] };
-  assert.deepEqual(readState(text, connection as never), [
+  assert.deepEqual(parseClusterResources(text, connection as never), [
     {
       ...{ name: "ours", kind: "primitive" },
       state: {
@@ -42,5 +42,5 @@ test("a stack's state gives the resources of this cluster, in plain text, and sa
       secrets: ["connection", "options"],
     },
   ]);
-  assert.deepEqual(readState("{}", connection as never), []);
+  assert.deepEqual(parseClusterResources("{}", connection as never), []);
 });

@@ -1,7 +1,10 @@
 import { mock, test } from "node:test";
 import assert from "node:assert/strict";
-import { waitStopped } from "../../provider/src/operations/stop";
-import { startBound, startedOn } from "../../provider/src/cluster/await/start";
+import { waitUntilStopped } from "../../provider/src/operations/stop";
+import {
+  startTimeoutSeconds,
+  waitForStart,
+} from "../../provider/src/cluster/await/start";
 import { observe } from "../../provider/src/cluster/cibReader";
 import { parseCib } from "../../provider/src/model/cib";
 import { cibWith } from "../model/fixtures";
@@ -19,8 +22,8 @@ test("several that take their time one after the other are waited for together",
       `resource create ${id} ocf:heartbeat:Dummy op start timeout=100s`,
     );
   const { cib } = await observe(sessionFor(fake.connection, fake.open));
-  assert.equal(startBound(cib, ids.slice(1)), 300);
-  assert.equal(startBound(cib, ids), 400);
+  assert.equal(startTimeoutSeconds(cib, ids.slice(1)), 300);
+  assert.equal(startTimeoutSeconds(cib, ids), 400);
 });
 
 test("what has to stop first may take its time as well", () => {
@@ -31,7 +34,7 @@ test("what has to stop first may take its time as well", () => {
   const cib = parseCib(
     cibWith(dummy("fs") + dummy("db", slow), { constraints }),
   );
-  assert.equal(startBound(cib, ["fs"]), 300 + 1100);
+  assert.equal(startTimeoutSeconds(cib, ["fs"]), 300 + 1100);
 });
 
 test("what may take longer by its own time-outs is waited for so much longer", async () => {
@@ -51,12 +54,12 @@ test("what may take longer by its own time-outs is waited for so much longer", a
     fake.standby.clear();
     fake.settle();
   }, 500_000 / haste);
-  assert.ok(await startedOn(cluster, "a", ["a"]));
+  assert.ok(await waitForStart(cluster, "a", ["a"]));
 
   const { cib } = await observe(cluster);
   setTimeout(
     () => fake.edit("resource meta a target-role=Stopped"),
     280_000 / haste,
   );
-  await waitStopped(cluster, cib, ["a"]);
+  await waitUntilStopped(cluster, cib, ["a"]);
 });

@@ -6,7 +6,7 @@ import { createServer, type Server, type Socket } from "node:net";
 import { join } from "node:path";
 import test, { describe } from "node:test";
 import { TLSSocket } from "node:tls";
-import { talkFromHere } from "../../provider/src/postfix/remote/dialogue";
+import { runLocalSmtpDialogue } from "../../provider/src/postfix/remote/dialogue";
 import {
   findDialogueProblems,
   dialogueRequest,
@@ -101,7 +101,7 @@ async function talkByPython(
 }
 
 const ways = {
-  "this machine": talkFromHere,
+  "this machine": runLocalSmtpDialogue,
   "a node, by Python": talkByPython,
 };
 

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { failedOf } from "../../provider/src/operations/member";
-import { runsTogether } from "../../provider/src/cluster/await/start";
+import { findFailedResources } from "../../provider/src/operations/member";
+import { findCommonStartedNode } from "../../provider/src/cluster/await/start";
 import { parseStatus } from "../../provider/src/model/status";
 
 test("what Pacemaker has given up does not count as started, and what an operator has taken from it does", () => {
   const nodeOf = (blocked: boolean) =>
-    runsTogether(
+    findCommonStartedNode(
       parseStatus(
         `<pacemaker-result><summary/><resources><resource id="db" role="Started" active="true" blocked="${blocked}" ` +
           `managed="false" failed="true"><node name="node-01"/></resource></resources></pacemaker-result>`,
@@ -19,7 +19,7 @@ test("what Pacemaker has given up does not count as started, and what an operato
 
 test("what runs keeps its old failures, whatever its role: it would move back to where it failed", () => {
   const failedAs = (role: string, active: boolean) =>
-    failedOf(
+    findFailedResources(
       parseStatus(
         `<pacemaker-result><summary/><resources><clone id="db-clone">` +
           `<resource id="db" role="${role}" active="${active}" blocked="false" managed="true" failed="false"/></clone></resources>` +

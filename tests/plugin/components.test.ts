@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { before, test } from "node:test";
 import * as pulumi from "@pulumi/pulumi";
-import { constructed } from "../../provider/src/plugin/components";
+import { constructComponent } from "../../provider/src/plugin/components";
 import {
-  completeService,
+  patchProviderService,
   PluginConfig,
 } from "../../provider/src/plugin/service";
 import { configure } from "./configure";
@@ -19,7 +19,7 @@ before(async () => {
     },
     call: () => ({}),
   });
-  completeService(config);
+  patchProviderService(config);
   configure({ hosts: ["192.0.2.11"] }, "0.1.0");
 });
 
@@ -39,7 +39,9 @@ test("the parts of a component are served by the process that serves the program
     },
   );
   const inputs = { ip: "192.0.2.25", cidrNetmask: 24 };
-  constructed(config, "smtp", "pacemaker:index:SmtpStack", inputs, { parent });
+  constructComponent(config, "smtp", "pacemaker:index:SmtpStack", inputs, {
+    parent,
+  });
   for (const part of ["smtp_ip", "smtp_service", "smtp-stack"])
     assert.equal(versions.get(part), "0.1.0");
 });
@@ -50,7 +52,7 @@ test("single ids of a stack may all come later", async () => {
     cidrNetmask: 24,
     ids: pulumi.output({ ip: "vip", group: "mail" }),
   };
-  constructed(config, "mx", "pacemaker:index:SmtpStack", inputs, {});
+  constructComponent(config, "mx", "pacemaker:index:SmtpStack", inputs, {});
   await pulumi.runtime.disconnect();
   assert.deepEqual(
     ["mx_ip", "mx_service", "mx-stack"].map((name) => ids.get(name)),

@@ -10,15 +10,15 @@ import {
 import * as server from "@pulumi/pulumi/provider/server";
 import { Struct } from "google-protobuf/google/protobuf/struct_pb";
 import { PluginProgram } from "../../provider/src/plugin/collectManifest";
-import { revealed, wrapped } from "../../provider/src/plugin/secrets";
-import { completeService } from "../../provider/src/plugin/service";
+import { unwrapDeep, wrapSecret } from "../../provider/src/plugin/secrets";
+import { patchProviderService } from "../../provider/src/plugin/service";
 import { configure } from "./configure";
 import { ManifestDecoder } from "../../provider/src/manifest/codec";
 import { resourceTypes } from "../../provider/src/resources/registry";
 import { config, provider } from "./provider";
 
 listen();
-completeService(config);
+patchProviderService(config);
 const urn = "urn:pulumi:test::infra::pacemaker:index:FloatingIp::web_ip";
 
 test("a provider may stand below a component", async () => {
@@ -43,7 +43,7 @@ test("Pulumi prints no secret of what is refused", async () => {
     failures!.map(({ property }) => property),
     [""],
   );
-  const other = await provider.check!(urn, {}, { ip: wrapped("HIDDEN") });
+  const other = await provider.check!(urn, {}, { ip: wrapSecret("HIDDEN") });
   assert.doesNotMatch(JSON.stringify(other.failures), /HIDDEN/);
 });
 
@@ -79,7 +79,7 @@ test("what is looked up may be given its resourceId as well", async () => {
   const { props } = await provider.read!("web_ip", urn, {
     resourceId: "web_ip",
   });
-  assert.equal((revealed(props) as { ip: string }).ip, "192.0.2.31");
+  assert.equal((unwrapDeep(props) as { ip: string }).ip, "192.0.2.31");
 });
 
 /** No part of its types. */

@@ -4,8 +4,8 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { before } from "node:test";
-import { revealed, wrapped } from "../../provider/src/plugin/secrets";
-import { completeService } from "../../provider/src/plugin/service";
+import { unwrapDeep, wrapSecret } from "../../provider/src/plugin/secrets";
+import { patchProviderService } from "../../provider/src/plugin/service";
 import { configure } from "./configure";
 import { config, provider } from "./provider";
 
@@ -23,7 +23,7 @@ const declared: readonly (readonly [string, string, Properties])[] = [
 ];
 
 listen();
-before(() => completeService(config));
+before(() => patchProviderService(config));
 
 test("what is imported is what its program says", async () => {
   const { cluster, connection } = newCluster();
@@ -76,7 +76,7 @@ test("an imported primitive keeps the operations that pcs has given it, where it
     ...{ resourceId: "spool", agent: "ocf:heartbeat:Filesystem" },
     options: { device: "/dev/sda" },
   };
-  assert.deepEqual(revealed(inputs), program);
+  assert.deepEqual(unwrapDeep(inputs), program);
   const { changes } = await provider.diff!("spool", urn, props, {
     ...program,
     connection,
@@ -198,7 +198,7 @@ for (const [type, [id, program]] of Object.entries(objects))
     wholeCluster();
     const urn = urnOf(type, id);
     const { inputs, props } = await provider.read!(id, urn, {});
-    assert.deepEqual(revealed(inputs), { resourceId: id, ...program });
+    assert.deepEqual(unwrapDeep(inputs), { resourceId: id, ...program });
     const again = await provider.check!(urn, inputs, inputs);
     assert.deepEqual(again.failures, []);
     const { changes } = await provider.diff!(id, urn, props, again.inputs);
@@ -225,7 +225,7 @@ test("what may be a secret is imported as one", async () => {
   const found = await provider.read!("power", urnOf("StonithDevice", "x"), {});
   for (const { options } of [found.inputs, found.props] as Properties[])
     assert.deepEqual(options, {
-      password: wrapped("canary-of-a-device"),
+      password: wrapSecret("canary-of-a-device"),
       switch: "one",
     });
 
@@ -234,7 +234,7 @@ test("what may be a secret is imported as one", async () => {
   configure(connection);
   const { inputs } = await provider.read!("db", urnOf("Primitive", "db"), {});
   assert.deepEqual((inputs as Properties).options, {
-    test_passwd: wrapped("canary"),
+    test_passwd: wrapSecret("canary"),
   });
 });
 
@@ -243,12 +243,14 @@ test("what was there before a secret is one too", async () => {
   const urn = urnOf("NodeAttributes", "node-02");
   const { inputs, failures } = await provider.check!(...([urn, {}] as const), {
     ...{ node: "node-02", adopt: "update" },
-    attributes: { rack: wrapped("canary") },
+    attributes: { rack: wrapSecret("canary") },
   });
   assert.deepEqual(failures, []);
   const { outs } = await provider.create!(urn, inputs);
   const { before } = outs as Properties;
-  assert.deepEqual((before as Properties).attributes, { rack: wrapped("b") });
+  assert.deepEqual((before as Properties).attributes, {
+    rack: wrapSecret("b"),
+  });
 });
 
 test("what cannot be imported is said, with what can", async () => {
@@ -290,7 +292,7 @@ test("what a program looks up is looked for by the connection that it gives", as
   configure({ ...connection, user: "configured" });
   const urn = urnOf("FloatingIp", "there");
   const { props } = await provider.read!("there", urn, { connection });
-  assert.deepEqual((revealed(props) as Properties).connection, connection);
+  assert.deepEqual((unwrapDeep(props) as Properties).connection, connection);
 });
 
 test("what is imported of a clone is what a program may say", async () => {
@@ -301,7 +303,7 @@ test("what is imported of a clone is what a program may say", async () => {
   configure(connection);
   const urn = urnOf("Clone", "db-clone");
   const { inputs, props } = await provider.read!("db-clone", urn, {});
-  assert.equal((revealed(inputs) as Properties).promotable, true);
+  assert.equal((unwrapDeep(inputs) as Properties).promotable, true);
   const again = await provider.check!(urn, inputs, inputs);
   assert.deepEqual(again.failures, []);
   const next = await provider.diff!("db-clone", urn, props, again.inputs);
@@ -314,7 +316,7 @@ test("an imported unit has the name that a program gives it", async () => {
   configure(connection);
   const urn = urnOf("Primitive", "web");
   const { inputs, props } = await provider.read!("web", urn, {});
-  const found = revealed(inputs) as Properties;
+  const found = unwrapDeep(inputs) as Properties;
   assert.equal(found.agent, "systemd:nginx");
   const next = { ...found, connection };
   const { changes } = await provider.diff!("web", urn, props, next);

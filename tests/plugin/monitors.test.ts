@@ -3,10 +3,10 @@ import { newCluster } from "../resources/fakeSsh";
 import { listen } from "../resources/person";
 import assert from "node:assert/strict";
 import test from "node:test";
-import { readPreview } from "../../provider/src/commands/preview/steps";
-import { readState } from "../../provider/src/commands/stackState";
-import { wrapped } from "../../provider/src/plugin/secrets";
-import { noted } from "../../provider/src/plugin/service";
+import { parsePulumiPreview } from "../../provider/src/commands/preview/steps";
+import { parseClusterResources } from "../../provider/src/commands/stackState";
+import { wrapSecret } from "../../provider/src/plugin/secrets";
+import { encodeChangedInputs } from "../../provider/src/plugin/service";
 import { primitive } from "../support/provider";
 import { unknownValue } from "../../provider/src/lifecycle/schema";
 import { provider } from "./provider";
@@ -100,7 +100,10 @@ test("a changed list is reported as a change of monitors alone", async () => {
   const outs = await create({ monitors, operations: {} });
   const news = await check({ monitors: [promoted], operations: {} }, outs);
   const { changes, replaces } = await provider.diff!("db", urn, outs, news);
-  assert.deepEqual([changes, replaces], [true, noted(["monitors"])]);
+  assert.deepEqual(
+    [changes, replaces],
+    [true, encodeChangedInputs(["monitors"])],
+  );
 });
 
 test("a single monitor stays in operations", async () => {
@@ -122,7 +125,7 @@ test("the state of a failed update has the form of the schema", async () => {
 
 for (const [what, given] of Object.entries({
   "an unknown list": { monitors: unknownValue },
-  "an unknown secret list": { monitors: wrapped(unknownValue) },
+  "an unknown secret list": { monitors: wrapSecret(unknownValue) },
   "an unknown monitor": { monitors: [promoted, unknownValue] },
   "an unknown interval": {
     monitors: [{ ...promoted, interval: unknownValue }],
@@ -138,10 +141,10 @@ for (const [what, given] of Object.entries({
   });
 
 for (const [what, given] of Object.entries({
-  "a secret list": { monitors: wrapped(monitors), operations: { stop } },
-  "secret operations": { monitors, operations: wrapped({ stop }) },
+  "a secret list": { monitors: wrapSecret(monitors), operations: { stop } },
+  "secret operations": { monitors, operations: wrapSecret({ stop }) },
   "a secret attribute": {
-    monitors: [promoted, { ...unpromoted, interval: wrapped("16s") }],
+    monitors: [promoted, { ...unpromoted, interval: wrapSecret("16s") }],
   },
 }))
   test(`create and read keep ${what} secret`, async () => {
@@ -153,10 +156,10 @@ for (const [what, given] of Object.entries({
 
 test("a secret stays secret when a refresh drops the monitor before it", async () => {
   const { cluster, base } = setUp();
-  const outs = { ...base, monitors: [promoted, wrapped(unpromoted)] };
+  const outs = { ...base, monitors: [promoted, wrapSecret(unpromoted)] };
   cluster.primitive("db")!.operations.shift();
   const { props } = await provider.read!("db", urn, outs);
-  assert.deepEqual(formOf(props), { monitors: wrapped([unpromoted]) });
+  assert.deepEqual(formOf(props), { monitors: wrapSecret([unpromoted]) });
 });
 
 for (const type of ["Primitive", "StonithDevice"])
@@ -167,7 +170,10 @@ for (const type of ["Primitive", "StonithDevice"])
         await provider.check!(urnOf(type), {}, { ...base, ...given })
       ).failures!.map(({ reason }) => reason);
     assert.deepEqual(
-      await reasons({ monitors, operations: wrapped({ monitor: promoted }) }),
+      await reasons({
+        monitors,
+        operations: wrapSecret({ monitor: promoted }),
+      }),
       [
         "[validation] monitors and operations.monitor cannot both be given: move operations.monitor into the list",
       ],
@@ -179,7 +185,7 @@ for (const type of ["Primitive", "StonithDevice"])
       "[validation] monitors must be a list",
     ]);
     assert.deepEqual(
-      await reasons({ monitors: [{ role: wrapped("Leader") }] }),
+      await reasons({ monitors: [{ role: wrapSecret("Leader") }] }),
       [
         `[validation] monitors.0.role is [secret], but must be "Promoted", "Unpromoted", "Started" or "Stopped"`,
       ],
@@ -215,11 +221,11 @@ test("a refresh keeps the secret of a list that the dynamic provider stored", as
   const { outs } = await primitive.create({ ...base, operations });
   const { props } = await provider.read!("db", urn, {
     ...outs,
-    operations: wrapped(operations),
+    operations: wrapSecret(operations),
   });
   assert.deepEqual(formOf(props), {
-    operations: wrapped({ stop }),
-    monitors: wrapped(monitors),
+    operations: wrapSecret({ stop }),
+    monitors: wrapSecret(monitors),
   });
 });
 
@@ -248,7 +254,9 @@ test("the commands read the plugin's monitors from a preview and from a state", 
     oldState: stateOf(monitors),
     newState: stateOf([promoted]),
   };
-  const [operation] = readPreview(JSON.stringify({ steps: [step] })).operations;
+  const [operation] = parsePulumiPreview(
+    JSON.stringify({ steps: [step] }),
+  ).operations;
   assert.deepEqual(formOf(operation!.previous), {
     operations: { monitor: monitors },
   });
@@ -257,12 +265,15 @@ test("the commands read the plugin's monitors from a preview and from a state", 
   });
 
   const secret = {
-    ...wrapped(null),
+    ...wrapSecret(null),
     value: undefined,
     plaintext: JSON.stringify(monitors),
   };
   const deployment = { resources: [stateOf(secret)] };
-  const [found] = readState(JSON.stringify({ deployment }), base.connection);
+  const [found] = parseClusterResources(
+    JSON.stringify({ deployment }),
+    base.connection,
+  );
   assert.deepEqual(formOf(found!.state), { operations: { monitor: monitors } });
   assert.deepEqual(found!.secrets, ["operations"]);
 });

@@ -3,7 +3,10 @@ import { listen } from "../resources/person";
 import assert from "node:assert/strict";
 import test from "node:test";
 import { unknownValue } from "../../provider/src/lifecycle/schema";
-import { completeService, noted } from "../../provider/src/plugin/service";
+import {
+  patchProviderService,
+  encodeChangedInputs,
+} from "../../provider/src/plugin/service";
 import { configure } from "./configure";
 import { config, provider } from "./provider";
 
@@ -85,7 +88,7 @@ test("an address gets another id, whatever the order in which the connection is 
   const { cluster, connection } = newCluster();
   cluster.edit("resource create old ocf:heartbeat:IPaddr2 ip=192.0.2.31");
   const { hosts, privateKey, user } = connection;
-  completeService(config);
+  patchProviderService(config);
   configure({ user, privateKey, hosts });
   // So Pulumi hands over what it has.
   const sorted = { hosts, privateKey, user };
@@ -96,7 +99,7 @@ test("an address gets another id, whatever the order in which the connection is 
   const { replaces } = await provider.diff!("old", urn, state, news);
   assert.deepEqual(replaces, [
     "resourceId",
-    ...noted(["resourceId", "monitorInterval"]),
+    ...encodeChangedInputs(["resourceId", "monitorInterval"]),
   ]);
   const again = await provider.check!(urn, {}, declared);
   assert.deepEqual(again.failures, []);

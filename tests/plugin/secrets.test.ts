@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { unknownValue } from "@pulumi/pulumi/runtime/rpc";
 import {
-  revealed,
-  withoutNull,
-  withoutSecrets,
-  wrapped,
+  unwrapDeep,
+  omitNullsDeep,
+  redactSecretInputs,
+  wrapSecret,
 } from "../../provider/src/plugin/secrets";
 
 const signature = "4dabf18193072939515e22adb298388d";
@@ -21,11 +21,11 @@ const resource = (name: string, more: object) => ({
 test("a resource that is given by itself is its id", () => {
   const members = [
     resource("web_ip", { id: "web_ip" }),
-    wrapped(resource("second", { id: "second_ip" })),
+    wrapSecret(resource("second", { id: "second_ip" })),
     resource("coming", { id: "" }),
     "spool",
   ];
-  assert.deepEqual(revealed({ members }), {
+  assert.deepEqual(unwrapDeep({ members }), {
     members: ["web_ip", "second_ip", unknownValue, "spool"],
   });
 });
@@ -37,7 +37,7 @@ test("what is null is not given, but for a parameter of Postfix", () => {
     main: { relayhost: null, mynetworks: { perNode: { "node-01": null } } },
     nic: null,
   };
-  assert.deepEqual(withoutNull(given), {
+  assert.deepEqual(omitNullsDeep(given), {
     connection: { hosts: ["192.0.2.11"] },
     recipients: [{ value: "ops" }],
     main: given.main,
@@ -46,15 +46,15 @@ test("what is null is not given, but for a parameter of Postfix", () => {
 
 test("a service that master.cf is not to have is null", () => {
   const given = { master: { "smtp/inet": null } };
-  assert.deepEqual(withoutNull(given), given);
+  assert.deepEqual(omitNullsDeep(given), given);
 });
 
 test("no message shows what stands in a secret object", () => {
   const given = {
-    options: wrapped({ password: "HIDDEN1", deep: ["HIDDEN2"] }),
+    options: wrapSecret({ password: "HIDDEN1", deep: ["HIDDEN2"] }),
   };
   assert.doesNotMatch(
-    withoutSecrets(given, `is {"password":"HIDDEN1","deep":["HIDDEN2"]}`),
+    redactSecretInputs(given, `is {"password":"HIDDEN1","deep":["HIDDEN2"]}`),
     /HIDDEN/,
   );
 });

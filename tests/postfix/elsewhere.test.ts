@@ -8,8 +8,8 @@ import { join } from "node:path";
 import test, { describe } from "node:test";
 import { readFailoverLogScript } from "../../provider/src/commands/drill/fault";
 import { buildInspectionScript } from "../../provider/src/lint/collect/probe";
-import type { Member } from "../../provider/src/cluster/nodes/nodeSet";
-import { settingsOn } from "../../provider/src/postfix/remote/instance";
+import type { ClusterNode } from "../../provider/src/cluster/nodes/nodeSet";
+import { readPostfixSettings } from "../../provider/src/postfix/remote/instance";
 import { ownWords } from "../../provider/src/model/files";
 import { postfixCheckScript } from "../../provider/src/postfix/check";
 import { countQueueCommand } from "../../provider/src/postfix/queues";
@@ -76,8 +76,8 @@ describe("where inet_interfaces names an address that is elsewhere", () => {
 
   test("Postfix says what it works with", async () => {
     const host = { exec: async (argv: readonly string[]) => run(argv) };
-    const { parameters, services } = await settingsOn(
-      { node: "node-01", host } as unknown as Member,
+    const { parameters, services } = await readPostfixSettings(
+      { node: "node-01", host } as unknown as ClusterNode,
       "-",
       ["inet_interfaces"],
     );

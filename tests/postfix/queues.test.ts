@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { asTable } from "../../provider/src/commands/queues";
+import { formatQueueTable } from "../../provider/src/commands/queues";
 import { findNode, isSameHost } from "../../provider/src/postfix/remote/queues";
 import { PacemakerError } from "../../provider/src/common/errors";
 import {
@@ -140,7 +140,7 @@ test("the table has a row for each node, unknown where nothing is known, and the
   ]);
   const error = new PacemakerError("connect", "192.0.2.13: no answer");
   assert.equal(
-    asTable({
+    formatQueueTable({
       ...{ instance: "-", found },
       unknown: [{ address: "192.0.2.13", error }],
     }),
@@ -155,7 +155,7 @@ test("the table has a row for each node, unknown where nothing is known, and the
     ].join("\n"),
   );
   assert.match(
-    asTable({ instance: "mx", found, unknown: [] }),
+    formatQueueTable({ instance: "mx", found, unknown: [] }),
     /queues --drain node-01 --instance mx\n$/,
   );
 });

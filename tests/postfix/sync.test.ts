@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { describe } from "node:test";
-import { perNodeIn } from "../../provider/src/commands/perNode";
+import { collectPerNodeValues } from "../../provider/src/commands/perNode";
 import {
   describeSetupDifferences,
   type PostfixSetup,
@@ -108,7 +108,7 @@ describe("a parameter that is declared with perNode", () => {
     smtpd_tls_cert_file: { perNode: { a: "/a.pem", b: "/b.pem" } },
     biff: { perNode: { a: true, b: null } },
   };
-  const perNode = perNodeIn([
+  const perNode = collectPerNodeValues([
     {
       name: "mail",
       kind: "postfixConfiguration",

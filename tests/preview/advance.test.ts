@@ -4,16 +4,16 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { suite, test } from "node:test";
 import {
-  advanceScript,
-  readAdvanced,
+  buildSchedulerScript,
+  parseSchedulerOutput,
   withoutFailures,
 } from "../../provider/src/preview/shadow/scheduler";
 import { dropOrphanHistory } from "../../provider/src/model/resourceHistory";
 import { runScript } from "../transaction/fakeCluster";
 import type { ClusterStatus } from "../../provider/src/model/status";
 import {
-  endedOn,
-  rewriteShown,
+  stopCommandsForEndedUnits,
+  rewriteSystemctlShow,
 } from "../../provider/src/preview/shadow/systemd";
 
 const memory = (id: string, ...operations: string[]) =>
@@ -25,7 +25,7 @@ const operation = (id: string, status = 0) =>
 const cib = (resources: string, status: string) =>
   `<cib><configuration><resources>${resources}</resources></configuration><status>${status}</status></cib>`;
 
-suite("a cluster on paper", () => {
+suite("a shadow cluster", () => {
   test("what a node remembers of resources that have gone is forgotten, and of no others", () => {
     const text = cib(
       `<primitive id="a"/><clone id="c"><primitive id="b"/></clone>`,
@@ -55,7 +55,11 @@ suite("a cluster on paper", () => {
       }) as unknown as ClusterStatus;
     const shown = "Id=nginx.service\nNames=nginx.service\nActiveState=active";
     const later = (now: ClusterStatus) =>
-      rewriteShown(shown, "one", endedOn(status("one"), now, "one"));
+      rewriteSystemctlShow(
+        shown,
+        "one",
+        stopCommandsForEndedUnits(status("one"), now, "one"),
+      );
     assert.match(later(status()), /=inactive/);
     assert.equal(later(status("one", "two")), shown);
   });
@@ -82,10 +86,13 @@ suite("a cluster on paper", () => {
   });
 
   test("the script prints what is read, and an early end is told", () => {
-    const script = advanceScript("<cib/>\n", "<diff/>", "mark");
+    const script = buildSchedulerScript("<cib/>\n", "<diff/>", "mark");
     assert.match(script, /cib\.xml" <<'mark'\n<cib\/>\nmark\n/);
     assert.match(script, /cibadmin --patch/);
-    assert.doesNotMatch(advanceScript("<cib/>", undefined, "mark"), /--patch/);
+    assert.doesNotMatch(
+      buildSchedulerScript("<cib/>", undefined, "mark"),
+      /--patch/,
+    );
     const printed = [
       "mark patch 0\nsaid\n",
       "mark simulation 1\n<one/>\n",
@@ -93,9 +100,9 @@ suite("a cluster on paper", () => {
       "mark cib 0\n<cib/>\n",
       "mark mon 0\n<mon/>\n",
     ];
-    assert.equal(readAdvanced(printed.join(""), "mark"), undefined);
+    assert.equal(parseSchedulerOutput(printed.join(""), "mark"), undefined);
     assert.deepEqual(
-      readAdvanced([...printed, "mark end 0\n"].join(""), "mark"),
+      parseSchedulerOutput([...printed, "mark end 0\n"].join(""), "mark"),
       {
         cib: "<cib/>\n",
         mon: "<mon/>\n",
@@ -104,7 +111,8 @@ suite("a cluster on paper", () => {
     );
     printed[0] = "mark patch 103\ntoo old\n";
     assert.deepEqual(
-      readAdvanced([...printed, "mark end 0\n"].join(""), "mark")?.refused,
+      parseSchedulerOutput([...printed, "mark end 0\n"].join(""), "mark")
+        ?.refused,
       { code: 103, stdout: "", stderr: "too old\n" },
     );
   });
@@ -123,13 +131,13 @@ suite("a cluster on paper", () => {
         `printf '<actions>\\n<rsc_action action="start" resource="b" blocked="true"/>\\n</actions>\\n'`,
     );
     const { stdout } = await runScript(
-      advanceScript(
+      buildSchedulerScript(
         cib("", `<node_state uname="one"/>`),
         ...([undefined, "mark"] as const),
       ),
       folder,
     );
-    assert.equal(readAdvanced(stdout, "mark")?.simulations.length, 1);
+    assert.equal(parseSchedulerOutput(stdout, "mark")?.simulations.length, 1);
   });
 
   test("units that would be stopped or disabled look so, on their node alone", () => {
@@ -140,15 +148,20 @@ suite("a cluster on paper", () => {
       ...{ node: "one", argv: ["/usr/bin/systemctl", ...words] },
     });
     assert.equal(
-      rewriteShown(shown, "one", [off("disable", "--now", "other.service")]),
+      rewriteSystemctlShow(shown, "one", [
+        off("disable", "--now", "other.service"),
+      ]),
       shown
         .replace("UnitFileState=enabled", "UnitFileState=disabled")
         .replace("ActiveState=active", "ActiveState=inactive"),
     );
     assert.equal(
-      rewriteShown(shown, "one", [off("disable", "a.service")]),
+      rewriteSystemctlShow(shown, "one", [off("disable", "a.service")]),
       shown.replace("UnitFileState=enabled", "UnitFileState=disabled"),
     );
-    assert.equal(rewriteShown(shown, "two", [off("stop", "a.service")]), shown);
+    assert.equal(
+      rewriteSystemctlShow(shown, "two", [off("stop", "a.service")]),
+      shown,
+    );
   });
 });

@@ -2,12 +2,12 @@ import { newCluster } from "../resources/fakeSsh";
 import assert from "node:assert/strict";
 import { suite, test } from "node:test";
 import {
-  equalNodes,
-  leaderOf,
-  withChoices,
+  bestScoringNodes,
+  findPlacementLeader,
+  withPlacementAlternatives,
 } from "../../provider/src/preview/alternatives";
 import type { Effect } from "../../provider/src/preview/effects";
-import type { Paper } from "../../provider/src/preview/shadow/cluster";
+import type { ShadowCluster } from "../../provider/src/preview/shadow/cluster";
 import { parsePlacement } from "../../provider/src/model/placement";
 import { infinityScore } from "../../provider/src/model/score";
 import type { SimulatedStatus } from "../../provider/src/model/simulatedStatus";
@@ -59,15 +59,18 @@ suite("where else something may go", () => {
       ["theirs", "web_ip"],
       ["friend", "friend"],
     ] as const)
-      assert.equal(leaderOf(placement, id), wanted, id);
+      assert.equal(findPlacementLeader(placement, id), wanted, id);
     // Two that want to be beside each other lead nowhere.
-    assert.match(leaderOf(placement, "one"), /^(one|other)$/);
+    assert.match(findPlacementLeader(placement, "one"), /^(one|other)$/);
   });
 
   test("are the nodes that suit it best, and can run something", () => {
-    assert.deepEqual(equalNodes(placement, simulated, "theirs"), ["n1", "n2"]);
-    assert.deepEqual(equalNodes(placement, simulated, "one"), []);
-    assert.deepEqual(equalNodes(placement, simulated, "friend"), []);
+    assert.deepEqual(bestScoringNodes(placement, simulated, "theirs"), [
+      "n1",
+      "n2",
+    ]);
+    assert.deepEqual(bestScoringNodes(placement, simulated, "one"), []);
+    assert.deepEqual(bestScoringNodes(placement, simulated, "friend"), []);
   });
 });
 
@@ -95,19 +98,19 @@ test("other nodes are named where several changes decide together, and nobody is
       return { code: 0, stdout: simulation, stderr: "" };
     };
   const action = { resource: "new", action: "start", blocked: false };
-  const paper = (turns: number) =>
+  const shadow = (turns: number) =>
     ({
       session: sessionFor(connection),
-      first: cibWith(""),
+      initial: cibWith(""),
       now: () => cibWith(""),
-      turns: Array.from({ length: turns }, () => [action]),
-    }) as unknown as Paper;
+      transitions: Array.from({ length: turns }, () => [action]),
+    }) as unknown as ShadowCluster;
   const effect = (resource: string, what: Effect["what"]): Effect => ({
     ...{ resource, what, from: [], to: ["node-01"] },
   });
   const found = async (turns: number, other: Effect["what"]) => {
     const effects = [effect("new", "starts"), effect("other", other)];
-    const [first] = await withChoices(paper(turns), effects);
+    const [first] = await withPlacementAlternatives(shadow(turns), effects);
     return first?.orTo;
   };
   assert.deepEqual(await found(2, "restarts"), ["node-02"]);
@@ -129,16 +132,16 @@ test("a deleted resource counts as a part of the group that it was in", async ()
   const group = (...ids: string[]) =>
     `<group id="web">${ids.map(primitive).join("")}</group>`;
   const otherNodes = async (before: string) => {
-    const paper = {
+    const shadow = {
       session: sessionFor(connection),
-      first: cibWith(before),
+      initial: cibWith(before),
       now: () => cibWith(group("ip", "new")),
-      turns: [
+      transitions: [
         [{ resource: "old", action: "stop" }],
         [{ resource: "new", action: "start" }],
       ],
-    } as unknown as Paper;
-    const [start] = await withChoices(paper, [
+    } as unknown as ShadowCluster;
+    const [start] = await withPlacementAlternatives(shadow, [
       { resource: "new", what: "starts", from: [], to: ["node-01"] },
       { resource: "old", what: "stops", from: ["node-01"], to: [] },
     ]);

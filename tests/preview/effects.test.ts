@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { suite, test } from "node:test";
 import {
   disruptionOf,
-  durationsIn,
-  effectsOf,
-  isBeyond,
-  wordsOf,
+  parseRestartDurations,
+  computeEffects,
+  exceedsLimit,
+  formatEffect,
 } from "../../provider/src/preview/effects";
 import type { SimulatedAction } from "../../provider/src/model/simulatedActions";
 import type { ResourceStatus } from "../../provider/src/model/status";
@@ -39,8 +39,8 @@ const said = (
   after: Record<string, string[]>,
   ...actions: SimulatedAction[]
 ) =>
-  effectsOf(resources(before), resources(after), actions).map(
-    (effect) => `${effect.resource} ${wordsOf(effect)}`,
+  computeEffects(resources(before), resources(after), actions).map(
+    (effect) => `${effect.resource} ${formatEffect(effect)}`,
   );
 
 suite("what the cluster does, by resource", () => {
@@ -181,9 +181,9 @@ suite("what the cluster does, by resource", () => {
       ).map((what) => disruptionOf(effect(what))),
       ["none", "reload", "restart", "move", "stop", "stop"],
     );
-    assert.ok(isBeyond(effect("restarts"), "reload"));
-    assert.ok(!isBeyond(effect("restarts"), "restart"));
-    assert.ok(!isBeyond(effect("starts"), "none"));
+    assert.ok(exceedsLimit(effect("restarts"), "reload"));
+    assert.ok(!exceedsLimit(effect("restarts"), "restart"));
+    assert.ok(!exceedsLimit(effect("starts"), "none"));
   });
 
   test("its last stop and start, as Pacemaker recorded them, say how long a restart takes", () => {
@@ -194,7 +194,7 @@ suite("what the cluster does, by resource", () => {
       `${operation("start", 900, 5)}${operation("start", 100, 9)}${operation("stop", 50, 7)}${operation("stop", 999, 8, 1)}` +
       `</lrm_resource><lrm_resource id="b" type="Dummy">${operation("start", 1, 1)}</lrm_resource>` +
       `<lrm_resource id="none"/></status></cib>`;
-    const took = durationsIn(cib);
+    const took = parseRestartDurations(cib);
     assert.deepEqual(
       [...took],
       [
@@ -202,25 +202,25 @@ suite("what the cluster does, by resource", () => {
         ["b", { took: 1, isStartAlone: true }],
       ],
     );
-    const [effect] = effectsOf(
+    const [effect] = computeEffects(
       resources({ a: ["one"] }),
       resources({ a: ["one"] }),
       [action("a restart", { source: "one", target: "one" })],
       took,
     );
     assert.equal(
-      wordsOf(effect!),
+      formatEffect(effect!),
       "restarts on one (its last stop and start took 0.1 s)",
     );
     assert.equal(
-      wordsOf({
+      formatEffect({
         ...{ resource: "a", what: "moves", from: ["one"], to: ["two"] },
         orTo: ["one", "three"],
       }),
       "moves from one to two (or back to one or three)",
     );
     assert.equal(
-      wordsOf({ ...effect!, isStartAlone: true }),
+      formatEffect({ ...effect!, isStartAlone: true }),
       "restarts on one (its last start took 0.1 s)",
     );
   });

@@ -1,10 +1,10 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import {
-  describeForesight,
-  listed,
+  describeTransitionDiff,
+  formatWordList,
 } from "../../provider/src/preview/transitionDiff";
-import { movesOf } from "../../provider/src/postfix/remote/moveWarnings";
+import { findPostfixMoves } from "../../provider/src/postfix/remote/moveWarnings";
 import { parseCib } from "../../provider/src/model/cib";
 import { parseSimulatedActions } from "../../provider/src/model/simulatedActions";
 import { cibWith } from "../model/fixtures";
@@ -50,7 +50,7 @@ describe("what a change makes the cluster do", () => {
   for (const [what, actions, words] of table)
     test(what, () => {
       const after = simulated(...actions);
-      assert.equal(describeForesight({ before: [], after }), words);
+      assert.equal(describeTransitionDiff({ before: [], after }), words);
     });
 
   test("what it would do anyhow is not told", () => {
@@ -58,21 +58,21 @@ describe("what a change makes the cluster do", () => {
     const elsewhere = `action="Start" resource="theirs" node="n2"`;
     const before = simulated(anyhow);
     assert.equal(
-      describeForesight({ before, after: simulated(anyhow) }),
+      describeTransitionDiff({ before, after: simulated(anyhow) }),
       undefined,
     );
     assert.equal(
-      describeForesight({ before, after: simulated(elsewhere) }),
+      describeTransitionDiff({ before, after: simulated(elsewhere) }),
       "start theirs on n2",
     );
   });
 });
 
 test("lists in words", () => {
-  assert.equal(listed([]), "");
-  assert.equal(listed(["a"]), "a");
-  assert.equal(listed(["a", "b"]), "a and b");
-  assert.equal(listed(["a", "b", "c"]), "a, b and c");
+  assert.equal(formatWordList([]), "");
+  assert.equal(formatWordList(["a"]), "a");
+  assert.equal(formatWordList(["a", "b"]), "a and b");
+  assert.equal(formatWordList(["a", "b", "c"]), "a, b and c");
 });
 
 describe("the moves of Postfix", () => {
@@ -95,21 +95,26 @@ describe("the moves of Postfix", () => {
 
   test("are those that the change brings, of the address or the service", () => {
     for (const id of ["smtp_ip", "smtp_service"])
-      assert.deepEqual(movesOf(cold, { before: [], after: move(id, "n2") }), [
-        { ...found, to: "n2" },
-      ]);
+      assert.deepEqual(
+        findPostfixMoves(cold, { before: [], after: move(id, "n2") }),
+        [{ ...found, to: "n2" }],
+      );
     const after = move("smtp_ip", "n2");
-    assert.deepEqual(movesOf(cold, { before: after, after }), []);
-    assert.deepEqual(movesOf(cold, { before: move("smtp_ip", "n3"), after }), [
-      { ...found, to: "n2" },
-    ]);
+    assert.deepEqual(findPostfixMoves(cold, { before: after, after }), []);
     assert.deepEqual(
-      movesOf(cold, { before: [], after: move("web", "n2") }),
+      findPostfixMoves(cold, { before: move("smtp_ip", "n3"), after }),
+      [{ ...found, to: "n2" }],
+    );
+    assert.deepEqual(
+      findPostfixMoves(cold, { before: [], after: move("web", "n2") }),
       [],
     );
     const restart = simulated(
       `action="Restart" resource="smtp_ip" source="n1" dest="n1"`,
     );
-    assert.deepEqual(movesOf(cold, { before: [], after: restart }), []);
+    assert.deepEqual(
+      findPostfixMoves(cold, { before: [], after: restart }),
+      [],
+    );
   });
 });

@@ -1,8 +1,11 @@
 import assert from "node:assert/strict";
 import { suite, test } from "node:test";
-import { withLost } from "../../provider/src/preview/shadow/scheduler";
-import { combinations, lossesOn } from "../../provider/src/preview/survival";
-import type { Paper } from "../../provider/src/preview/shadow/cluster";
+import { markNodesLost } from "../../provider/src/preview/shadow/scheduler";
+import {
+  combinations,
+  simulateNodeLosses,
+} from "../../provider/src/preview/survival";
+import type { ShadowCluster } from "../../provider/src/preview/shadow/cluster";
 import { FakeCluster } from "../transaction/fakeCluster";
 import { sessionFor } from "../support/deployment";
 
@@ -15,7 +18,7 @@ async function tried(said: string): Promise<[string, boolean][]> {
         ? { code: 0, stdout: said, stderr: "" }
         : undefined;
   const lost: [string, boolean][] = [];
-  const paper = {
+  const shadow = {
     session: sessionFor(fake.connection, fake.open),
     now: () => ({
       status: {
@@ -27,12 +30,12 @@ async function tried(said: string): Promise<[string, boolean][]> {
         ],
       },
     }),
-    lose: (nodes: string[], isQuorate: boolean) => {
+    withLostNodes: (nodes: string[], isQuorate: boolean) => {
       lost.push([nodes.join(), isQuorate]);
-      return Promise.resolve(paper);
+      return Promise.resolve(shadow);
     },
-  } as unknown as Paper;
-  for await (const loss of lossesOn(paper, 2))
+  } as unknown as ShadowCluster;
+  for await (const loss of simulateNodeLosses(shadow, 2))
     assert.equal(loss.noQuorum === undefined, lost.at(-1)![1]);
   return lost;
 }
@@ -70,15 +73,15 @@ suite("lost nodes", () => {
 <node_state uname="two" crmd="online" in_ccm="true"/>
 <node_state uname="three" crmd="online" in_ccm="true"/></status></cib>`;
     assert.equal(
-      withLost(cib, ["one", "two"], false),
+      markNodesLost(cib, ["one", "two"], false),
       `<cib epoch="5" have-quorum="0"><configuration><nodes><node id="1" uname="one"/></nodes></configuration><status>
 <node_state id="1" uname="one" in_ccm="false" crmd="offline" join="down" expected="member"><lrm id="1"/></node_state>
 <node_state uname="two" crmd="offline" in_ccm="false" join="down" expected="member"/>
 <node_state uname="three" crmd="online" in_ccm="true"/></status></cib>`,
     );
-    assert.equal(withLost(cib, [], true), cib);
+    assert.equal(markNodesLost(cib, [], true), cib);
     assert.match(
-      withLost(`<cib epoch="5"><status/></cib>`, [], false),
+      markNodesLost(`<cib epoch="5"><status/></cib>`, [], false),
       /^<cib epoch="5" have-quorum="0">/,
     );
   });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import type { Member } from "../../provider/src/cluster/nodes/nodeSet";
-import { refuseUnknownProperties } from "../../provider/src/cluster/preflight/properties";
+import type { ClusterNode } from "../../provider/src/cluster/nodes/nodeSet";
+import { assertValidClusterProperties } from "../../provider/src/cluster/preflight/properties";
 import type { Observation } from "../../provider/src/cluster/cibReader";
 import { parseCib } from "../../provider/src/model/cib";
 import { cibWith } from "../model/fixtures";
@@ -14,7 +14,7 @@ const stdout = `<resource-agent name="pacemaker-schedulerd"><parameters>
 const member = {
   node: "node-01",
   host: { exec: () => Promise.resolve({ stdout }) },
-} as unknown as Member;
+} as unknown as ClusterNode;
 
 /** @param present what the cluster has already */
 const refuse = (
@@ -30,7 +30,7 @@ const refuse = (
     `<crm_config><cluster_property_set id="p">${pairs.join("")}</cluster_property_set></crm_config>`,
   );
   const observation = { member, cib: parseCib(text) } as unknown as Observation;
-  return refuseUnknownProperties(
+  return assertValidClusterProperties(
     createCli().deployment.session({ hosts: ["node-01.invalid"] }),
     observation,
     "properties",

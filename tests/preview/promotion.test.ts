@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { wordsOf, type Effect } from "../../provider/src/preview/effects";
-import type { Moment } from "../../provider/src/preview/shadow/cluster";
+import { formatEffect, type Effect } from "../../provider/src/preview/effects";
+import type { ShadowState } from "../../provider/src/preview/shadow/cluster";
 import {
   withAssumedScores,
   withAwaitedPromotions,
@@ -38,7 +38,7 @@ const moment = (text: string, roles: Record<string, string> = {}) =>
         ]),
       ),
     },
-  }) as unknown as Moment;
+  }) as unknown as ShadowState;
 
 const running = { db: "Unpromoted" };
 
@@ -87,7 +87,7 @@ test("what depends on the promotion, also indirectly, starts after it", () => {
       moment(cib()),
       moment(cib(), { db: "Promoted" }),
       effects,
-    ).map(wordsOf),
+    ).map(formatEffect),
     ["starts on one", after, after, after, "starts on one"],
   );
 });

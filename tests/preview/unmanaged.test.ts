@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Paper } from "../../provider/src/preview/shadow/cluster";
-import { lostFromSight } from "../../provider/src/preview/unmanaged";
+import type { ShadowCluster } from "../../provider/src/preview/shadow/cluster";
+import { unmanagedAddressEffects } from "../../provider/src/preview/unmanaged";
 import { cibWith } from "../model/fixtures";
 
 const address = (ip: string, more = "") =>
@@ -10,13 +10,13 @@ const address = (ip: string, more = "") =>
       `<nvpair id="i-ip" name="ip" value="${ip}"/>${more}</instance_attributes></primitive>`,
   );
 
-const paper = (
+const shadow = (
   before: string,
   after: string,
   { managed = false, maintenance = false } = {},
 ) =>
   ({
-    first: { text: before },
+    initial: { text: before },
     now: () => ({
       text: after,
       status: {
@@ -32,11 +32,11 @@ const paper = (
         ]),
       },
     }),
-  }) as unknown as Paper;
+  }) as unknown as ShadowCluster;
 
 test("an unmanaged address is lost from sight where the cluster looks for another one", () => {
   const [one, other] = [address("192.0.2.31"), address("192.0.2.32")];
-  assert.deepEqual(lostFromSight(paper(one, other)), [
+  assert.deepEqual(unmanagedAddressEffects(shadow(one, other)), [
     {
       ...{ resource: "web_ip", what: "is lost from sight" },
       ...{ from: ["node-02"], to: [] },
@@ -51,13 +51,13 @@ test("an unmanaged address is lost from sight where the cluster looks for anothe
     `<nvpair id="i-n" name="nic" value="eth0"/>`,
   );
   for (const same of [
-    paper(one, named),
-    paper(one, one),
-    paper(one, quiet),
-    paper(one, other, { managed: true }),
+    shadow(one, named),
+    shadow(one, one),
+    shadow(one, quiet),
+    shadow(one, other, { managed: true }),
   ])
-    assert.deepEqual(lostFromSight(same), []);
+    assert.deepEqual(unmanagedAddressEffects(same), []);
   // In maintenance nobody looks for it.
-  const idle = paper(one, other, { maintenance: true });
-  assert.deepEqual(lostFromSight(idle), []);
+  const idle = shadow(one, other, { maintenance: true });
+  assert.deepEqual(unmanagedAddressEffects(idle), []);
 });

@@ -10,15 +10,15 @@ import { describe, test } from "node:test";
 import {
   commitFiles,
   finishFiles,
-  lookAt,
+  inspectFiles,
   stageFiles,
 } from "../../provider/src/cluster/files/script";
 import { buildInspectionScript } from "../../provider/src/lint/collect/probe";
-import { takenElsewhere } from "../../provider/src/cluster/preflight/addresses";
-import { advanceScript } from "../../provider/src/preview/shadow/scheduler";
+import { findAddressesInUse } from "../../provider/src/cluster/preflight/addresses";
+import { buildSchedulerScript } from "../../provider/src/preview/shadow/scheduler";
 import {
-  readStaged,
-  stagingScript,
+  parseStagingOutput,
+  buildStagingScript,
 } from "../../provider/src/cluster/transaction/stage";
 import { postfixCheckScript } from "../../provider/src/postfix/check";
 import {
@@ -97,9 +97,9 @@ def main():
     const stage = async (commands: string[][]) => {
       const { stdout, stderr } = await node.exec(
         ["env", `PYTHONPATH=${root}/lib`, "/bin/sh", "-s"],
-        { stdin: stagingScript(cib("old"), commands, boundary) },
+        { stdin: buildStagingScript(cib("old"), commands, boundary) },
       );
-      return readStaged(stdout + stderr, commands, boundary, "node-01");
+      return parseStagingOutput(stdout + stderr, commands, boundary, "node-01");
     };
     return { stage, calls: () => readFileSync(join(root, "calls"), "utf8") };
   }
@@ -155,7 +155,7 @@ for (const user of ["root", "pulumi"])
       const path = write("größe/ä.conf", "früher\n");
       const who = { host, user, resource: "files" };
       const paths = [path];
-      const looked = await lookAt(who, {
+      const looked = await inspectFiles(who, {
         paths,
         texts: paths,
         owners: [],
@@ -268,7 +268,7 @@ test(
     );
     const cib = `<cib><configuration><resources><primitive id="a" description="ü"/></resources></configuration><status><node_state id="1" uname="node-01"/></status></cib>`;
     const { code, stdout } = await exec(["/bin/sh", "-s"], {
-      stdin: advanceScript(cib, undefined, boundary),
+      stdin: buildSchedulerScript(cib, undefined, boundary),
     });
     assert.equal(code, 0);
     assert.match(
@@ -297,7 +297,7 @@ test(
             ? noAddresses
             : undefined;
     assert.deepEqual(
-      await takenElsewhere(sessionFor(fake.connection, fake.open), [
+      await findAddressesInUse(sessionFor(fake.connection, fake.open), [
         "127.0.0.1",
       ]),
       ["127.0.0.1"],

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { readPreview } from "../../provider/src/commands/preview/steps";
+import { parsePulumiPreview } from "../../provider/src/commands/preview/steps";
 import { reportChangedInputs } from "../../provider/src/preview/secrets";
 import { unknownValue } from "../../provider/src/lifecycle/schema";
 import { MessageLog } from "../../provider/src/common/reporter";
@@ -28,7 +28,7 @@ function read(olds: Inputs, news: Inputs, changed?: string[]) {
     ...{ urn, type, inputs: shown(inputs) },
   }));
   const steps = [{ op: "update", urn, oldState, newState }];
-  const { operations, hiding } = readPreview(
+  const { operations, hiding } = parsePulumiPreview(
     JSON.stringify({ steps, diagnostics }),
   );
   return { inputs: operations[0]!.inputs, hiding };
@@ -82,5 +82,7 @@ test("beside a difference that it shows, the secrets count as the same, and that
 test("the same is said of what is taken over to be updated", () => {
   const newState = { urn, type, inputs: shown({ ...db, adopt: "update" }) };
   const steps = [{ op: "create", urn, newState }];
-  assert.deepEqual(readPreview(JSON.stringify({ steps })).hiding, ["db"]);
+  assert.deepEqual(parsePulumiPreview(JSON.stringify({ steps })).hiding, [
+    "db",
+  ]);
 });

@@ -2,7 +2,7 @@
 import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { driftOf } from "../../provider/src/commands/status/drift";
+import { detectDrift } from "../../provider/src/commands/status/drift";
 import { resourceTypes } from "../../provider/src/resources/registry";
 import { sessionFor } from "../support/deployment";
 
@@ -17,7 +17,7 @@ test("what an update has left to do is told, also of files, which are not compar
     ...{ connection, resourceId: "t", resources: [] },
   } as never) as object;
   const files = { connection, resourceId: "files" };
-  const found = await driftOf(sessionFor(connection).deployment, [
+  const found = await detectDrift(sessionFor(connection).deployment, [
     declared("synchronizedFiles", { ...files, pendingNodes: ["node-03"] }),
     declared("postfixConfiguration", {
       ...files,

@@ -5,14 +5,14 @@ import type { Effect } from "../../provider/src/preview/effects";
 import { parseCib } from "../../provider/src/model/cib";
 import { floatingIp, resourceGroup } from "../support/provider";
 import {
-  beyondGate,
-  mostFor,
+  disruptionError,
+  effectiveDisruptionLimit,
 } from "../../provider/src/preview/disruption/error";
 import {
-  excessesOf,
-  isGated,
+  findViolations,
+  hasDisruptionLimit,
 } from "../../provider/src/preview/disruption/violations";
-import { excessesBeside } from "../../provider/src/preview/disruption/limits";
+import { findViolationsOfOthers } from "../../provider/src/preview/disruption/limits";
 import type { Operation } from "../../provider/src/preview/dryRun";
 import { resourceTypes } from "../../provider/src/resources/registry";
 import { encodeManifest } from "../../provider/src/manifest/codec";
@@ -52,9 +52,9 @@ describe("maxDisruption", () => {
     ];
     const other = [effect("b", "reloads")];
     assert.equal(
-      beyondGate([
-        { ids: ["web_ip", "web"], most: "restart", effects },
-        { ids: ["b"], most: "none", effects: other },
+      disruptionError([
+        { ids: ["web_ip", "web"], limit: "restart", effects },
+        { ids: ["b"], limit: "none", effects: other },
       ]).message,
       `this change would disturb more than is declared of web_ip, web (maxDisruption "restart"):
     theirs moves from node-01 to node-02
@@ -68,18 +68,18 @@ Nothing was changed. To let it through once, run it with PACEMAKER_MAX_DISRUPTIO
   });
 
   test("gives way to the environment, where it is declared", () => {
-    assert.equal(mostFor("none"), "none");
+    assert.equal(effectiveDisruptionLimit("none"), "none");
     process.env.PACEMAKER_MAX_DISRUPTION = "move";
-    assert.equal(mostFor("none"), "move");
-    assert.equal(mostFor(undefined), undefined);
+    assert.equal(effectiveDisruptionLimit("none"), "move");
+    assert.equal(effectiveDisruptionLimit(undefined), undefined);
     process.env.PACEMAKER_MAX_DISRUPTION = "all";
-    assert.throws(() => mostFor("none"), {
+    assert.throws(() => effectiveDisruptionLimit("none"), {
       message: `the environment variable PACEMAKER_MAX_DISRUPTION is "all", but must be one of none, reload, restart, move, stop.`,
     });
   });
 
   test("asks nothing where everything may happen, or nothing is declared", () => {
-    const gated = (inputs: object) => isGated([change("a", inputs)]);
+    const gated = (inputs: object) => hasDisruptionLimit([change("a", inputs)]);
     assert.equal(gated({}), false);
     assert.equal(gated({ maxDisruption: "stop" }), false);
     assert.equal(gated({ maxDisruption: "move" }), true);
@@ -88,17 +88,17 @@ Nothing was changed. To let it through once, run it with PACEMAKER_MAX_DISRUPTIO
   test("counts what is done to the resource and its members, whoever does it", async () => {
     const effects = [effect("web_ip", "restarts")];
     const group = { members: ["web_ip"], maxDisruption: "reload" };
-    const found = await excessesOf(
+    const found = await findViolations(
       [change("other"), change("web", group, { verb: "same" })],
       effects,
       unasked,
     );
-    assert.deepEqual(found, [{ ids: ["web"], most: "reload", effects }]);
+    assert.deepEqual(found, [{ ids: ["web"], limit: "reload", effects }]);
   });
 
   test("of a clone of a group counts what is done to the group's members", async () => {
     const effects = [effect("a", "restarts")];
-    const found = await excessesOf(
+    const found = await findViolations(
       [
         change("a"),
         change("grp", { members: ["a"] }, { verb: "same" }),
@@ -111,16 +111,17 @@ Nothing was changed. To let it through once, run it with PACEMAKER_MAX_DISRUPTIO
       effects,
       unasked,
     );
-    assert.deepEqual(found, [{ ids: ["grp-clone"], most: "none", effects }]);
+    assert.deepEqual(found, [{ ids: ["grp-clone"], limit: "none", effects }]);
   });
 
   test("counts what its own change does to others, and not what another change does to them", async () => {
     const effects = [effect("theirs", "moves")];
     const gated = { maxDisruption: "reload" };
     // It alone changes.
-    assert.deepEqual(await excessesOf([change("a", gated)], effects, unasked), [
-      { ids: ["a"], most: "reload", effects },
-    ]);
+    assert.deepEqual(
+      await findViolations([change("a", gated)], effects, unasked),
+      [{ ids: ["a"], limit: "reload", effects }],
+    );
     const asked: string[][] = [];
     const both = [
       change("b"),
@@ -128,7 +129,7 @@ Nothing was changed. To let it through once, run it with PACEMAKER_MAX_DISRUPTIO
       change("needed"),
     ];
     const judge = (alone: readonly Effect[]) =>
-      excessesOf(both, effects, (some) => {
+      findViolations(both, effects, (some) => {
         asked.push(some.map(({ urn }) => urn));
         return Promise.resolve(alone);
       });
@@ -172,7 +173,7 @@ Nothing was changed. To let it through once, run it with PACEMAKER_MAX_DISRUPTIO
     await assert.rejects(() => floatingIp.update("a", outs, news));
     assert.equal(cluster.version.epoch, epoch);
     // What may be stopped needs no look, and a program that says nothing any more has no limits.
-    for (const all of [{ web: "stop" }, {}]) {
+    for (const all of [{ web: "stop" }, {}] as Record<string, string>[]) {
       await floatingIp.check(outs, limits(all));
       await floatingIp.update("a", outs, news);
     }
@@ -187,9 +188,12 @@ Nothing was changed. To let it through once, run it with PACEMAKER_MAX_DISRUPTIO
       ["db", "move"],
     ] as const;
     const found = (what: Effect["what"], resource: string, gone: string[]) =>
-      excessesBeside(cib, [...beside], [effect(resource, what)], gone).map(
-        ({ ids, most }) => `${ids.join()} ${most}`,
-      );
+      findViolationsOfOthers(
+        cib,
+        [...beside],
+        [effect(resource, what)],
+        gone,
+      ).map(({ ids, limit: most }) => `${ids.join()} ${most}`);
     assert.deepEqual(found("restarts", "web_ip", []), ["web-clone reload"]);
     assert.deepEqual(found("reloads", "web_ip", []), []);
     assert.deepEqual(found("stops", "web_ip", ["web_ip"]), []);

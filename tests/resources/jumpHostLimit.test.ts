@@ -8,7 +8,7 @@ import { FloatingIp, SmtpStack } from "../../provider/src";
 import { findConnection } from "../../provider/src/commands/connection";
 import { resolveHost } from "../../provider/src/commands/sshConfig/resolve";
 import { createProvider } from "../../provider/src/plugin/provider";
-import { wrapped } from "../../provider/src/plugin/secrets";
+import { wrapSecret } from "../../provider/src/plugin/secrets";
 import { connectionInput } from "../../provider/src/sdk/connection";
 import { chainJson, chainOf, tooDeep } from "../ssh/jumpChain";
 import { makeKey, scratch } from "../ssh/keys";
@@ -79,7 +79,7 @@ describe("the plugin", () => {
     "urn:pulumi:test::infra::pulumi:providers:pacemaker::default";
   const reason = `[validation] connection.proxy ${tooDeep}`;
   const refusal = { inputs: {}, failures: [{ property: "", reason }] };
-  const secret = (value: unknown) => ({ ...wrapped(""), value });
+  const secret = (value: unknown) => ({ ...wrapSecret(""), value });
 
   test("accepts 16 jump hosts in its configuration", async () => {
     const { failures } = await provider.check!(

@@ -2,7 +2,7 @@ import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import test, { afterEach, beforeEach, mock } from "node:test";
 import { resourceGroup, systemdResource } from "../support/provider";
-import { tellTaken } from "../../provider/src/preview/lintFindings";
+import { reportAddressesInUse } from "../../provider/src/preview/lintFindings";
 import { sessionFor } from "../support/deployment";
 import { encodeManifest } from "../../provider/src/manifest/codec";
 
@@ -92,13 +92,13 @@ test("a new address that another machine has is told before it is made, unless t
     ["2001:db8::82", "c"],
     ["192.0.2.83", "d"],
   ]);
-  await tellTaken(cluster, addresses);
+  await reportAddressesInUse(cluster, addresses);
   assert.deepEqual(pinged, [["192.0.2.81", "2001:db8::82", "192.0.2.83"]]);
   assert.deepEqual(told, [
     "lint: c: 2001:db8::82 answers, though the cluster runs it nowhere: another machine has it, and both would once it starts. " +
       `Take it away there ("ip neighbour show 2001:db8::82" on a node shows whose it is), or correct "ip". (address-elsewhere)`,
   ]);
   cluster.program.merge({ ignoredFindings: ["address-elsewhere"] });
-  await tellTaken(cluster, addresses);
+  await reportAddressesInUse(cluster, addresses);
   assert.equal(pinged.length, 1);
 });

@@ -1,11 +1,14 @@
 import "./fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { failuresOf, unknownValue } from "../../provider/src/lifecycle/schema";
+import {
+  schemaFailures,
+  unknownValue,
+} from "../../provider/src/lifecycle/schema";
 import { resourceTypes } from "../../provider/src/resources/registry";
 
 const failures = (operations: unknown) =>
-  failuresOf(resourceTypes.get("primitive")!.schema, {
+  schemaFailures(resourceTypes.get("primitive")!.schema, {
     ...{ connection: { hosts: ["localhost"] }, resourceId: "db" },
     ...{ agent: "ocf:pacemaker:Stateful", operations },
   }).map(({ reason }) => reason);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "node:test";
-import { readPreview } from "../../provider/src/commands/preview/steps";
-import { readStates } from "../../provider/src/commands/stackState";
+import { parsePulumiPreview } from "../../provider/src/commands/preview/steps";
+import { parseResourceStates } from "../../provider/src/commands/stackState";
 import { resourceTypes } from "../../provider/src/resources/registry";
 
 const type = (kind: string) => `pulumi-nodejs:dynamic/pacemaker:${kind}`;
@@ -18,7 +18,7 @@ const state = (
 });
 
 const read = (steps: unknown[], diagnostics: unknown = []) =>
-  readPreview(JSON.stringify({ steps, diagnostics, changeSummary: {} }));
+  parsePulumiPreview(JSON.stringify({ steps, diagnostics, changeSummary: {} }));
 
 suite("what Pulumi says it will do", () => {
   test("concerns resources of this package, each with what comes before it", () => {
@@ -182,7 +182,7 @@ suite("what Pulumi says it will do", () => {
       "4dabf18193072939515e22adb298388d": "1b47061264138c4ac30d75fd1eb44270",
       ciphertext: "v1:abc",
     };
-    const known = readStates(
+    const known = parseResourceStates(
       JSON.stringify({
         deployment: {
           resources: [
@@ -199,8 +199,8 @@ suite("what Pulumi says it will do", () => {
         },
       }),
     );
-    assert.equal(readPreview(text).lacksSames, true);
-    const { operations, lacksSames } = readPreview(text, known);
+    assert.equal(parsePulumiPreview(text).lacksSames, true);
+    const { operations, lacksSames } = parsePulumiPreview(text, known);
     assert.equal(lacksSames, false);
     assert.deepEqual(
       operations.map(({ name, verb }) => [name, verb]),
@@ -227,7 +227,7 @@ suite("what Pulumi says it will do", () => {
     }));
     for (const useless of [[], elsewhere])
       assert.throws(
-        () => readPreview(text, useless),
+        () => parsePulumiPreview(text, useless),
         /it lacks the resources that stay the same: run this beside/,
       );
   });
@@ -244,9 +244,9 @@ suite("what Pulumi says it will do", () => {
       ["no good"],
     );
     assert.deepEqual(read([], null).errors, []);
-    assert.throws(() => readPreview("nothing"), SyntaxError);
+    assert.throws(() => parsePulumiPreview("nothing"), SyntaxError);
     assert.throws(
-      () => readPreview(`{"steps": 3}`),
+      () => parsePulumiPreview(`{"steps": 3}`),
       /it is not what "pulumi preview --json" prints/,
     );
   });
@@ -263,14 +263,14 @@ suite("what Pulumi says it will do", () => {
         ...{ oldState: before, newState: now },
       },
     ];
-    const known = readStates(
+    const known = parseResourceStates(
       JSON.stringify({
         deployment: {
           resources: [{ urn: root, type: "pulumi:pulumi:Stack" }, before],
         },
       }),
     );
-    const { operations } = readPreview(
+    const { operations } = parsePulumiPreview(
       JSON.stringify({ steps, changeSummary: { same: 2, update: 1 } }),
       known,
     );

@@ -3,7 +3,7 @@ import { stopsSlowly } from "./slow";
 import test, { afterEach, beforeEach, describe, mock } from "node:test";
 import assert from "node:assert/strict";
 import { markDependentsDirty } from "../../provider/src/operations/restore";
-import { announce } from "../../provider/src/cluster/transaction/batchSlots";
+import { reserveBatchSlot } from "../../provider/src/cluster/transaction/batchSlots";
 import { parseCib } from "../../provider/src/model/cib";
 import type { Connection } from "../../provider/src/common/connection";
 import { cibWith } from "../model/fixtures";
@@ -109,7 +109,7 @@ describe("a member that is deleted and created again", () => {
       const { cluster, connection, inputs, runs } = await made(ids);
       await Promise.all(ids.map((id) => floatingIp.delete(id, inputs(id))));
       const { length } = cluster.commits;
-      const more = announce(sessionFor(connection));
+      const more = reserveBatchSlot(sessionFor(connection));
       const making = order.map((id) => floatingIp.create(inputs(id)));
       setTimeout(() => more.end(), 200);
       await Promise.all(making);
@@ -123,7 +123,7 @@ describe("a member that is deleted and created again", () => {
     const two = ["b", "c"];
     await Promise.all(two.map((id) => floatingIp.delete(id, inputs(id))));
     const { length } = cluster.commits;
-    const more = announce(sessionFor(connection));
+    const more = reserveBatchSlot(sessionFor(connection));
     const making = [
       floatingIp.create({ ...inputs("c"), group: "mail" }),
       floatingIp.create(inputs("b")),
@@ -141,7 +141,7 @@ describe("a member that is deleted and created again", () => {
     const both = ["a", "b"];
     for (const id of both) await floatingIp.check({}, inputs(id));
     await Promise.all(both.map((id) => floatingIp.delete(id, inputs(id))));
-    const more = announce(sessionFor(connection));
+    const more = reserveBatchSlot(sessionFor(connection));
     const making = [
       floatingIp.create(inputs("a")),
       floatingIp.create({ ...inputs("b"), group: "mail" }),
@@ -199,7 +199,7 @@ describe("a member that is deleted and created again", () => {
     const end = stopsSlowly(cluster, "a");
     const deleted = floatingIp.delete("a", inputs("a"));
     await floatingIp.delete("b", inputs("b"));
-    const more = announce(sessionFor(connection));
+    const more = reserveBatchSlot(sessionFor(connection));
     const created = floatingIp.create(inputs("b"));
     end();
     setTimeout(() => more.end(), 300);

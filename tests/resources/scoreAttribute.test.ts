@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { parseCib } from "../../provider/src/model/cib";
 import { planConstraint } from "../../provider/src/plan/constraint";
 import { declaredConstraint } from "../../provider/src/resources/constraints/inputs";
-import { failuresOf } from "../../provider/src/lifecycle/schema";
+import { schemaFailures } from "../../provider/src/lifecycle/schema";
 import { dummy } from "../adopt/primitives";
 import { cibWith } from "../model/fixtures";
 import { resourceTypes } from "../../provider/src/resources/registry";
@@ -49,7 +49,7 @@ test("a rule gets a score attribute instead of the default score, and can change
 
 test("scoreAttribute is refused beside score, and without a rule", () => {
   const failures = (more: object) =>
-    failuresOf(kind.schema, inputs(more)).map(({ reason }) => reason);
+    schemaFailures(kind.schema, inputs(more)).map(({ reason }) => reason);
   assert.deepEqual(failures(byAttribute), []);
   assert.deepEqual(failures({ ...byAttribute, score: "INFINITY" }), [
     "scoreAttribute cannot be given beside score: a rule has either a fixed score or a score attribute",

@@ -3,7 +3,7 @@ import { listen } from "./person";
 import { stopsSlowly } from "./slow";
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
-import { announce } from "../../provider/src/cluster/transaction/batchSlots";
+import { reserveBatchSlot } from "../../provider/src/cluster/transaction/batchSlots";
 import {
   floatingIp,
   resourceGroup,
@@ -313,7 +313,7 @@ for (const order of [
     await systemdResource.delete("s", service.outs);
     await floatingIp.delete("ip", ip.outs);
     const { length } = cluster.commits;
-    const more = announce(sessionFor(inputs.ip.connection));
+    const more = reserveBatchSlot(sessionFor(inputs.ip.connection));
     const create = (id: string) =>
       id === "s"
         ? systemdResource.create(inputs.service)

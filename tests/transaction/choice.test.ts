@@ -2,7 +2,7 @@ import test from "node:test";
 import assert from "node:assert/strict";
 import { observe } from "../../provider/src/cluster/cibReader";
 import { inspectCluster } from "../../provider/src/diagnosis/inspectCluster";
-import { memberOn } from "../../provider/src/cluster/nodes/nodeSet";
+import { findNodeByName } from "../../provider/src/cluster/nodes/nodeSet";
 import {
   PacemakerError,
   type ErrorKind,
@@ -309,10 +309,10 @@ test("a node is found by its name, and one that no host reaches is not", async (
     fake.open,
   );
   assert.equal(
-    (await memberOn(cluster, "node-02"))?.host.address,
+    (await findNodeByName(cluster, "node-02"))?.host.address,
     "192.0.2.12",
   );
-  assert.equal(await memberOn(cluster, "node-03"), undefined);
+  assert.equal(await findNodeByName(cluster, "node-03"), undefined);
 });
 
 test("a member that hangs while it reads is not waited for, nor asked first again", async () => {

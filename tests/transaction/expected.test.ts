@@ -3,7 +3,7 @@ import test from "node:test";
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
-  changeBegins,
+  recordChangeStart,
   expectChange,
 } from "../../provider/src/cluster/transaction/batchWindow";
 import { transact } from "../../provider/src/cluster/transaction/transact";
@@ -26,7 +26,7 @@ test("those of which one begins after the other are made together", async () => 
   const made: Promise<unknown>[] = [];
   // Pulumi asks about the next one while the last one begins.
   for (const [index, id] of ids.entries()) {
-    changeBegins(handle(fake), id);
+    recordChangeStart(handle(fake), id);
     const next = ids[index + 1];
     if (next !== undefined) expectChange(handle(fake), next);
     made.push(make(fake, id));
@@ -43,7 +43,7 @@ test("a program that has had many of them is waited for between one and the next
   for (let index = 0; index < 10; index += 1) {
     expectChange(handle(fake), `r${index}`);
     await sleep(1);
-    changeBegins(handle(fake), `r${index}`);
+    recordChangeStart(handle(fake), `r${index}`);
     // The first six at once.
     if (index > 5) await sleep(120);
     made.push(make(fake, `r${index}`));
@@ -64,7 +64,7 @@ test("where none begins any more, those that have are made", async () => {
   } finally {
     clearInterval(asking);
     // The tests after this one are about a cluster with the same nodes, and would wait for it.
-    changeBegins(handle(fake), "next");
+    recordChangeStart(handle(fake), "next");
   }
   assert.ok(Date.now() - began < 10_000);
   assert.deepEqual(fake.commits, [["resource create one ocf:heartbeat:Dummy"]]);
@@ -78,7 +78,7 @@ function expectAll(fake: FakeCluster, count: number): string[] {
 }
 
 const begin = (fake: FakeCluster, id: string) => {
-  changeBegins(handle(fake), id);
+  recordChangeStart(handle(fake), id);
   return make(fake, id);
 };
 

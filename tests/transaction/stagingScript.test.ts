@@ -16,8 +16,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
 import {
-  readStaged,
-  stagingScript,
+  parseStagingOutput,
+  buildStagingScript,
 } from "../../provider/src/cluster/transaction/stage";
 import {
   addConstraint,
@@ -56,7 +56,7 @@ const read = (name: string): string => readFileSync(join(folder, name), "utf8");
 /** Runs the script, and returns the argument lists that pcs got. */
 async function stage(cib: string, commands: readonly PcsCommand[]) {
   const result = await runScript(
-    stagingScript(cib, commands, boundary),
+    buildStagingScript(cib, commands, boundary),
     folder,
   );
   const calls = readdirSync(folder).includes("argv")
@@ -71,7 +71,7 @@ async function stage(cib: string, commands: readonly PcsCommand[]) {
 const outcome = (
   { stdout, stderr }: { stdout: string; stderr: string },
   commands: readonly PcsCommand[],
-) => readStaged(stdout + stderr, commands, boundary, "node-01");
+) => parseStagingOutput(stdout + stderr, commands, boundary, "node-01");
 
 for (const suite of suites)
   test(`a real CIB of ${suite} reaches the node as it is`, async () => {
@@ -244,10 +244,11 @@ test("a difference that was cut off is not shown: it may hold secrets", async ()
 });
 
 test("pcs is not there", async () => {
-  const script = stagingScript("<cib/>", [["resource", "x"]], boundary).replace(
-    " pcs -f",
-    " no-such-pcs -f",
-  );
+  const script = buildStagingScript(
+    "<cib/>",
+    [["resource", "x"]],
+    boundary,
+  ).replace(" pcs -f", " no-such-pcs -f");
   const result = await runScript(script, folder);
   const staged = outcome(result, [["resource", "x"]]);
   assert.ok("isUnable" in staged);
@@ -373,7 +374,7 @@ test("all commands run by one start of Python", needsPython, async () => {
     ["two", boundary.slice(1)],
   ];
   const result = await runScript(
-    stagingScript("<cib/>\n", commands, boundary),
+    buildStagingScript("<cib/>\n", commands, boundary),
     folder,
     { PYTHONPATH: lib },
   );
@@ -397,7 +398,7 @@ test(
     const { lib } = pythonPcs();
     const commands = [["one"], ["bad"]];
     const result = await runScript(
-      stagingScript("<cib/>\n", commands, boundary),
+      buildStagingScript("<cib/>\n", commands, boundary),
       folder,
       { PYTHONPATH: lib },
     );
@@ -428,7 +429,7 @@ test(
     );
     for (const words of [["one"], ["gone"]])
       await runScript(
-        stagingScript("<cib/>\n", [words], boundary, runner),
+        buildStagingScript("<cib/>\n", [words], boundary, runner),
         ...([folder, { PYTHONPATH: lib }] as const),
       );
     assert.equal(read("new"), "<cib/>\ngone\n");
@@ -445,9 +446,13 @@ test(
       ["tools", "one"],
       ["tools", "twö"],
     ];
-    await runScript(stagingScript("<cib/>\n", commands, boundary), folder, {
-      PYTHONPATH: lib,
-    });
+    await runScript(
+      buildStagingScript("<cib/>\n", commands, boundary),
+      folder,
+      {
+        PYTHONPATH: lib,
+      },
+    );
     assert.equal(read("new"), "<cib/>\none\ntwö\n");
     assert.deepEqual(read("tools").trimEnd().split("\n"), [
       "/usr/sbin/crm_resource --show-metadata",
@@ -464,7 +469,7 @@ test("nor are those of pcs's older commands", needsPython, async () => {
     ["older", "<ü/>"],
   ];
   const cib = `<cib epoch="1"><configuration b="c">\n<b/></configuration><status/></cib>\n`;
-  await runScript(stagingScript(cib, commands, boundary), folder, {
+  await runScript(buildStagingScript(cib, commands, boundary), folder, {
     PYTHONPATH: lib,
   });
   assert.equal(
@@ -487,7 +492,7 @@ test(
       ["<cib/>\n", ["older", "<a/>"]],
       [cib, ["older", "<a/>", "odd"]],
     ] as const) {
-      await runScript(stagingScript(whole, [command], boundary), folder, {
+      await runScript(buildStagingScript(whole, [command], boundary), folder, {
         PYTHONPATH: lib,
       });
       assert.equal(read("new"), whole);
@@ -504,7 +509,7 @@ test(
     const { lib } = pythonPcs();
     const commands = [["tools", "one", "elsewhere"]];
     const result = await runScript(
-      stagingScript("<cib/>\n", commands, boundary),
+      buildStagingScript("<cib/>\n", commands, boundary),
       folder,
       { PYTHONPATH: lib },
     );
@@ -522,7 +527,7 @@ test("what crm_verify only warns of is no refusal, whatever its summary is", asy
     );
     const commands = [["property", "set", "stonith-enabled=true"]];
     const result = await runScript(
-      stagingScript("<cib/>\n", commands, boundary),
+      buildStagingScript("<cib/>\n", commands, boundary),
       folder,
     );
     return "error" in outcome(result, commands);
@@ -555,7 +560,7 @@ test(
     );
     const commands = [["one"]];
     const result = await runScript(
-      stagingScript("<cib/>\n", commands, boundary),
+      buildStagingScript("<cib/>\n", commands, boundary),
       folder,
       { PYTHONPATH: lib },
     );
@@ -584,7 +589,7 @@ test("a pcs that is killed has not done its work", needsPython, async () => {
   const { lib } = pythonPcs();
   const commands = [["one"], ["dead"], ["three"]];
   const result = await runScript(
-    stagingScript("<cib/>\n", commands, boundary),
+    buildStagingScript("<cib/>\n", commands, boundary),
     folder,
     { PYTHONPATH: lib },
   );
@@ -610,9 +615,13 @@ test(
   async () => {
     const { lib } = pythonPcs();
     stub("crm_diff", `printf '<diff><change id="one'; exit 1`);
-    await runScript(stagingScript("<cib/>\n", [["one"]], boundary), folder, {
-      PYTHONPATH: lib,
-    });
+    await runScript(
+      buildStagingScript("<cib/>\n", [["one"]], boundary),
+      folder,
+      {
+        PYTHONPATH: lib,
+      },
+    );
     assert.deepEqual(
       calls().map((argv) => argv[2]),
       ["one", "one"],
@@ -677,7 +686,7 @@ def main(argv):
   test("where the runner serves", needsPython, async () => {
     keepArguments();
     const env = checkingPcs();
-    const script = stagingScript("<cib/>\n", commands, boundary);
+    const script = buildStagingScript("<cib/>\n", commands, boundary);
     const result = await runScript(script, folder, env);
     assert.ok("diff" in outcome(result, commands), JSON.stringify(result));
     assertWithout();
@@ -687,7 +696,7 @@ def main(argv):
     keepArguments();
     const env = checkingPcs();
     rmSync(join(folder, "lib", "pcs", "utils.py"));
-    const script = stagingScript("<cib/>\n", commands, boundary);
+    const script = buildStagingScript("<cib/>\n", commands, boundary);
     const result = await runScript(script, folder, env);
     assert.ok("diff" in outcome(result, commands), JSON.stringify(result));
     assertWithout();
@@ -700,7 +709,7 @@ def main(argv):
       keepArguments();
       const env = checkingPcs();
       stub("cibadmin", "echo no >&2; exit 1");
-      const script = stagingScript("<cib/>\n", commands, boundary);
+      const script = buildStagingScript("<cib/>\n", commands, boundary);
       const staged = outcome(await runScript(script, folder, env), commands);
       assert.ok("refusedCommand" in staged);
       assert.equal(staged.refusedCommand, 1);
@@ -738,7 +747,12 @@ test(
       `/bin/mkdir "$1" && ln -s '${folder}/victim' "$1/requests"; exit 1`,
     );
     try {
-      const script = stagingScript("<cib/>\n", [["one"]], boundary, runner);
+      const script = buildStagingScript(
+        "<cib/>\n",
+        [["one"]],
+        boundary,
+        runner,
+      );
       await runScript(script, folder, { PYTHONPATH: lib });
       assert.equal(read("victim"), "untouched\n");
     } finally {

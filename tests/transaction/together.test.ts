@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import type { Plan } from "../../provider/src/cluster/transaction/changes";
 import {
   transact,
-  transactWith,
+  transactBlocked,
 } from "../../provider/src/cluster/transaction/transact";
 import { PacemakerError } from "../../provider/src/common/errors";
 import { FakeCluster } from "./fakeCluster";
@@ -24,7 +24,7 @@ const making =
 
 /** Has something done about a resource; the plan itself refuses where it is neither there nor coming. */
 function namer(fake: FakeCluster, id: string, makes = `on-${id}`) {
-  return transactWith(
+  return transactBlocked(
     handle(fake),
     makes,
     ({ cib }, coming) => {
@@ -45,7 +45,7 @@ const make = (fake: FakeCluster, id: string, told: string[][] = []) =>
 test("it comes after it in the same transaction, and each knows that the other is coming", async () => {
   const fake = new FakeCluster();
   const told: string[][] = [];
-  const { made } = namer(fake, "b");
+  const { applied: made } = namer(fake, "b");
   await Promise.all([make(fake, "b", told), made]);
   assert.deepEqual(fake.commits, [
     [`resource create b ${agent}`, "resource meta b named=1"],
@@ -56,14 +56,14 @@ test("it comes after it in the same transaction, and each knows that the other i
 test("what needs that in turn comes as well, and what needs something else waits", async () => {
   const fake = new FakeCluster();
   const other = namer(fake, "z");
-  const on = transactWith(
+  const on = transactBlocked(
     handle(fake),
     "later",
     () => [["resource", "meta", "b", "later=1"]],
     { needs: ({ ids }) => ["on-b"].filter((id) => !ids.has(id)) },
   );
   const first = namer(fake, "b");
-  await Promise.all([make(fake, "b"), first.made, on.made]);
+  await Promise.all([make(fake, "b"), first.applied, on.applied]);
   assert.deepEqual(fake.commits, [
     [
       `resource create b ${agent}`,
@@ -72,13 +72,13 @@ test("what needs that in turn comes as well, and what needs something else waits
     ],
   ]);
   other.giveUp(new Error("z never came"));
-  await assert.rejects(other.made, { message: "z never came" });
+  await assert.rejects(other.applied, { message: "z never came" });
 });
 
 test("where its resource is refused, the others are made without it, and it goes with the next try", async () => {
   const fake = new FakeCluster();
   fake.refuses = { words: "create b", code: 1, text: "Error: not b" };
-  const { made } = namer(fake, "b");
+  const { applied: made } = namer(fake, "b");
   const [refused] = await Promise.allSettled([
     make(fake, "b"),
     make(fake, "c"),
@@ -108,13 +108,13 @@ test("where the plan of its resource refuses, nobody is told that it comes", asy
   assert.deepEqual(told.at(-1), ["c"]);
   assert.deepEqual(fake.commits, [[`resource create c ${agent}`]]);
   waiting.begin();
-  await assert.rejects(waiting.made, { message: "on-b names b" });
+  await assert.rejects(waiting.applied, { message: "on-b names b" });
 });
 
 test("once what it needs is there, it goes by itself", async () => {
   const fake = new FakeCluster();
   await make(fake, "b");
-  const { made, begin } = namer(fake, "b");
+  const { applied: made, begin } = namer(fake, "b");
   begin();
   await made;
   assert.deepEqual(fake.commits.slice(1), [["resource meta b named=1"]]);
@@ -125,7 +125,7 @@ test("once what it needs is there, it goes by itself", async () => {
 
 test("where no node can do it any more, it has its answer like the others", async () => {
   const fake = new FakeCluster();
-  const { made } = namer(fake, "b");
+  const { applied: made } = namer(fake, "b");
   for (const node of fake.nodes)
     node.answer = (argv) => {
       if (argv[0] !== "/bin/sh") return undefined;

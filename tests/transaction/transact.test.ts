@@ -1,10 +1,10 @@
 import test from "node:test";
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { announce } from "../../provider/src/cluster/transaction/batchSlots";
+import { reserveBatchSlot } from "../../provider/src/cluster/transaction/batchSlots";
 import type { Plan } from "../../provider/src/cluster/transaction/changes";
 import {
-  untilPushed,
+  waitForPush,
   type Observation,
 } from "../../provider/src/cluster/cibReader";
 import { transact } from "../../provider/src/cluster/transaction/transact";
@@ -87,7 +87,7 @@ test("who waits for a change is woken by the one that the cluster takes, and by 
   const fake = withResource();
   const cluster = handle(fake);
   let [disturbances, isWoken] = [3, false];
-  const woken = untilPushed(cluster, cluster.cibCache.pushCount, 60_000).then(
+  const woken = waitForPush(cluster, cluster.cibCache.pushCount, 60_000).then(
     () => {
       isWoken = true;
     },
@@ -102,9 +102,9 @@ test("who waits for a change is woken by the one that the cluster takes, and by 
   assert.equal(count(fake, "--patch"), 4);
   assert.equal(cluster.cibCache.pushCount, known + 1);
   // What has come since is not waited for.
-  await untilPushed(cluster, known, 60_000);
+  await waitForPush(cluster, known, 60_000);
   const began = Date.now();
-  await untilPushed(cluster, known + 1, 50);
+  await waitForPush(cluster, known + 1, 50);
   assert.ok(Date.now() - began >= 45);
 });
 
@@ -710,7 +710,7 @@ test("one that fails does not hold up the next", async () => {
 
 test("what is ready waits a moment for what is announced, and both travel together", async () => {
   const fake = withResource();
-  const announcement = announce(handle(fake));
+  const announcement = reserveBatchSlot(handle(fake));
   const first = transact(handle(fake), "x", setOnA("x"));
   // Until the wait begins, while what stages is started.
   while (count(fake, "/bin/sh -s") === 0) await sleep(1);
@@ -723,7 +723,7 @@ test("what is ready waits a moment for what is announced, and both travel togeth
 
 test("what is announced and does not come holds nothing up for long, and nothing a second time", async () => {
   const fake = withResource();
-  const announcement = announce(handle(fake));
+  const announcement = reserveBatchSlot(handle(fake));
   await transact(handle(fake), "x", setOnA("x"));
   const scripts = count(fake, "/bin/sh -s");
   await transact(handle(fake), "y", setOnA("y"));
@@ -734,14 +734,14 @@ test("what is announced and does not come holds nothing up for long, and nothing
 
 test("what was announced and was given up is not waited for", async () => {
   const fake = withResource();
-  announce(handle(fake)).end();
+  reserveBatchSlot(handle(fake)).end();
   await transact(handle(fake), "x", setOnA("x"));
   assert.equal(count(fake, "/bin/sh -s"), 1);
 });
 
 test("where nothing can be started ahead of time, the transaction works as ever", async () => {
   const fake = withResource();
-  const announcement = announce(handle(fake));
+  const announcement = reserveBatchSlot(handle(fake));
   let refused = 0;
   fake.nodes[0]!.answer = (argv) => {
     if (argv[0] !== "/bin/sh" || refused > 0) return undefined;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import {
-  addedErrors,
+  findAddedErrors,
   referenceCib,
 } from "../../provider/src/cluster/transaction/verifyCib";
 
@@ -64,7 +64,7 @@ for (const [version, { error, warning, errors, warnings }] of Object.entries(
       old: typeof clean,
       changed: typeof clean,
       mayLackDevice = true,
-    ) => addedErrors({ old, changed, reference }, mayLackDevice);
+    ) => findAddedErrors({ old, changed, reference }, mayLackDevice);
 
     test("a new warning passes", () => {
       assert.equal(added(clean, warned), undefined);

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
-import { lookAt } from "../../provider/src/cluster/files/script";
+import { inspectFiles } from "../../provider/src/cluster/files/script";
 import { observe } from "../../provider/src/cluster/cibReader";
 import type { ExecResult } from "../../provider/src/ssh";
 import { fixture, suites } from "../model/fixtures";
@@ -125,7 +125,7 @@ test("files are refused too, also while Pacemaker is stopped", async () => {
     exec: async () => ok(JSON.stringify(looked)),
   };
   await assert.rejects(
-    lookAt(
+    inspectFiles(
       { host, user: "root", resource: "files" },
       { paths: [], texts: [], owners: [], reports: [] },
     ),

@@ -1,11 +1,11 @@
 import { describe, test } from "node:test";
 import assert from "node:assert/strict";
 import { waitFor } from "../../provider/src/cluster/await/wait";
-import { cloneSettles } from "../../provider/src/cluster/await/clone";
-import { untilQuiet } from "../../provider/src/cluster/await/idle";
+import { waitForClone } from "../../provider/src/cluster/await/clone";
+import { waitForScheduledActions } from "../../provider/src/cluster/await/idle";
 import {
-  runsTogether,
-  startedOn,
+  findCommonStartedNode,
+  waitForStart,
 } from "../../provider/src/cluster/await/start";
 import {
   observe,
@@ -45,7 +45,7 @@ function withPending(pending: string): FakeCluster {
 }
 
 const wait = {
-  what: "a to start",
+  description: "a to start",
   resources: ["a"],
   timeoutSeconds: 20,
   reached: (status: ClusterStatus) => status.resources.get("a")?.nodes[0],
@@ -91,7 +91,8 @@ describe("waiting", { concurrency: true }, () => {
   });
 
   test("a monitor under way is no reason to give up what runs, and a start is", async () => {
-    const reached = (status: ClusterStatus) => runsTogether(status, ["a"]);
+    const reached = (status: ClusterStatus) =>
+      findCommonStartedNode(status, ["a"]);
     const running = handle(withPending("Monitoring"));
     assert.equal(await waitFor(running, { ...wait, reached }), "node-01");
     await assert.rejects(
@@ -108,7 +109,7 @@ describe("waiting", { concurrency: true }, () => {
     const cluster = handle(fake);
     const { status } = await observe(cluster);
     const began = fake.log.length;
-    await untilQuiet(cluster, "properties", status);
+    await waitForScheduledActions(cluster, "properties", status);
     assert.ok(fake.log.length - began < 10);
   });
 
@@ -135,12 +136,12 @@ describe("waiting", { concurrency: true }, () => {
         return planned;
       };
     await assert.rejects(
-      untilQuiet(cluster, "rule", status),
+      waitForScheduledActions(cluster, "rule", status),
       /^PacemakerError: rule is in place, but a ran before, and has failed to start since:\n- a /,
     );
     // Nothing has changed since.
     const { status: now } = await observe(cluster);
-    await untilQuiet(cluster, "rule", now);
+    await waitForScheduledActions(cluster, "rule", now);
   });
 
   test("a clone of which an instance has failed since is not whole, but where fewer are wanted than there are nodes", async () => {
@@ -163,22 +164,23 @@ describe("waiting", { concurrency: true }, () => {
       };
     const rest = ["node-01", "node-02"];
     await assert.rejects(
-      cloneSettles(cluster, "c-clone", before),
+      waitForClone(cluster, "c-clone", before),
       /c-clone runs on node-01, node-02, and has failed to start on node-03:/,
     );
     // What had failed before the change is not its affair.
     const { status: now } = await observe(cluster);
-    assert.deepEqual((await cloneSettles(cluster, "c-clone", now)).nodes, rest);
+    assert.deepEqual((await waitForClone(cluster, "c-clone", now)).nodes, rest);
     fake.edit("resource meta c-clone clone-max=2");
     await observe(cluster);
-    const found = await cloneSettles(cluster, "c-clone", before);
+    const found = await waitForClone(cluster, "c-clone", before);
     assert.deepEqual(found.nodes, rest);
   });
 
   test("a first look that goes on for minutes is no time-out of what runs", async () => {
     const fake = withPending("Monitoring");
     fake.idle = false;
-    const reached = (status: ClusterStatus) => runsTogether(status, ["a"]);
+    const reached = (status: ClusterStatus) =>
+      findCommonStartedNode(status, ["a"]);
     const short = { ...wait, reached, timeoutSeconds: 0.3 };
     assert.equal(await waitFor(handle(fake), short), "node-01");
   });
@@ -198,7 +200,7 @@ describe("waiting", { concurrency: true }, () => {
       fake.standby.clear();
       fake.settle();
     }, 4000);
-    const started = await startedOn(handle(fake), "a", ["a"]);
+    const started = await waitForStart(handle(fake), "a", ["a"]);
     assert.equal(started?.node, "node-01");
   });
 
@@ -382,7 +384,7 @@ describe("what was observed", () => {
     };
     const cluster = handle(fake);
     for (const id of ids) {
-      assert.ok(await startedOn(cluster, id, [id]));
+      assert.ok(await waitForStart(cluster, id, [id]));
       await new Promise((resolve) => setTimeout(resolve, 400));
     }
     for (const tool of ["crm_mon", "cibadmin", "crm_simulate"])
@@ -398,7 +400,7 @@ describe("what was observed", () => {
     fake.edit("resource meta a target-role=");
     fake.planned = '<rsc_action action="restart" resource="a"/>';
     setTimeout(() => (fake.planned = ""), 700);
-    await startedOn(handle(fake), "a", ["a"]);
+    await waitForStart(handle(fake), "a", ["a"]);
     assert.equal(fake.planned, "");
   });
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as classes from "../../provider/src/index";
-import { typeOf } from "../../provider/src/plugin/typeTokens";
+import { typeNameToClassName } from "../../provider/src/plugin/typeTokens";
 import * as provider from "../../provider/src/provider";
 import { resourceTypes } from "../../provider/src/resources/registry";
 import { classFacts } from "../../provider/src/sdk/resource";
@@ -12,12 +12,14 @@ test("the classes, the registry and the provider have the same resource types", 
   const classNames = Object.entries(classes)
     .filter(([, value]) => classFacts(value))
     .map(([name]) => name);
-  assert.deepEqual(classNames.sort(), names.map(typeOf));
+  assert.deepEqual(classNames.sort(), names.map(typeNameToClassName));
 });
 
 test("each class has the traits of its resource type", () => {
   for (const [name, type] of resourceTypes) {
-    const facts = classFacts(classes[typeOf(name) as keyof typeof classes]);
+    const facts = classFacts(
+      classes[typeNameToClassName(name) as keyof typeof classes],
+    );
     assert.equal(facts?.traits, type.traits, name);
   }
 });

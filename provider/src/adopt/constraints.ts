@@ -21,7 +21,7 @@ import {
   type ConvertedObject,
   type Inputs,
 } from "./declaration";
-import { fitted } from "./fit";
+import { fitDeclaration } from "./fit";
 import { toTypedValue } from "./spelling";
 
 type Values = Readonly<Record<string, string>>;
@@ -83,7 +83,9 @@ function convertConstraint(constraint: Constraint): ConvertedObject {
     // The LocationConstraint schema has no default score, so INFINITY would not be dropped with the other defaults.
     score: kind === "location" && score === "INFINITY" ? undefined : score,
   };
-  const declaration = fitted(id, [{ kind: `${kind}Constraint`, inputs }]);
+  const declaration = fitDeclaration(id, [
+    { kind: `${kind}Constraint`, inputs },
+  ]);
   if (!isDeclaration(declaration)) return declaration;
   const differences = constraintDifferences(
     constraint,

@@ -23,7 +23,7 @@ const attributeMapInputs =
  *
  * @param candidates the possible resource types, each with its inputs. The first that its schema accepts is used.
  */
-export function fitted(
+export function fitDeclaration(
   id: string,
   candidates: readonly {
     readonly kind: string;

@@ -10,7 +10,7 @@ import {
 import { primitiveUtilization } from "../plan/primitive";
 import { hotStandbyMeta } from "../postfix/hotStandby";
 import type { ConvertedObject } from "./declaration";
-import { fitted } from "./fit";
+import { fitDeclaration } from "./fit";
 import type { AgentActions } from "./operations";
 import { describeUndeclaredParts } from "./parts";
 import { asAddressOrService } from "./resources";
@@ -82,11 +82,11 @@ export function findHotStacks(
         ids: [...members, clone, ...bindings.map(({ id }) => id)],
         clone,
         declarations: [
-          fitted(address.id, [withInputs(addressCandidate, { group })]),
-          fitted(content, [
+          fitDeclaration(address.id, [withInputs(addressCandidate, { group })]),
+          fitDeclaration(content, [
             withInputs(serviceCandidate, { group, ...hotInputs }),
           ]),
-          fitted(group, [
+          fitDeclaration(group, [
             {
               kind: "resourceGroup",
               inputs: { members, standby },

@@ -15,7 +15,7 @@ import {
   alertDeclarations,
   roleDeclarations,
   tagDeclarations,
-} from "./skipped";
+} from "./otherObjects";
 import type { ProgramSection } from "./program";
 import { resourceDeclarations } from "./resources";
 import {

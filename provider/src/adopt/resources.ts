@@ -7,7 +7,7 @@ import { shortAgentName, shortUnitName } from "../model/unit";
 import { primitiveUtilization } from "../plan/primitive";
 import { withoutMeasuredResourceUtilization } from "./agentValues";
 import type { ConvertedObject, Inputs } from "./declaration";
-import { fitted } from "./fit";
+import { fitDeclaration } from "./fit";
 import {
   convertOperations,
   convertMonitorAndTimeouts,
@@ -89,7 +89,7 @@ function convertPrimitive(
   const specialized = primitive.parent
     ? undefined
     : asAddressOrService(cib, primitive, agentActions);
-  return fitted(id, [
+  return fitDeclaration(id, [
     ...(specialized
       ? [
           {
@@ -183,7 +183,7 @@ function convertFenceDevice(
     hostMap !== undefined
       ? parseHostMap(hostMap)
       : hostList?.split(/[\s,;]+/).filter((host) => host !== "");
-  return fitted(id, [
+  return fitDeclaration(id, [
     {
       kind: "stonithDevice",
       inputs: { ...inputs, hosts },
@@ -220,7 +220,7 @@ function convertGroup(group: Group): ConvertedObject {
   const { id, members } = group;
   const { declarable, left } = withoutOperatorMeta(group);
   const inputs = { members, meta: toTypedValues(declarable) };
-  return fitted(id, [{ kind: "resourceGroup", inputs, left }]);
+  return fitDeclaration(id, [{ kind: "resourceGroup", inputs, left }]);
 }
 
 function convertClone(clone: Clone): ConvertedObject {
@@ -237,7 +237,7 @@ function convertClone(clone: Clone): ConvertedObject {
     },
     meta: toTypedValues(otherMeta),
   };
-  return fitted(id, [{ kind: "clone", inputs, left }]);
+  return fitDeclaration(id, [{ kind: "clone", inputs, left }]);
 }
 
 /** Returns the meta attributes to declare, and notes on the operator's meta attributes and the other omitted parts. */

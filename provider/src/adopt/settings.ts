@@ -18,14 +18,14 @@ import { child, children } from "../model/xml";
 import { findDefaultsSet, readDefaultsRule } from "../plan/defaults";
 import { nodeModes } from "../plan/nodeAttributes";
 import { readFencingLevels } from "../plan/stonithLevel";
-import { ownProperties } from "../resources/settings/clusterProperties";
+import { reservedClusterProperties } from "../resources/settings/clusterProperties";
 import { id as idSchema } from "../lifecycle/schema";
 import {
   withoutAgentValues,
   withoutMeasuredNodeUtilization,
 } from "./agentValues";
 import type { ConvertedObject, Undeclared } from "./declaration";
-import { fitted } from "./fit";
+import { fitDeclaration } from "./fit";
 import { describeOperatorSettings } from "./parts";
 import { omit, toTypedValue, toTypedValues } from "./spelling";
 
@@ -42,12 +42,17 @@ export function levelDeclarations(cib: Cib): ConvertedObject[] {
     const name = "node" in target ? `${target.node}-${level}` : id;
     const isFree = isValidId(name) && !cib.ids.has(name);
     const inputs = { ...targetInputs, level, devices };
-    return fitted(isFree ? name : id, [{ kind: "stonithLevel", inputs }]);
+    return fitDeclaration(isFree ? name : id, [
+      { kind: "stonithLevel", inputs },
+    ]);
   });
 }
 
 /** Properties that are never declared: those that Pacemaker writes, and maintenance-mode, which operators control. */
-const excludedProperties = [...Object.keys(ownProperties), "maintenance-mode"];
+const excludedProperties = [
+  ...Object.keys(reservedClusterProperties),
+  "maintenance-mode",
+];
 
 /** Declares the cluster properties as one ClusterProperties resource named "properties". */
 export function propertyDeclarations(cib: Cib): ConvertedObject[] {
@@ -74,7 +79,7 @@ export function propertyDeclarations(cib: Cib): ConvertedObject[] {
       "properties",
       Object.keys(properties).length > 0,
       () =>
-        fitted("properties", [
+        fitDeclaration("properties", [
           { kind: "clusterProperties", inputs: { properties }, left },
         ]),
     ),
@@ -136,7 +141,9 @@ export function defaultsDeclarations(cib: Cib): ConvertedObject[] {
           rule: readDefaultsRule(set),
           score: score === undefined ? undefined : toTypedValue(score),
         };
-        return setChildren.length === 0 ? [] : [fitted(id, [{ kind, inputs }])];
+        return setChildren.length === 0
+          ? []
+          : [fitDeclaration(id, [{ kind, inputs }])];
       },
     ),
   );
@@ -175,7 +182,7 @@ export function nodeDeclarations(cib: Cib): ConvertedObject[] {
         return [{ id: node, why: "is a remote node" }];
       return [
         ...declareOrReport(left, node, hasValues, () =>
-          fitted(resourceNames.get(node)!, [
+          fitDeclaration(resourceNames.get(node)!, [
             { kind: "nodeAttributes", inputs: { node, ...inputs }, left },
           ]),
         ),

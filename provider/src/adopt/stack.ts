@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { indexBy, indexById } from "../model/lookup";
 import { hotStandbyMeta } from "../postfix/hotStandby";
-import { usualInterval } from "../lifecycle/commonSchema";
+import { defaultMonitorInterval } from "../resources/commonSchema";
 import type { Declaration, Inputs } from "./declaration";
 import {
   asHealthCheck,
@@ -187,7 +187,7 @@ function toSmtpStackInputs(
       ipMonitorInterval:
         addressInterval === monitorInterval
           ? undefined
-          : (addressInterval ?? usualInterval),
+          : (addressInterval ?? defaultMonitorInterval),
       timeouts,
       listeningPorts: isDeepStrictEqual(listeningPorts, defaultPorts)
         ? undefined

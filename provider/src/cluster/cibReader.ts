@@ -18,18 +18,18 @@ import {
 } from "../model/simulatedActions";
 import type { ClusterStatus } from "../model/status";
 import {
-  onMember,
-  parse,
-  read,
+  withNodeFailover,
+  parseToolOutput,
+  runClusterCommand,
   readStatus,
-  type Member,
+  type ClusterNode,
 } from "./nodes/nodeSet";
-import { refusal } from "./nodes/refusal";
+import { commandError } from "./nodes/refusal";
 import {
-  readStaged,
-  stagingScript,
-  warmingScript,
-  type Staged,
+  parseStagingOutput,
+  buildStagingScript,
+  buildWarmUpScript,
+  type StagingResult,
 } from "./transaction/stage";
 import type { ClusterSession } from "../session/clusterSession";
 import type { Snapshot } from "./cibCache";
@@ -38,11 +38,11 @@ import { simulate } from "./simulate";
 /** The CIB and the cluster status at one moment, as read through one node of the quorate partition. */
 export interface Observation {
   /** The node through which the cluster was read. */
-  readonly member: Member;
+  readonly member: ClusterNode;
   readonly cib: Cib;
   readonly status: ClusterStatus;
   /** The XML of the complete CIB, including the status section that `cib` omits. */
-  readonly whole: string;
+  readonly fullXml: string;
 }
 
 const cibadmin = "/usr/sbin/cibadmin";
@@ -117,7 +117,8 @@ function observeCached(
   const current: Snapshot = { observation: readObservation(session) };
   cibCache.snapshot = current;
   current.observation.then(
-    ({ whole }) => (current.read = { at: Date.now(), size: whole.length }),
+    ({ fullXml: whole }) =>
+      (current.read = { at: Date.now(), size: whole.length }),
     () => {
       if (cibCache.snapshot === current) cibCache.snapshot = undefined;
     },
@@ -151,7 +152,7 @@ function isFresh(
  * @param timeoutMs the maximum time to wait
  * @param signal ends the wait when it is aborted
  */
-export async function untilPushed(
+export async function waitForPush(
   session: ClusterSession,
   knownPushCount: number,
   timeoutMs: number,
@@ -172,9 +173,13 @@ export async function untilPushed(
 
 /** Reads the status and the DC's copy of the CIB. To save a round trip, the last known DC is queried in parallel. */
 async function readObservation(session: ClusterSession): Promise<Observation> {
-  return onMember(session, async (member, freshStatus) => {
+  return withNodeFailover(session, async (member, freshStatus) => {
     const query = (dc: string | undefined): Promise<string> =>
-      read(member, [cibadmin, "--query", ...dcQueryOptions(member, { dc })]);
+      runClusterCommand(member, [
+        cibadmin,
+        "--query",
+        ...dcQueryOptions(member, { dc }),
+      ]);
     const expectedDc = freshStatus ? undefined : session.cibCache.lastDc;
     const earlyQuery = expectedDc === undefined ? undefined : query(expectedDc);
     // If the status names a different DC, the early query is discarded, so its rejection must not go unhandled.
@@ -185,8 +190,8 @@ async function readObservation(session: ClusterSession): Promise<Observation> {
       ? earlyQuery
       : query(status.dc));
     if (status.dc !== undefined) session.cibCache.lastDc = status.dc;
-    const cib = parse(member, "cibadmin", text, parseCib);
-    return { member, status, cib, whole: text };
+    const cib = parseToolOutput(member, "cibadmin", text, parseCib);
+    return { member, status, cib, fullXml: text };
   });
 }
 
@@ -199,7 +204,7 @@ const dcTimeoutSeconds = 10;
  * that node's copy.
  */
 function dcQueryOptions(
-  member: Member,
+  member: ClusterNode,
   { dc }: { readonly dc?: string | undefined },
 ): string[] {
   return dc === undefined || dc === member.node
@@ -211,7 +216,8 @@ function dcQueryOptions(
 export function observeStatus(session: ClusterSession): Promise<ClusterStatus> {
   const { cibCache } = session;
   return cibCache.statusReads.run(
-    async () => (cibCache.lastStatus = await onMember(session, readStatus)),
+    async () =>
+      (cibCache.lastStatus = await withNodeFailover(session, readStatus)),
   );
 }
 
@@ -219,13 +225,13 @@ export function observeStatus(session: ClusterSession): Promise<ClusterStatus> {
  * Returns the actions that the scheduler would still run if nothing else changed. They are computed from the DC's copy
  * of the CIB, because another node may not have received our change yet.
  */
-export const observePlans = (
+export const observeScheduledActions = (
   session: ClusterSession,
   status: ClusterStatus,
 ): Promise<SchedulerSnapshot> =>
   session.cibCache.scheduledActionReads.run(() =>
-    onMember(session, async (member, freshStatus) => {
-      const stdin = await read(member, [
+    withNodeFailover(session, async (member, freshStatus) => {
+      const stdin = await runClusterCommand(member, [
         cibadmin,
         "--query",
         // If a new node had to be chosen, use its status: the DC may have changed when the previous node was lost.
@@ -236,14 +242,14 @@ export const observePlans = (
   );
 
 /** Returns the actions that the scheduler plans for the observed CIB. The result is cached per observation. */
-export function plansIn(
+export function scheduledActionsFor(
   session: ClusterSession,
   observation: Observation,
 ): Promise<SchedulerSnapshot> {
   const actions =
     session.cibCache.scheduledActions.get(observation) ??
-    onMember(session, (member) =>
-      readScheduledActions(member, observation.whole),
+    withNodeFailover(session, (member) =>
+      readScheduledActions(member, observation.fullXml),
     );
   session.cibCache.scheduledActions.set(observation, actions);
   return actions;
@@ -251,23 +257,23 @@ export function plansIn(
 
 /** Runs crm_simulate on the given CIB XML and parses the scheduled actions. */
 async function readScheduledActions(
-  member: Member,
+  member: ClusterNode,
   cibXml: string,
 ): Promise<SchedulerSnapshot> {
   // Only acting out the transition shows the pending removal of deleted resources' history. That takes a minute of CPU
   // time for 300 starts, so it is done only if such history exists.
   const execute = dropOrphanHistory(cibXml) !== cibXml;
   const text = await simulate(member, cibXml, { execute, rights: "none" });
-  return parse(member, "crm_simulate", text, parseSchedulerSnapshot);
+  return parseToolOutput(member, "crm_simulate", text, parseSchedulerSnapshot);
 }
 
 /** Whether the DC has finished its transition (state S_IDLE). Returns false if there is no DC or it does not answer. */
-export const isIdle = (
+export const isDcIdle = (
   session: ClusterSession,
   status: ClusterStatus,
 ): Promise<boolean> =>
   session.cibCache.idleReads.run(() =>
-    onMember(session, async (member, freshStatus) => {
+    withNodeFailover(session, async (member, freshStatus) => {
       const { dc } = freshStatus ?? status;
       if (dc === undefined) return false;
       const { code, stdout } = await member.host.exec(
@@ -284,12 +290,12 @@ export const isIdle = (
 const warmUpTimeoutSeconds = 10;
 
 /** Starts the pcs runner (runner.py) on the node in advance. Its startup is most of the cost of the first staging. */
-export async function warmUp(session: ClusterSession): Promise<void> {
+export async function warmUpPcsRunner(session: ClusterSession): Promise<void> {
   const { member } = await observeShared(session);
   const boundary = `warm-${randomBytes(12).toString("hex")}`;
   await session.deployment.pcsRunner.lock.run(member.host.label, () =>
     member.host.exec(["/bin/sh", "-s"], {
-      stdin: warmingScript(boundary, session.deployment.pcsRunner.id),
+      stdin: buildWarmUpScript(boundary, session.deployment.pcsRunner.id),
       timeoutSeconds: warmUpTimeoutSeconds,
       reads: true,
     }),
@@ -301,7 +307,7 @@ export async function stage(
   session: ClusterSession,
   { member, cib }: Observation,
   commands: readonly PcsCommand[],
-): Promise<Staged> {
+): Promise<StagingResult> {
   return runStagingScript(
     session,
     member,
@@ -312,11 +318,11 @@ export async function stage(
 }
 
 /** Like `stage`, but also simulates the cluster's actions with and without the commands. */
-export async function foresee(
+export async function stageAndSimulate(
   session: ClusterSession,
-  { member, cib, whole }: Observation,
+  { member, cib, fullXml: whole }: Observation,
   commands: readonly PcsCommand[],
-): Promise<Staged> {
+): Promise<StagingResult> {
   return runStagingScript(
     session,
     member,
@@ -339,17 +345,17 @@ function withStonithCommands(
 /** Runs the staging script on a node and parses its output. Only one script at a time uses a node's pcs runner. */
 async function runStagingScript(
   session: ClusterSession,
-  member: Member,
+  member: ClusterNode,
   cibXml: string,
   commands: readonly PcsCommand[],
   shouldSimulate: boolean,
-): Promise<Staged> {
+): Promise<StagingResult> {
   const boundary = `stage-${randomBytes(12).toString("hex")}`;
   const result = await session.deployment.pcsRunner.lock.run(
     member.host.label,
     () =>
       member.host.exec(["/bin/sh", "-s"], {
-        stdin: stagingScript(
+        stdin: buildStagingScript(
           cibXml,
           commands,
           boundary,
@@ -360,7 +366,7 @@ async function runStagingScript(
         reads: true,
       }),
   );
-  return readStaged(
+  return parseStagingOutput(
     result.stdout + result.stderr,
     commands,
     boundary,
@@ -396,7 +402,7 @@ export async function push(
   if (result.code !== exitOldCib) session.cibCache.recordPush();
   if (result.code === 0) return true;
   if (result.code === exitOldCib) return false;
-  const { kind, message, host } = await refusal(
+  const { kind, message, host } = await commandError(
     member,
     "cibadmin --patch",
     result,
@@ -420,17 +426,22 @@ function isTimeout(error: unknown): error is PacemakerError {
  * Only the CIB's root element is read. The shorter the time between this read and the push, the less likely it is that
  * a status update on a busy cluster changes the version again.
  */
-export async function sameConfiguration(
+export async function refreshCibVersion(
   observation: Observation,
 ): Promise<Observation | undefined> {
   const { member, status, cib } = observation;
-  const text = await read(member, [
+  const text = await runClusterCommand(member, [
     cibadmin,
     "--query",
     "--no-children",
     ...dcQueryOptions(member, status),
   ]);
-  const { version, quorate } = parse(member, "cibadmin", text, parseCibHeader);
+  const { version, quorate } = parseToolOutput(
+    member,
+    "cibadmin",
+    text,
+    parseCibHeader,
+  );
   const hasConfigurationChanged =
     version.adminEpoch !== cib.version.adminEpoch ||
     version.epoch !== cib.version.epoch;
@@ -440,7 +451,7 @@ export async function sameConfiguration(
 }
 
 /** Clears the failures of a resource (`crm_resource --cleanup`) on one node or on all nodes. It is safe to repeat. */
-export async function cleanUp(
+export async function cleanUpResource(
   session: ClusterSession,
   id: string,
   node?: string,
@@ -451,8 +462,8 @@ export async function cleanUp(
   // another member has failed.
   const isGroupMember =
     primitive?.group !== undefined && primitive.parent === undefined;
-  await onMember(session, (member) =>
-    read(
+  await withNodeFailover(session, (member) =>
+    runClusterCommand(
       member,
       [
         ...[crmResource, "--cleanup", "--resource", id],

@@ -1,6 +1,6 @@
 /** Builds and runs every call of crm_simulate, which runs Pacemaker's scheduler without changing the cluster. */
 import type { ExecOptions } from "../ssh";
-import { read, type Member } from "./nodes/nodeSet";
+import { runClusterCommand, type ClusterNode } from "./nodes/nodeSet";
 
 export const crmSimulatePath = "/usr/sbin/crm_simulate";
 
@@ -22,12 +22,12 @@ const simulateFlags = ({ execute, showScores }: SimulateOptions): string[] => [
  * @param cibXml a complete CIB with its status section, or undefined for the live CIB
  */
 export function simulate(
-  node: Member,
+  node: ClusterNode,
   cibXml: string | undefined,
   { rights, ...options }: SimulateOptions & Pick<ExecOptions, "rights"> = {},
 ): Promise<string> {
   const source = cibXml === undefined ? "--live-check" : "--xml-pipe";
-  return read(
+  return runClusterCommand(
     node,
     [crmSimulatePath, source, ...simulateFlags(options), "--output-as=xml"],
     {

@@ -18,36 +18,35 @@ import {
 import { findSmtpStacks } from "../adopt/stack";
 import { dropInPath } from "../cluster/crashReport/dropIn";
 import {
-  dropInsOn,
-  nodesWithOtherAgent,
+  listDropIns,
+  findNodesWithOutdatedAgent,
 } from "../cluster/nodes/installedFiles";
-import { unitIn } from "../postfix/remote/strandedMail";
-import { reachEach } from "../cluster/nodes/nodeSet";
-import { listensNow } from "../cluster/await/serviceCheck";
-import { disabledBy, runsTogether } from "../cluster/await/start";
-import { actionsOf } from "../cluster/preflight/actions";
+import { findSystemdUnitName } from "../postfix/remote/strandedMail";
+import { connectToAllHosts } from "../cluster/nodes/nodeSet";
+import { arePortsOpen } from "../cluster/await/serviceCheck";
+import {
+  findDisablingResource,
+  findCommonStartedNode,
+} from "../cluster/await/start";
+import { readAgentActions } from "../cluster/preflight/actions";
 import type { MessageSink } from "../common/reporter";
 import { observeShared, type Observation } from "../cluster/cibReader";
 import type { Connection } from "../common/connection";
 import { parseCib, type Cib } from "../model/cib";
 import { isDisabled } from "../model/staging";
 import { shortAgentName } from "../model/unit";
-import {
-  rehearseProgram,
-  type Operation,
-  type Rehearsal,
-} from "../preview/dryRun";
+import { dryRun, type Operation, type DryRunResult } from "../preview/dryRun";
 import { trustedHostKeys } from "../ssh/knownKeys";
 import { quoteArgv } from "../ssh/quote";
-import { command, type Output, type Cli } from "./command";
+import { defineCommand, type Output, type Cli } from "./command";
 import { connectionOptions, findConnectionWithOrigin } from "./connection";
 import { checkOutFile, writeOutFile } from "./outFile";
-import { WrongUsage } from "./usage";
+import { UsageError } from "./usage";
 import type { ClusterSession } from "../session/clusterSession";
 import { resourceTypes } from "../resources/registry";
 import { Deployment } from "../session/deployment";
 
-export const adoptCommand = command({
+export const adoptCommand = defineCommand({
   usage: "[--out FILE [--force]] [CONNECTION] [ID...]",
   help: `adopt reads a cluster and writes the program that declares it as it stands, or what of
 it is named: "npx pulumi-pacemaker adopt --out index.ts". Secrets stand in it as Pulumi
@@ -72,7 +71,7 @@ output is redirected, it prints a program that throws.
     const { force = false, identity, "known-hosts": knownHosts } = values;
     const file = values.out === "-" ? undefined : values.out;
     if (file !== undefined) checkOutFile(file, force);
-    else if (force) throw new WrongUsage("--force needs --out FILE");
+    else if (force) throw new UsageError("--force needs --out FILE");
     const { connection, sshConfig } = await findConnectionWithOrigin(
       cli,
       values,
@@ -124,19 +123,19 @@ async function adopt(
     sink,
   }).session(connection);
   // Connect to all nodes up front, because many concurrent checks will query each of them.
-  await Promise.all(reachEach(session));
+  await Promise.all(connectToAllHosts(session));
   const observation = await observeShared(session);
   const { cib, member: node } = observation;
   const agents = [...cib.primitives.values()].map(({ agent }) => agent);
-  const all = adoptCib(cib, await actionsOf(node, agents));
+  const all = adoptCib(cib, await readAgentActions(node, agents));
   const unknown = findUnknownIds(all, ids);
   const undeclarable = unknown.filter((id) => existsInCluster(cib, id));
   if (undeclarable.length > 0)
-    throw new WrongUsage(
+    throw new UsageError(
       `${undeclarable.join(", ")}: the cluster has it, but nothing of it that a program could declare by itself. Leave it out`,
     );
   if (unknown.length > 0)
-    throw new WrongUsage(
+    throw new UsageError(
       `the cluster has no ${unknown.join(", ")}: "pcs config" shows what there is`,
     );
   const selected = ids.length === 0 ? all : selectObjects(cib, all, ids);
@@ -171,10 +170,12 @@ async function withCrashReports(
   const isService = ({ kind }: Declaration): boolean =>
     kind === "systemdResource";
   if (!allDeclarations(program).some(isService)) return program;
-  const dropIns = await dropInsOn(node);
+  const dropIns = await listDropIns(node);
   return mapDeclarations(program, (declaration) =>
     isService(declaration) &&
-    dropIns.has(dropInPath(declaration.id, unitIn(cib, declaration.id)!))
+    dropIns.has(
+      dropInPath(declaration.id, findSystemdUnitName(cib, declaration.id)!),
+    )
       ? {
           ...declaration,
           inputs: { ...declaration.inputs, reportCrashes: true },
@@ -196,7 +197,7 @@ async function describeAgentChanges(
   );
   const messages = await Promise.all(
     checks.map(async ({ id }) => {
-      const nodes = await nodesWithOtherAgent(session, id);
+      const nodes = await findNodesWithOutdatedAgent(session, id);
       return nodes.length === 0
         ? []
         : [
@@ -222,14 +223,14 @@ async function withoutClosedPorts(
   )) {
     const ports = (inputs.listeningPorts ?? []) as number[];
     const members = (inputs.members ?? []) as string[];
-    const node = runsTogether(status, members);
+    const node = findCommonStartedNode(status, members);
     if (ports.length === 0 || node === undefined) continue;
     const addresses = members.flatMap((member) => {
       const ip = cib.primitives.get(member)?.options.ip;
       return ip === undefined ? [] : [{ resource: member, ip }];
     });
     const expected = { resource: id, node, addresses, ports };
-    if (!(await listensNow(session, expected))) notListening.add(id);
+    if (!(await arePortsOpen(session, expected))) notListening.add(id);
   }
   return mapDeclarations(program, (declaration) =>
     notListening.has(declaration.id) && "listeningPorts" in declaration.inputs
@@ -288,20 +289,21 @@ async function verifyByDryRun(
   program: AdoptedProgram,
   earlierChanges: readonly string[] = [],
 ): Promise<VerifiedProgram> {
-  const dryRun = await rehearseProgram(session, toCreateOperations(program), {
+  const simulation = await dryRun(session, toCreateOperations(program), {
     runsPreflight: true,
   });
   const refused = new Map(
-    dryRun.results.flatMap(({ operation: { urn, name }, outcome, why = "" }) =>
-      outcome === "refused"
-        ? [[urn, { id: name, why: `would be refused: ${why}` }] as const]
-        : [],
+    simulation.results.flatMap(
+      ({ operation: { urn, name }, outcome, why = "" }) =>
+        outcome === "refused"
+          ? [[urn, { id: name, why: `would be refused: ${why}` }] as const]
+          : [],
     ),
   );
   if (refused.size === 0)
     return {
       result: program,
-      changes: [...earlierChanges, ...describeChanges(dryRun)],
+      changes: [...earlierChanges, ...describeChanges(simulation)],
     };
   const { cib } = await observeShared(session);
   const corrected = withRealUnits(cib, program, refused);
@@ -342,7 +344,11 @@ function toCreateOperations({ sections }: AdoptedProgram): Operation[] {
 }
 
 /** Returns a message for each way in which the dry run changed the cluster, or would start a resource. */
-function describeChanges({ results, paper, stopped }: Rehearsal): string[] {
+function describeChanges({
+  results,
+  shadow: paper,
+  stopped,
+}: DryRunResult): string[] {
   const changed = results
     .filter(({ outcome }) => outcome !== "taken over")
     .map(({ operation, outcome, why }) =>
@@ -351,12 +357,12 @@ function describeChanges({ results, paper, stopped }: Rehearsal): string[] {
         ...(why === undefined ? [] : [why]),
       ].join(": "),
     );
-  const nodeCommands = paper.asides.map(
+  const nodeCommands = paper.skippedCommands.map(
     ({ node, argv }) => `"pulumi up" would run on ${node}: ${quoteArgv(argv)}`,
   );
-  const cib = parseCib(paper.first.text);
+  const cib = parseCib(paper.initial.text);
   const notRunning = [...stopped]
-    .filter(([id]) => !isHeldStopped(cib, id))
+    .filter(([id]) => !isDisabledByOperator(cib, id))
     .map(
       ([id, why]) =>
         `${id} does not run. "pulumi up" tries to start it, and takes it over as it is if that fails: ${why.join("; ")}`,
@@ -368,10 +374,10 @@ function describeChanges({ results, paper, stopped }: Rehearsal): string[] {
  * Whether an operator has disabled the resource, its group or clone, or an earlier member of its group. `pulumi up`
  * does not wait for such a resource to start.
  */
-export function isHeldStopped(cib: Cib, id: string): boolean {
+export function isDisabledByOperator(cib: Cib, id: string): boolean {
   const clone = cib.clones.get(cib.primitives.get(id)?.parent?.id ?? "");
   return (
-    disabledBy(cib, id) !== undefined ||
+    findDisablingResource(cib, id) !== undefined ||
     (clone !== undefined && isDisabled(clone))
   );
 }

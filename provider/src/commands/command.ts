@@ -1,7 +1,7 @@
 /** Defines a CLI command: its options, its help text and the parsing of its arguments. */
 import { parseArgs, type ParseArgsConfig } from "node:util";
 import { addSshConfigPlaceholder, looksLikeFile } from "./sshConfig/option";
-import { WrongUsage } from "./usage";
+import { UsageError } from "./usage";
 import type { Pool } from "../ssh/pool";
 import type { Deployment } from "../session/deployment";
 
@@ -58,7 +58,7 @@ export interface Command extends Pick<
 }
 
 /** Creates a command that parses its arguments according to the definition before it runs. */
-export function command<const CommandOptions extends Options>({
+export function defineCommand<const CommandOptions extends Options>({
   run,
   takesWords = false,
   ...definition
@@ -66,7 +66,7 @@ export function command<const CommandOptions extends Options>({
   return {
     ...definition,
     run: (name, args, output, cli) => {
-      const { values, positionals } = parse(
+      const { values, positionals } = parseCommandArguments(
         addSshConfigPlaceholder(
           args,
           (argument) => !takesWords || looksLikeFile(argument),
@@ -74,26 +74,26 @@ export function command<const CommandOptions extends Options>({
         definition.options,
       );
       if (!takesWords && positionals.length > 0)
-        throw new WrongUsage(`${name} takes no "${positionals[0]}"`);
+        throw new UsageError(`${name} takes no "${positionals[0]}"`);
       return run({ values, output, words: positionals, cli });
     },
   };
 }
 
 /** Parses arguments with Node's `parseArgs`, and reports its errors as a UsageError. */
-export function parse<CommandOptions extends Options>(
+export function parseCommandArguments<CommandOptions extends Options>(
   args: readonly string[],
   options: CommandOptions,
 ): { values: OptionValues<CommandOptions>; positionals: string[] } {
   try {
     return parseArgs({ args: [...args], allowPositionals: true, options });
   } catch (error) {
-    throw new WrongUsage((error as Error).message.split("\n")[0] ?? "");
+    throw new UsageError((error as Error).message.split("\n")[0] ?? "");
   }
 }
 
 /** Parses the value of an integer option. Throws a UsageError if it is not an integer from `min` to `max`. */
-export function wholeNumber(
+export function parseIntegerOption(
   name: string,
   value: string,
   min: number,
@@ -107,7 +107,7 @@ export function wholeNumber(
     number <= max
   )
     return number;
-  throw new WrongUsage(
+  throw new UsageError(
     `--${name} ${value}: must be a whole number from ${min} to ${max}`,
   );
 }

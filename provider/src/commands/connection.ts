@@ -3,14 +3,14 @@ import type { SshConfigUse } from "../adopt/header";
 import { haveCommonHost, type Connection } from "../common/connection";
 import { connectionSchema } from "../common/connectionSchema";
 import { hasTooManyJumpHosts, tooManyJumpHosts } from "../common/jumpHostLimit";
-import { failuresOf } from "../lifecycle/schema";
+import { schemaFailures } from "../lifecycle/schema";
 import { readTextAsync } from "./files";
-import { kindOf } from "./preview/steps";
-import { configuredIn, pulumi } from "./pulumiCli";
+import { typeNameFromToken } from "./preview/steps";
+import { parseConfigObject, runPulumiCli } from "./pulumiCli";
 import { buildSshConfigConnection } from "./sshConfig/connection";
 import { sshConfigFile, sshConfigOption } from "./sshConfig/option";
 import { resolveHost, sshArguments } from "./sshConfig/resolve";
-import { WrongUsage } from "./usage";
+import { UsageError } from "./usage";
 import type { Cli } from "./command";
 
 /** The connection options that most commands share, in the format of `parseArgs`. */
@@ -80,7 +80,7 @@ export async function findConnectionWithOrigin(
 ): Promise<FoundConnection> {
   const { host: hosts, connection, "ssh-config": sshConfig } = values;
   if (hosts && connection !== undefined)
-    throw new WrongUsage(
+    throw new UsageError(
       "--host and --connection are two ways to name the nodes: give one of them",
     );
   if (sshConfig !== undefined) return fromSshConfig(cli, sshConfig, values);
@@ -104,7 +104,7 @@ async function fromSshConfig(
   const file = sshConfigFile(option);
   const { host: aliases, user, port } = values;
   if (!aliases)
-    throw new WrongUsage(
+    throw new UsageError(
       "--ssh-config resolves the names of --host: give --host for each node. A stored connection is used as it is",
     );
   const overrides = await readOverrides(values);
@@ -125,12 +125,12 @@ async function fromSshConfig(
 
 function parseConnection(candidate: unknown): Connection {
   if (hasTooManyJumpHosts(candidate))
-    throw new WrongUsage(`connection proxy: ${tooManyJumpHosts}`);
+    throw new UsageError(`connection proxy: ${tooManyJumpHosts}`);
   const parsed = connectionSchema.safeParse(candidate);
   if (parsed.success) return parsed.data;
   // The error leaves out the invalid values, because they may be secret.
-  throw new WrongUsage(
-    failuresOf(connectionSchema, candidate as Record<string, unknown>)
+  throw new UsageError(
+    schemaFailures(connectionSchema, candidate as Record<string, unknown>)
       .map(
         ({ property, reason }) =>
           `connection ${property}: ${reason.slice(property.length + 1)}`,
@@ -188,20 +188,24 @@ function parseJson(text: string, source: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    throw new WrongUsage(`what ${source} holds is no JSON`);
+    throw new UsageError(`what ${source} holds is no JSON`);
   }
 }
 
 /** Reads the connection from the stack's `pacemaker:connection` setting, or else from the resources in its state. */
 async function readStackConnection(values: ConnectionValues): Promise<unknown> {
-  const configured = await pulumi(values, [
+  const configured = await runPulumiCli(values, [
     ...["config", "get", "pacemaker:connection", "--json"],
   ]);
   if (configured.problem === undefined) {
-    const connection = configuredIn(configured.text);
+    const connection = parseConfigObject(configured.text);
     if (connection !== undefined) return connection;
   }
-  const exported = await pulumi(values, ["stack", "export", "--show-secrets"]);
+  const exported = await runPulumiCli(values, [
+    "stack",
+    "export",
+    "--show-secrets",
+  ]);
   const inState =
     exported.problem === undefined
       ? findConnectionInState(parseJson(exported.text, "pulumi stack export"))
@@ -210,7 +214,7 @@ async function readStackConnection(values: ConnectionValues): Promise<unknown> {
   const problems = [
     ...new Set([configured, exported].flatMap(({ problem }) => problem ?? [])),
   ];
-  throw new WrongUsage(
+  throw new UsageError(
     `there is no connection: give --host for each node, or run this in the folder of a Pulumi project whose stack has one` +
       (problems.length > 0
         ? `.\nPulumi could not be asked: ${problems.join("\n")}`
@@ -231,14 +235,17 @@ function findConnectionInState(state: unknown): unknown {
   };
   const clusters: Connection[] = [];
   for (const { type, inputs } of deployment?.resources ?? []) {
-    if (kindOf(type) === undefined || inputs?.connection === undefined)
+    if (
+      typeNameFromToken(type) === undefined ||
+      inputs?.connection === undefined
+    )
       continue;
-    const connection = revealed(inputs.connection) as Connection;
+    const connection = revealExportedSecrets(inputs.connection) as Connection;
     if (!clusters.some((known) => haveCommonHost(connection, known)))
       clusters.push(connection);
   }
   if (clusters.length > 1)
-    throw new WrongUsage(
+    throw new UsageError(
       `the stack has resources in ${clusters.length} clusters: ` +
         `${clusters.map(({ hosts }) => `that of ${hosts.join(", ")}`).join(", and ")}. ` +
         `Choose one: give its nodes with --host`,
@@ -252,7 +259,7 @@ function findConnectionInState(state: unknown): unknown {
 const secretSignatureKey = "4dabf18193072939515e22adb298388d";
 
 /** Whether a value from an exported state is or contains a secret. */
-export function isSecret(value: unknown): boolean {
+export function containsExportedSecret(value: unknown): boolean {
   return JSON.stringify(value ?? null).includes(secretSignatureKey);
 }
 
@@ -260,8 +267,8 @@ export function isSecret(value: unknown): boolean {
  * Replaces the secrets in a value from an exported state with their plaintext. If the state was exported without
  * --show-secrets, each secret becomes "[secret]", as in Pulumi's previews.
  */
-export function revealed(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(revealed);
+export function revealExportedSecrets(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(revealExportedSecrets);
   if (typeof value !== "object" || value === null) return value;
   const {
     [secretSignatureKey]: signature,
@@ -269,10 +276,13 @@ export function revealed(value: unknown): unknown {
     ciphertext,
   } = value as Record<string, unknown>;
   if (signature !== undefined && typeof plaintext === "string")
-    return revealed(JSON.parse(plaintext));
+    return revealExportedSecrets(JSON.parse(plaintext));
   if (signature !== undefined && typeof ciphertext === "string")
     return "[secret]";
   return Object.fromEntries(
-    Object.entries(value).map(([name, nested]) => [name, revealed(nested)]),
+    Object.entries(value).map(([name, nested]) => [
+      name,
+      revealExportedSecrets(nested),
+    ]),
   );
 }

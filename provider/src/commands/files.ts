@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import * as consumers from "node:stream/consumers";
-import { WrongUsage } from "./usage";
+import { UsageError } from "./usage";
 
 /**
  * Reads a text file, or the standard input for "-".
@@ -20,7 +20,7 @@ export async function readTextAsync(file: string): Promise<string> {
       ? consumers.text(process.stdin)
       : readFile(file, "utf8"));
   } catch (error) {
-    throw new WrongUsage((error as Error).message);
+    throw new UsageError((error as Error).message);
   }
 }
 
@@ -33,6 +33,6 @@ function withUsageError<Result>(work: () => Result): Result {
   try {
     return work();
   } catch (error) {
-    throw new WrongUsage((error as Error).message);
+    throw new UsageError((error as Error).message);
   }
 }

@@ -7,13 +7,18 @@ import { endpointOf } from "../ssh/endpoint";
 import { fetchHostKey, type PresentedKey } from "../ssh/presentedKeys";
 import { quoteArgv } from "../ssh/quote";
 import { hostKeyFingerprintCommand } from "../ssh/trust";
-import { command, wholeNumber, type Output, type Cli } from "./command";
+import {
+  defineCommand,
+  parseIntegerOption,
+  type Output,
+  type Cli,
+} from "./command";
 import { buildSshConfigRoute } from "./sshConfig/connection";
 import { sshConfigFile, sshConfigOption } from "./sshConfig/option";
 import { resolveHost } from "./sshConfig/resolve";
-import { WrongUsage } from "./usage";
+import { UsageError } from "./usage";
 
-export const hostKeysCommand = command({
+export const hostKeysCommand = defineCommand({
   usage: "[--port PORT] [--ssh-config [FILE]] HOST...",
   help: `host-keys asks the hosts of a cluster for their ssh host keys and prints them as
 the \`hostKeys\` of a connection: for a program, and as \`pulumi config set\`
@@ -38,9 +43,9 @@ fingerprint with what the node's own console shows before you use its key.
     cli,
   }) => {
     if (hosts.length === 0)
-      throw new WrongUsage("host-keys needs at least one HOST");
+      throw new UsageError("host-keys needs at least one HOST");
     if (sshConfig !== undefined) {
-      if (port !== undefined) wholeNumber("port", port, 1, 65535);
+      if (port !== undefined) parseIntegerOption("port", port, 1, 65535);
       const options = { file: sshConfigFile(sshConfig), port };
       const resolved = hosts.map((host) => resolveHost(host, options));
       return printHostKeys(
@@ -54,7 +59,7 @@ fingerprint with what the node's own console shows before you use its key.
       ...(port !== undefined && { port: port === "" ? NaN : Number(port) }),
     });
     if (!connection.success)
-      throw new WrongUsage(
+      throw new UsageError(
         connection.error.issues
           .map(({ path: [field, index], message }) =>
             field === "port"

@@ -5,7 +5,7 @@ const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
  * Runs `work` with an AbortSignal that fires on SIGINT, SIGTERM or SIGHUP. The process keeps running until `work` has
  * undone its changes, even if further signals arrive.
  */
-export async function untilInterrupted<Result>(
+export async function withInterruptSignal<Result>(
   err: (text: string) => void,
   work: (signal: AbortSignal) => Promise<Result>,
 ): Promise<Result> {

@@ -1,6 +1,6 @@
 /** `pulumi-pacemaker lint`: checks the cluster for risky or mistaken configuration. */
 import { z } from "zod";
-import { lookAtCluster } from "../lint/collect/collect";
+import { collectLintEvidence } from "../lint/collect/collect";
 import type { Connection } from "../common/connection";
 import { parsePromisedOutage, type LintEvidence } from "../lint/evidence";
 import {
@@ -9,17 +9,21 @@ import {
   lintRules,
   type Finding,
 } from "../lint";
-import { command, type Output, type Cli } from "./command";
+import { defineCommand, type Output, type Cli } from "./command";
 import {
   connectionOptions,
   withConnection,
   type ConnectionValues,
 } from "./connection";
-import { perNodeInStack } from "./perNode";
-import { configuredIn, configuredText, pulumi } from "./pulumiCli";
-import { WrongUsage } from "./usage";
+import { readPerNodeValues } from "./perNode";
+import {
+  parseConfigObject,
+  parseConfigString,
+  runPulumiCli,
+} from "./pulumiCli";
+import { UsageError } from "./usage";
 
-export const lintCommand = command({
+export const lintCommand = defineCommand({
   usage: "[--json] [--ignore NAME]... [--longest-outage TIME] [CONNECTION]",
   help: `lint says what an expert would remark about the cluster: each finding with its name,
 what it is about, why it matters, and what ends it. It only looks. docs/lint.md has a
@@ -45,7 +49,7 @@ part for each name. Recommendations do not count for the exit code.
     ]);
     const json = values.json === true;
     return withConnection(cli, values, async (connection) => {
-      const perNode = await perNodeInStack(values, connection);
+      const perNode = await readPerNodeValues(values, connection);
       const options = { json, ignored, longestOutage, perNode };
       return lint(cli, connection, options, output);
     });
@@ -66,7 +70,7 @@ async function lint(
   { json, ignored, ...declared }: LintOptions,
   { out, err }: Output,
 ): Promise<number> {
-  const { evidence, unseen: uncheckedNodes } = await lookAtCluster(
+  const { evidence, unseen: uncheckedNodes } = await collectLintEvidence(
     cli.deployment.session(connection),
   );
   const findings = runLintRules({ ...evidence, ...declared }, ignored);
@@ -75,7 +79,7 @@ async function lint(
     out(
       `${JSON.stringify({ findings, recommendations, ignored }, undefined, 2)}\n`,
     );
-  else out(asText(findings, recommendations));
+  else out(formatLintFindings(findings, recommendations));
   for (const { node, error } of uncheckedNodes)
     err(`${node} was not looked at: ${error.message}\n`);
   return findings.length > 0 || uncheckedNodes.length > 0 ? 1 : 0;
@@ -94,14 +98,14 @@ async function readIgnoredRules(
   assertKnownRules("--ignore", ignore);
   if (host !== undefined || connection !== undefined) return [...ignore];
   const argv = ["config", "get", "pacemaker:ignore", "--json"];
-  const { text, problem } = await pulumi(values, argv);
+  const { text, problem } = await runPulumiCli(values, argv);
   // Pulumi fails both if the setting is missing and if there is no stack. The connection lookup reports a missing
   // stack.
   if (problem !== undefined) return [...ignore];
-  const names = z.array(z.string()).safeParse(configuredIn(text));
+  const names = z.array(z.string()).safeParse(parseConfigObject(text));
   if (!names.success)
-    throw new WrongUsage(
-      `pacemaker:ignore is ${JSON.stringify(configuredIn(text))}, but must be a list of names: pulumi config rm pacemaker:ignore, then ` +
+    throw new UsageError(
+      `pacemaker:ignore is ${JSON.stringify(parseConfigObject(text))}, but must be a list of names: pulumi config rm pacemaker:ignore, then ` +
         `pulumi config set --path 'pacemaker:ignore[0]' NAME`,
     );
   assertKnownRules("pacemaker:ignore", names.data);
@@ -121,29 +125,29 @@ async function readLongestOutageMs(
   if (given !== undefined) return parseOutageMs("--longest-outage", given);
   if (host !== undefined || connection !== undefined) return undefined;
   const argv = ["config", "get", "pacemaker:longestOutage", "--json"];
-  const { text, problem } = await pulumi(values, argv);
+  const { text, problem } = await runPulumiCli(values, argv);
   return problem === undefined
-    ? parseOutageMs("pacemaker:longestOutage", configuredText(text))
+    ? parseOutageMs("pacemaker:longestOutage", parseConfigString(text))
     : undefined;
 }
 
 function parseOutageMs(source: string, text: string): number {
   const outage = parsePromisedOutage(text);
   if (outage === undefined)
-    throw new WrongUsage(`${source} ${text}: must be a time, such as 60s`);
+    throw new UsageError(`${source} ${text}: must be a time, such as 60s`);
   return outage;
 }
 
 function assertKnownRules(source: string, names: readonly string[]): void {
   const unknown = names.find((name) => !Object.hasOwn(lintRules, name));
   if (unknown !== undefined)
-    throw new WrongUsage(
+    throw new UsageError(
       `${source} ${unknown}: there is no such finding. There are ${Object.keys(lintRules).join(", ")}`,
     );
 }
 
 /** Formats lint findings and recommendations for the terminal. */
-export function asText(
+export function formatLintFindings(
   findings: readonly Finding[],
   recommendations: readonly Finding[] = [],
 ): string {

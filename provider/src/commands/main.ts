@@ -1,5 +1,5 @@
 /** The entry point of the `pulumi-pacemaker` CLI. */
-import { printFailedProgramOnExit } from "./preview/failedProgram";
+import { printFailedProgramOnExit } from "./failedProgram";
 
 /**
  * Returns a function that writes to the stream and ignores errors from a closed pipe or terminal, as with `| head`. The

@@ -2,24 +2,24 @@
 import { randomUUID } from "node:crypto";
 import * as fs from "node:fs";
 import { dirname, join, sep } from "node:path";
-import { WrongUsage } from "./usage";
+import { UsageError } from "./usage";
 
 /** Checks the output path before any work is done. Throws a UsageError if `writeOutFile` is certain to fail. */
 export function checkOutFile(file: string, force: boolean): void {
-  if (file === "") throw new WrongUsage("--out needs the name of a file");
+  if (file === "") throw new UsageError("--out needs the name of a file");
   withUsageError(file, () => {
     const stats = fs.statSync(file, { throwIfNoEntry: false });
     if (stats?.isDirectory() || file.endsWith(sep))
-      throw new WrongUsage(
+      throw new UsageError(
         `--out ${file} is a folder: name a file, such as ${join(file, "index.ts")}`,
       );
     if (stats && !stats.isFile())
-      throw new WrongUsage(`--out ${file} is not a regular file`);
+      throw new UsageError(`--out ${file} is not a regular file`);
     if (!force && fs.lstatSync(file, { throwIfNoEntry: false }))
       throw alreadyExistsError(file);
     const folder = dirname(resolveTarget(file));
     if (!fs.existsSync(folder))
-      throw new WrongUsage(`--out ${file}: there is no folder ${folder}`);
+      throw new UsageError(`--out ${file}: there is no folder ${folder}`);
     fs.accessSync(folder, fs.constants.W_OK);
   });
 }
@@ -68,8 +68,8 @@ function createExclusively(temporary: string, target: string): void {
 const resolveTarget = (file: string): string =>
   fs.existsSync(file) ? fs.realpathSync(file) : file;
 
-const alreadyExistsError = (file: string): WrongUsage =>
-  new WrongUsage(
+const alreadyExistsError = (file: string): UsageError =>
+  new UsageError(
     `--out ${file} exists already: name another file, or add --force to replace it`,
   );
 
@@ -77,9 +77,9 @@ function withUsageError(file: string, work: () => void): void {
   try {
     work();
   } catch (error) {
-    if (error instanceof WrongUsage) throw error;
+    if (error instanceof UsageError) throw error;
     const { code, message } = error as NodeJS.ErrnoException;
     if (code === "EEXIST") throw alreadyExistsError(file);
-    throw new WrongUsage(`--out ${file} cannot be written: ${message}`);
+    throw new UsageError(`--out ${file} cannot be written: ${message}`);
   }
 }

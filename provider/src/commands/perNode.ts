@@ -8,29 +8,31 @@ import {
 import type { MainChanges } from "../postfix/mainCf";
 import type { PerNodeValues } from "../postfix/sync";
 import { mainParametersForNode, type MainValue } from "../postfix/desiredFiles";
-import type { Declared } from "./status/drift";
+import type { StackResource } from "./status/drift";
 import type { ConnectionValues } from "./connection";
-import { declaredIn } from "./stackState";
+import { exportClusterResources } from "./stackState";
 
 /**
  * Reads the declared `perNode` values of main.cf from the stack's state. The result is empty if the connection is not the
  * stack's, or the state cannot be read.
  */
-export async function perNodeInStack(
+export async function readPerNodeValues(
   values: ConnectionValues,
   connection: Connection,
 ): Promise<Map<string, PerNodeValues>> {
   if (values.host !== undefined || values.connection !== undefined)
     return new Map();
-  return perNodeIn((await declaredIn(values, connection)).found);
+  return collectPerNodeValues(
+    (await exportClusterResources(values, connection)).found,
+  );
 }
 
 /**
  * Returns the per-node main.cf values by the configuration folder of their Postfix instance. Several resources may
  * configure one instance.
  */
-export function perNodeIn(
-  resources: readonly Declared[],
+export function collectPerNodeValues(
+  resources: readonly StackResource[],
 ): Map<string, PerNodeValues> {
   const byFolder = new Map<string, Map<string, MainChanges>>();
   for (const { name: resource, kind, state } of resources) {

@@ -9,7 +9,7 @@ export interface StackChoice {
   readonly cwd?: string | undefined;
 }
 
-export interface Asked {
+export interface PulumiCliResult {
   /** The standard output of the command. */
   readonly text: string;
   /** Set if the command failed: its standard error, or the reason why it could not run. */
@@ -22,12 +22,12 @@ export interface Asked {
  * @param timeoutSeconds 0 disables the timeout
  * @param env variables to add to the environment of this process
  */
-export function pulumi(
+export function runPulumiCli(
   { stack, cwd }: StackChoice,
   args: readonly string[],
   timeoutSeconds = 60,
   env: Readonly<Record<string, string>> = {},
-): Promise<Asked> {
+): Promise<PulumiCliResult> {
   const argv = [
     ...args,
     "--non-interactive",
@@ -74,15 +74,15 @@ function explainExecError(
  *
  * @param text the output of `pulumi config get --json`
  */
-export function configuredIn(text: string): unknown {
+export function parseConfigObject(text: string): unknown {
   try {
-    return JSON.parse(configuredText(text));
+    return JSON.parse(parseConfigString(text));
   } catch {
     return undefined;
   }
 }
 
 /** Returns the string value from the output of `pulumi config get --json`. */
-export function configuredText(text: string): string {
+export function parseConfigString(text: string): string {
   return (JSON.parse(text) as { value: string }).value;
 }

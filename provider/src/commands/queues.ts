@@ -2,7 +2,7 @@
  * `pulumi-pacemaker queues`: shows the mail queue of each node, and drains the queue of a node where Postfix is
  * stopped.
  */
-import { drain, type Drained } from "../postfix/remote/drain";
+import { drainQueue, type DrainResult } from "../postfix/remote/drain";
 import { readQueues, type Queues } from "../postfix/remote/queues";
 import type { Connection } from "../common/connection";
 import {
@@ -16,13 +16,18 @@ import {
   countQueuedMessages,
   toQueueCounts,
 } from "../postfix/queues";
-import { command, wholeNumber, type Output, type Cli } from "./command";
+import {
+  defineCommand,
+  parseIntegerOption,
+  type Output,
+  type Cli,
+} from "./command";
 import { connectionOptions, withConnection } from "./connection";
-import { untilInterrupted } from "./interrupt";
-import { WrongUsage } from "./usage";
+import { withInterruptSignal } from "./interrupt";
+import { UsageError } from "./usage";
 import { formatTable } from "./format/table";
 
-export const queuesCommand = command({
+export const queuesCommand = defineCommand({
   usage: "[--json] [--drain NODE [--seconds N]] [CONNECTION]",
   help: `queues shows the mail queue of each node, also where Postfix does not run.
 
@@ -44,9 +49,9 @@ export const queuesCommand = command({
   run: ({ values, output, cli }) => {
     const { drain: node, json = false, instance = "-" } = values;
     if (!isValidInstanceName(instance))
-      throw new WrongUsage(`--instance ${instance}: is no instance of Postfix`);
+      throw new UsageError(`--instance ${instance}: is no instance of Postfix`);
     const secondsOption = values.seconds ?? "300";
-    const seconds = wholeNumber("seconds", secondsOption, 1, 86_400);
+    const seconds = parseIntegerOption("seconds", secondsOption, 1, 86_400);
     return withConnection(cli, values, (connection) =>
       node === undefined
         ? printQueues(cli, connection, { instance, json }, output)
@@ -69,7 +74,7 @@ async function printQueues(
 ): Promise<number> {
   const queues = await readQueues(cli.deployment.session(connection), instance);
   if (json) out(`${JSON.stringify(queuesToJson(queues), undefined, 2)}\n`);
-  else out(asTable(queues));
+  else out(formatQueueTable(queues));
   for (const { error } of queues.unknown)
     err(`\n${error.kind}: ${error.message}\n`);
   return queues.unknown.length > 0 ? 1 : 0;
@@ -103,7 +108,7 @@ function sortedEntries<Value>(
 /**
  * Formats the queues as a table, followed by a drain command for each node that has mail while its Postfix is stopped.
  */
-export function asTable({ instance, found, unknown }: Queues): string {
+export function formatQueueTable({ instance, found, unknown }: Queues): string {
   const rows = [
     ...sortedEntries(found).map(([node, queue]) => [
       ...[node, queue.runs ? "runs" : "stopped"],
@@ -139,8 +144,8 @@ async function drainNode(
   { node, instance, seconds, json }: DrainArguments,
   { out, err }: Output,
 ): Promise<number> {
-  const drained = await untilInterrupted(err, (signal) =>
-    drain(cli.deployment.session(connection), node, {
+  const drained = await withInterruptSignal(err, (signal) =>
+    drainQueue(cli.deployment.session(connection), node, {
       instance,
       seconds,
       tell: (queue) =>
@@ -183,7 +188,7 @@ function formatDrainResult(
     remaining,
     after,
     endedBy,
-  }: Omit<Drained, "folder">,
+  }: Omit<DrainResult, "folder">,
   releaseCommand: string,
 ): string {
   const parts = [

@@ -2,7 +2,7 @@
 import { parseArgs } from "node:util";
 import { PacemakerError } from "../common/errors";
 import { adoptCommand } from "./adopt";
-import { parse, type Command, type Output } from "./command";
+import { parseCommandArguments, type Command, type Output } from "./command";
 import { connectionHelp } from "./connection";
 import { drillCommand } from "./drill/command";
 import { explainCommand } from "./explain/command";
@@ -13,7 +13,7 @@ import { previewCommand } from "./preview/command";
 import { queuesCommand } from "./queues";
 import { addSshConfigPlaceholder } from "./sshConfig/option";
 import { statusCommand } from "./status/command";
-import { WrongUsage } from "./usage";
+import { UsageError } from "./usage";
 import { type Pool, createPool } from "../ssh/pool";
 import { Deployment } from "../session/deployment";
 import { resourceTypes } from "../resources/registry";
@@ -78,18 +78,18 @@ export async function run(
       return 0;
     }
     if (name === undefined) {
-      parse(
+      parseCommandArguments(
         addSshConfigPlaceholder(argv, () => true),
         allOptions,
       );
-      throw new WrongUsage(`a command is missing: ${joinWithOr(commandNames)}`);
+      throw new UsageError(`a command is missing: ${joinWithOr(commandNames)}`);
     }
     const command = findCommand(name);
-    if (!command) throw new WrongUsage(`there is no command "${name}"`);
+    if (!command) throw new UsageError(`there is no command "${name}"`);
     const deployment = new Deployment({ transport: pool, resourceTypes });
     return await command.run(name, rest, output, { pool, deployment });
   } catch (error) {
-    if (error instanceof WrongUsage) {
+    if (error instanceof UsageError) {
       output.err(
         `pulumi-pacemaker: ${error.message}\nSee: pulumi-pacemaker --help\n`,
       );

@@ -1,15 +1,19 @@
 /** Reads the resources in a stack's state with `pulumi stack export`. */
 import { z } from "zod";
 import { haveCommonHost, type Connection } from "../common/connection";
-import type { Declared } from "./status/drift";
+import type { StackResource } from "./status/drift";
 import { withMonitorsInOperations } from "../lifecycle/storedMonitors";
-import { isSecret, revealed } from "./connection";
-import { kindOf, resourceState, type ResourceState } from "./preview/steps";
-import { pulumi, type StackChoice } from "./pulumiCli";
+import { containsExportedSecret, revealExportedSecrets } from "./connection";
+import {
+  typeNameFromToken,
+  resourceStateSchema,
+  type ResourceState,
+} from "./preview/steps";
+import { runPulumiCli, type StackChoice } from "./pulumiCli";
 
 const stackExportSchema = z.object({
   deployment: z
-    .object({ resources: z.array(resourceState).default([]) })
+    .object({ resources: z.array(resourceStateSchema).default([]) })
     .nullish(),
 });
 
@@ -17,15 +21,15 @@ const stackExportSchema = z.object({
  * Returns this package's resources in the stack that belong to the connection's cluster, or the reason why the export
  * failed.
  */
-export async function declaredIn(
+export async function exportClusterResources(
   choice: StackChoice,
   connection: Connection,
-): Promise<{ readonly found: Declared[]; readonly problem?: string }> {
-  const { text, problem } = await pulumi(choice, [
+): Promise<{ readonly found: StackResource[]; readonly problem?: string }> {
+  const { text, problem } = await runPulumiCli(choice, [
     ...["stack", "export", "--show-secrets"],
   ]);
   return problem === undefined
-    ? { found: readState(text, connection) }
+    ? { found: parseClusterResources(text, connection) }
     : { found: [], problem };
 }
 
@@ -35,20 +39,30 @@ export async function declaredIn(
  *
  * @param text the output of `pulumi stack export --show-secrets`
  */
-export function readState(text: string, connection: Connection): Declared[] {
+export function parseClusterResources(
+  text: string,
+  connection: Connection,
+): StackResource[] {
   const { deployment } = stackExportSchema.parse(JSON.parse(text));
   return (deployment?.resources ?? [])
     .flatMap(({ urn, type, inputs, outputs }) => {
-      const kind = kindOf(type);
+      const kind = typeNameFromToken(type);
       if (kind === undefined) return [];
       return {
         name: urn.split("::").at(-1)!,
         kind,
         state: withMonitorsInOperations(
-          revealed({ ...inputs, ...outputs }) as Declared["state"],
+          revealExportedSecrets({
+            ...inputs,
+            ...outputs,
+          }) as StackResource["state"],
         ),
         secrets: Object.keys(inputs)
-          .filter((name) => isSecret(inputs[name]) || isSecret(outputs[name]))
+          .filter(
+            (name) =>
+              containsExportedSecret(inputs[name]) ||
+              containsExportedSecret(outputs[name]),
+          )
           .map((name) => (name === "monitors" ? "operations" : name)),
       };
     })
@@ -65,17 +79,19 @@ export function readState(text: string, connection: Connection): Declared[] {
 }
 
 /** Returns all resources in the stack, with each secret replaced by "[secret]", or the reason why the export failed. */
-export async function statesOf(
+export async function exportResourceStates(
   choice: StackChoice,
 ): Promise<{ readonly found: ResourceState[]; readonly problem?: string }> {
-  const { text, problem } = await pulumi(choice, ["stack", "export"]);
+  const { text, problem } = await runPulumiCli(choice, ["stack", "export"]);
   return problem === undefined
-    ? { found: readStates(text) }
+    ? { found: parseResourceStates(text) }
     : { found: [], problem };
 }
 
 /** Parses the output of `pulumi stack export` and returns all of its resources. */
-export function readStates(text: string): ResourceState[] {
-  const { deployment } = stackExportSchema.parse(revealed(JSON.parse(text)));
+export function parseResourceStates(text: string): ResourceState[] {
+  const { deployment } = stackExportSchema.parse(
+    revealExportedSecrets(JSON.parse(text)),
+  );
   return deployment?.resources ?? [];
 }

@@ -2,4 +2,4 @@
  * An invalid command line, or one that names something that does not exist. The CLI prints the message and exits with
  * code 2.
  */
-export class WrongUsage extends Error {}
+export class UsageError extends Error {}

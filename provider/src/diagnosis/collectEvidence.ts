@@ -1,7 +1,7 @@
 /** Reads the evidence with which a failed wait explains why a resource is not running. */
 import { parsePlacement } from "../model/placement";
 import { parseSimulatedStatus } from "../model/simulatedStatus";
-import { onMember, read } from "../cluster/nodes/nodeSet";
+import { withNodeFailover, runClusterCommand } from "../cluster/nodes/nodeSet";
 import type { Evidence } from "./causes/evidence";
 import type { ClusterSession } from "../session/clusterSession";
 import { simulate } from "../cluster/simulate";
@@ -15,9 +15,9 @@ export async function collectEvidence(
   session: ClusterSession,
 ): Promise<Evidence | undefined> {
   try {
-    return await onMember(session, async (member) => {
+    return await withNodeFailover(session, async (member) => {
       const [cib, simulation] = await Promise.all([
-        read(member, ["/usr/sbin/cibadmin", "--query"]),
+        runClusterCommand(member, ["/usr/sbin/cibadmin", "--query"]),
         simulate(member, undefined, { showScores: true }),
       ]);
       return {

@@ -6,12 +6,12 @@ import { parsePlacement } from "../model/placement";
 import { parseSimulatedStatus } from "../model/simulatedStatus";
 import type { ClusterStatus } from "../model/status";
 import {
-  onMember,
-  parse,
-  read,
+  withNodeFailover,
+  parseToolOutput,
+  runClusterCommand,
   readStatus,
-  readView,
-  type Member,
+  readPartitionStatus,
+  type ClusterNode,
 } from "../cluster/nodes/nodeSet";
 import type { Evidence } from "./causes/evidence";
 import type { ClusterSession } from "../session/clusterSession";
@@ -47,7 +47,7 @@ export async function inspectCluster(
   session: ClusterSession,
 ): Promise<ClusterInspection> {
   try {
-    return await onMember(session, async (member, knownStatus) =>
+    return await withNodeFailover(session, async (member, knownStatus) =>
       inspectFromNode(member, knownStatus ?? (await readStatus(member))),
     );
   } catch (error) {
@@ -61,12 +61,15 @@ export async function inspectCluster(
 }
 
 async function inspectFromNode(
-  member: Member,
+  member: ClusterNode,
   status: ClusterStatus,
 ): Promise<ClusterInspection> {
-  const cibXml = await read(member, ["/usr/sbin/cibadmin", "--query"]);
+  const cibXml = await runClusterCommand(member, [
+    "/usr/sbin/cibadmin",
+    "--query",
+  ]);
   const simulation = await simulate(member, cibXml, { showScores: true });
-  return parse(member, "cibadmin or crm_simulate", cibXml, () =>
+  return parseToolOutput(member, "cibadmin or crm_simulate", cibXml, () =>
     parseInspection(member.node, status, cibXml, simulation),
   );
 }
@@ -101,14 +104,14 @@ export function parseInspection(
 }
 
 interface Partition {
-  readonly member: Member;
+  readonly member: ClusterNode;
   readonly status: ClusterStatus;
 }
 
 /** Returns each reachable node's view of the cluster. The view with the most online nodes comes first. */
 async function readPartitions(session: ClusterSession): Promise<Partition[]> {
   const views = await onEachNode(session, (member) =>
-    readView(member).then(
+    readPartitionStatus(member).then(
       (status) => [{ member, status }],
       () => [],
     ),

@@ -8,7 +8,7 @@ import {
   withHypotheticalService,
   type HypotheticalService,
 } from "../model/hypothetical";
-import { read } from "../cluster/nodes/nodeSet";
+import { runClusterCommand } from "../cluster/nodes/nodeSet";
 import type { Observation } from "../cluster/cibReader";
 import { optInRemedy } from "./causes/location";
 import { formatDiagnostic, type Diagnostic } from "./diagnostic";
@@ -26,7 +26,10 @@ export async function explainNoEligibleNode(
   service: HypotheticalService,
 ): Promise<string[]> {
   const { id } = service;
-  const liveCib = await read(member, ["/usr/sbin/cibadmin", "--query"]);
+  const liveCib = await runClusterCommand(member, [
+    "/usr/sbin/cibadmin",
+    "--query",
+  ]);
   const hypotheticalCib = withHypotheticalService(liveCib, service);
   const simulation = await simulate(member, hypotheticalCib, {
     showScores: true,

@@ -1,6 +1,9 @@
 /** The steps that `create` and `update` share: apply the change, wait for the result, and handle a failure. */
-import { checkWaitsForOperator } from "../cluster/await/operatorHold";
-import { downOf, runsTogether } from "../cluster/await/start";
+import { tolerateCheckIfHeld } from "../cluster/await/operatorHold";
+import {
+  findStoppedMembers,
+  findCommonStartedNode,
+} from "../cluster/await/start";
 import { observe } from "../cluster/cibReader";
 import { PacemakerError } from "../common/errors";
 import { leaveAbandonedGroup } from "../operations/abandonedGroup";
@@ -9,8 +12,8 @@ import type { ClusterSession } from "../session/clusterSession";
 import { errorWithoutStack, messageOf, toJson } from "./boundary";
 import { incomplete } from "./changedInputs";
 import type { HandlerContext } from "./context";
-import { waitsOf } from "./orphanedWaits";
-import { takenUp } from "./reapplyDependents";
+import { waitsField } from "./orphanedWaits";
+import { reapplyDependents } from "./reapplyDependents";
 import type {
   Applied,
   Inputs,
@@ -31,7 +34,7 @@ export function applyChange(
     if (previous && "group" in previous && !("group" in inputs))
       await leaveAbandonedGroup(session, inputs.resourceId);
     const isStaged =
-      applied.isStaged === true && !(await takenUp(session, inputs));
+      applied.isStaged === true && !(await reapplyDependents(session, inputs));
     return { ...applied, isStaged };
   });
 }
@@ -53,7 +56,7 @@ export async function finishChange(
 ): Promise<Properties> {
   const { deployment, type, urn } = context;
   const session = deployment.session(inputs.connection);
-  const waits = waitsOf(session, type, inputs);
+  const waits = waitsField(session, type, inputs);
   const state = { ...inputs, ...applied.outputs, ...waits };
   try {
     const outputs = applied.isStaged
@@ -97,9 +100,12 @@ export async function awaitReady(
     const { session, inputs } = request;
     const id = inputs.resourceId;
     const members = (inputs.members ?? [id]) as string[];
-    const status = await checkWaitsForOperator(session, id, members, error);
+    const status = await tolerateCheckIfHeld(session, id, members, error);
     if (!status) throw error;
-    const activeNode = runsTogether(status, type.placedResources(inputs));
+    const activeNode = findCommonStartedNode(
+      status,
+      type.placedResources(inputs),
+    );
     return activeNode === undefined ? {} : { activeNode };
   }
 }
@@ -141,7 +147,7 @@ async function acceptAsStopped(
     error instanceof PacemakerError &&
     ["cluster", "timeout"].includes(error.kind);
   if (!isStartFailure || stoppedBefore.length === 0) return false;
-  const stopped = downOf(await observe(session), resourceId);
+  const stopped = findStoppedMembers(await observe(session), resourceId);
   if (stopped.length === 0 || stopped.some((id) => !stoppedBefore.includes(id)))
     return false;
   session.reporter.warn(

@@ -13,7 +13,7 @@ import {
   sessionIfKnown,
   type HandlerContext,
 } from "./context";
-import { keptIn } from "./keptResources";
+import { pickKeptField } from "./keptResources";
 import { jumpHostRefusal } from "./jumpHosts";
 import { runPreflight } from "./preflight";
 import { markChecked } from "./renames";
@@ -24,7 +24,7 @@ import {
   type Properties,
   type ResourceType,
 } from "./resourceType";
-import { failuresOf, holdsUnknown, type CheckFailure } from "./schema";
+import { schemaFailures, holdsUnknown, type CheckFailure } from "./schema";
 import {
   findProgramConflict,
   warnOfUndeclaredGroup,
@@ -47,7 +47,7 @@ export async function check(
   const previous = withoutHiddenInputs(olds);
   delete previous.__kept;
   const result = (failures: CheckFailure[]) => ({
-    inputs: { ...inputs, ...keptIn(news) },
+    inputs: { ...inputs, ...pickKeptField(news) },
     failures,
   });
   const refused = (error: PacemakerError) =>
@@ -55,7 +55,7 @@ export async function check(
 
   // Stored inputs have passed the schema of their release, and stay valid as long as they do not change.
   const isUnchanged = isDeepStrictEqual(inputs, previous);
-  const failures = isUnchanged ? [] : failuresOf(type.schema, inputs);
+  const failures = isUnchanged ? [] : schemaFailures(type.schema, inputs);
   if (failures.length > 0) return result(failures.map(toCheckFailure));
 
   const session = sessionIfKnown(deployment, inputs);

@@ -1,13 +1,13 @@
 /** Pulumi's `create`: creates the object, or adopts an identical one, and waits until it is ready. */
-import { downOf } from "../cluster/await/start";
+import { findStoppedMembers } from "../cluster/await/start";
 import { observeShared } from "../cluster/cibReader";
-import { changeBegins } from "../cluster/transaction/batchWindow";
+import { recordChangeStart } from "../cluster/transaction/batchWindow";
 import { enforceMaxDisruption } from "../preview/disruption/preApplyGate";
 import { applyChange, finishChange, partialError } from "./apply";
 import { messageOf, withoutHiddenInputs } from "./boundary";
 import { asInputs, changeKey, type HandlerContext } from "./context";
 import { confirmOwner } from "./renames";
-import { replacedBy } from "./replacements";
+import { predecessorOf } from "./replacements";
 import type { Properties } from "./resourceType";
 
 export async function create(
@@ -19,11 +19,11 @@ export async function create(
   const id = inputs.resourceId;
   const session = deployment.session(inputs.connection);
   const { journal } = session;
-  changeBegins(session, changeKey(type, inputs));
+  recordChangeStart(session, changeKey(type, inputs));
   journal.replacements.pendingCreates.delete(id);
   session.program.declaredIds.add(id);
   // For a replacement, the delete has checked the limit.
-  if (!replacedBy(session, inputs))
+  if (!predecessorOf(session, inputs))
     await enforceMaxDisruption(session, type, { inputs });
 
   // An adopted resource may stay stopped if it was stopped before, unless it is adopted in order to change it. Files do
@@ -31,7 +31,7 @@ export async function create(
   const stoppedBefore =
     inputs.adopt === "update" || type.traits.managesFiles
       ? []
-      : downOf(await observeShared(session), id);
+      : findStoppedMembers(await observeShared(session), id);
   const applied = await applyChange(session, type, inputs, undefined).catch(
     (error: unknown) => {
       // If the object was created, it must get into the state, or no destroy would remove it.

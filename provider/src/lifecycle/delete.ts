@@ -1,6 +1,6 @@
 /** Pulumi's `delete`, which is also the first half of a replacement. */
 import { isSameCluster, userOf, type Connection } from "../common/connection";
-import { whileDeleted } from "../operations/deleteOrder";
+import { trackDelete } from "../operations/deleteOrder";
 import { enforceMaxDisruption } from "../preview/disruption/preApplyGate";
 import type { ClusterSession } from "../session/clusterSession";
 import type { Deployment } from "../session/deployment";
@@ -21,7 +21,7 @@ export async function deleteResource(
   const state = { ...stored, connection: session.connection };
   const id = state.resourceId;
   if (isRenamed(context, state)) return;
-  await whileDeleted(session, objectKey(type, id), async () => {
+  await trackDelete(session, objectKey(type, id), async () => {
     const next = successorOf(session, state);
     await enforceMaxDisruption(
       session,

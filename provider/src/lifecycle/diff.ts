@@ -1,6 +1,6 @@
 /** Pulumi's `diff`: decides whether the resource needs an update or a replacement, and previews that change. */
 import { describeResource } from "../manifest/manifest";
-import { tellFindings } from "../preview/lintFindings";
+import { reportLintFindings } from "../preview/lintFindings";
 import { reportChangedInputs } from "../preview/secrets";
 import type { ClusterSession } from "../session/clusterSession";
 import { errorWithoutStack, messageOf, withoutHiddenInputs } from "./boundary";
@@ -124,7 +124,8 @@ async function previewResource(
     state: previous,
     mayQueryNodes,
   });
-  if (mayQueryNodes) await tellFindings(storedSession, previous.resourceId);
+  if (mayQueryNodes)
+    await reportLintFindings(storedSession, previous.resourceId);
 }
 
 /** Whether this diff belongs to a refresh. A refresh diffs the state before Pulumi has checked any resource. */
@@ -170,7 +171,7 @@ function trackUnchanged(
   if (!previous) return void unchangedDependents.delete(inputs.resourceId);
   const { contents, constrains } = describeResource(type, inputs);
   unchangedDependents.set(inputs.resourceId, {
-    named: [...contents, ...constrains],
-    takeUp: () => type.apply({ session, inputs, previous }),
+    referencedIds: [...contents, ...constrains],
+    reapply: () => type.apply({ session, inputs, previous }),
   });
 }

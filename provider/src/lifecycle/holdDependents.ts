@@ -4,7 +4,7 @@ import type { Cib } from "../model/cib";
 import { deferredConstraints, holdsIn, removeHolds } from "../model/holds";
 import { directResourceIds } from "../model/references";
 import { deleteByXPath } from "../pcs/commands";
-import { droppedConstraints, idsOf } from "./orphanedWaits";
+import { droppedConstraints, resourceAndMemberIds } from "./orphanedWaits";
 import type { ClusterSession } from "../session/clusterSession";
 import type { Properties } from "./resourceType";
 import { declaredOn, isDeclared } from "../manifest/queries";
@@ -74,8 +74,8 @@ export async function releaseDroppedHolds(
   const dropped = droppedConstraints(session, previous, inputs);
   if (dropped.length === 0) return;
   const ownIds = [
-    ...idsOf(inputs),
-    ...declaredOn(session.program, idsOf(inputs)),
+    ...resourceAndMemberIds(inputs),
+    ...declaredOn(session.program, resourceAndMemberIds(inputs)),
   ];
   await transact(session, `release ${String(inputs.resourceId)}`, ({ cib }) => {
     const holds = holdsIn(cib).filter(

@@ -8,11 +8,11 @@ import type { Kept } from "../sdk/collectManifest";
 import type { Properties } from "./resourceType";
 
 /** Returns an object with only the `__kept` field, or an empty object, for spreading into other properties. */
-export const keptIn = ({ __kept }: Properties): Properties =>
+export const pickKeptField = ({ __kept }: Properties): Properties =>
   __kept === undefined ? {} : { __kept };
 
 /** Returns the retained and protected resources that a state records. Both lists are empty if it has no record. */
-export const keptOf = (state: object): Kept =>
+export const keptResourcesOf = (state: object): Kept =>
   (state as { __kept?: Kept }).__kept ?? { retained: [], protected: [] };
 
 /**
@@ -30,7 +30,7 @@ export function warnOfUnrecordedKept(
   olds: Properties,
   news: Properties,
 ): void {
-  const { retained } = keptOf(news);
+  const { retained } = keptResourcesOf(news);
   if (olds.__kept === undefined && retained.length > 0)
     reporter.warn(
       String(news.resourceId),

@@ -2,7 +2,7 @@
  * Checks the node names in the inputs of every resource type. Pacemaker ignores an unknown name, so a misspelled one
  * would silently disable a ban, a preference or the fencing of a node.
  */
-import { whyForbidden } from "../cluster/preflight/preflight";
+import { findPreflightError } from "../cluster/preflight/preflight";
 import { observeShared } from "../cluster/cibReader";
 import { PacemakerError } from "../common/errors";
 import {
@@ -42,7 +42,7 @@ export function declaredNodes({ program }: ClusterSession): string[] {
  *
  * @param previous the inputs in the state, empty for a new resource
  */
-export async function unknownNodes(
+export async function checkNodeNames(
   session: ClusterSession,
   type: ResourceType,
   inputs: Properties,
@@ -59,7 +59,7 @@ export async function unknownNodes(
   )
     return undefined;
   const id = String(inputs.resourceId);
-  return whyForbidden(session, async () => {
+  return findPreflightError(session, async () => {
     const { cib, status } = await observeShared(session);
     const nodes = [
       ...new Set([

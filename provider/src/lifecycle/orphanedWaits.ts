@@ -10,20 +10,23 @@ import type { Properties, ResourceType } from "./resourceType";
 import { declaredOn, isDeclared } from "../manifest/queries";
 
 /** Returns the id of a resource and the ids of its members. */
-export const idsOf = ({ resourceId, members }: Properties): string[] =>
+export const resourceAndMemberIds = ({
+  resourceId,
+  members,
+}: Properties): string[] =>
   [resourceId, members].flat().filter((id) => typeof id === "string");
 
 /**
  * Returns the state field `waits`, which lists the constraints and clones declared on the resource. Returns an empty
  * object if there are none.
  */
-export function waitsOf(
+export function waitsField(
   session: ClusterSession,
   { traits }: ResourceType,
   inputs: Properties,
 ): Properties {
   const waits = traits.waitsForConstraints
-    ? declaredOn(session.program, idsOf(inputs))
+    ? declaredOn(session.program, resourceAndMemberIds(inputs))
     : [];
   return waits.length > 0 ? { waits } : {};
 }
@@ -40,7 +43,7 @@ export function droppedConstraints(
     !isDeclared(session.program, String(inputs.resourceId))
   )
     return [];
-  const declared = declaredOn(session.program, idsOf(inputs));
+  const declared = declaredOn(session.program, resourceAndMemberIds(inputs));
   return (waits as string[]).filter((id) => !declared.includes(id));
 }
 
@@ -55,7 +58,7 @@ export async function hasDroppedConstraints(
   inputs: Properties,
 ): Promise<boolean> {
   if (!Array.isArray(state.waits)) return false;
-  const ids = idsOf(inputs);
+  const ids = resourceAndMemberIds(inputs);
   const dropped = droppedConstraints(session, state, inputs);
   if (dropped.length === 0) return false;
   // An unreachable cluster is reported by other checks.

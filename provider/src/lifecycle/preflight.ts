@@ -1,11 +1,14 @@
 /** Runs a resource type's preflight check with a time limit. */
-import { boundOf, whyForbidden } from "../cluster/preflight/preflight";
+import {
+  preflightTimeoutOf,
+  findPreflightError,
+} from "../cluster/preflight/preflight";
 import { trackMemberCheck } from "../cluster/transaction/changes";
 import type { PacemakerError } from "../common/errors";
 import type { ClusterSession } from "../session/clusterSession";
 import { asInputs } from "./context";
 import { allowPendingFiles } from "./providedFiles";
-import { replacedBy } from "./replacements";
+import { predecessorOf } from "./replacements";
 import type { Inputs, Properties, ResourceType } from "./resourceType";
 
 /**
@@ -20,15 +23,15 @@ export function runPreflight(
   stored: Properties,
 ): Promise<PacemakerError | undefined> {
   const olds =
-    Object.keys(stored).length > 0 ? stored : replacedBy(session, inputs);
+    Object.keys(stored).length > 0 ? stored : predecessorOf(session, inputs);
   const previous = olds && asInputs(olds);
-  const refusal = whyForbidden(
+  const refusal = findPreflightError(
     session,
     () =>
       allowPendingFiles(session, type, inputs, () =>
         type.preflight({ session, inputs, previous }),
       ),
-    boundOf(type.preflightSeconds),
+    preflightTimeoutOf(type.preflightSeconds),
   );
   trackMemberCheck(session, inputs, refusal);
   return refusal;

@@ -9,13 +9,13 @@ import { hasStagedMark, stagedMark } from "../model/staging";
 import type { ClusterSession } from "../session/clusterSession";
 
 /** A group, clone or constraint whose diff was empty. */
-export interface Resting {
+export interface UnchangedDependent {
   /** The ids that it refers to. It can be applied only when all of them are in the CIB. */
-  readonly named: readonly string[];
+  readonly referencedIds: readonly string[];
   /** Applies its declared inputs to the cluster. */
-  readonly takeUp: () => Promise<unknown>;
+  readonly reapply: () => Promise<unknown>;
   /** The running call of `reapply`, if any. */
-  busy?: Promise<unknown> | undefined;
+  inProgress?: Promise<unknown> | undefined;
 }
 
 /**
@@ -23,7 +23,7 @@ export interface Resting {
  *
  * @returns true if that ended the wait. Otherwise a later operation of this run has to start the resource.
  */
-export async function takenUp(
+export async function reapplyDependents(
   session: ClusterSession,
   {
     resourceId,
@@ -43,21 +43,21 @@ export async function takenUp(
   const ready = waitsFor.flatMap((id) => {
     const dependent = unchangedDependents.get(id);
     const isReady =
-      dependent?.named.some(
+      dependent?.referencedIds.some(
         (referencedId) =>
           referencedId === resourceId || cib.ids.get(referencedId) === "tag",
       ) === true &&
-      dependent.named.every(
+      dependent.referencedIds.every(
         (referencedId) =>
           cib.ids.has(referencedId) && !deleting.has(referencedId),
       );
     return isReady ? [dependent] : [];
   });
   for (const dependent of ready) {
-    dependent.busy ??= dependent
-      .takeUp()
-      .finally(() => (dependent.busy = undefined));
-    await dependent.busy;
+    dependent.inProgress ??= dependent
+      .reapply()
+      .finally(() => (dependent.inProgress = undefined));
+    await dependent.inProgress;
   }
   return (
     ready.length > 0 &&

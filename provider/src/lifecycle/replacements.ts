@@ -59,7 +59,7 @@ function valueAt(value: unknown, [first, ...rest]: readonly string[]): unknown {
 }
 
 /** Returns the old state of the resource that these inputs replace, or undefined if no replacement was recorded. */
-export function replacedBy(
+export function predecessorOf(
   session: ClusterSession,
   inputs: CommonInputs,
 ): Properties | undefined {
@@ -71,12 +71,12 @@ export function replacedId(
   session: ClusterSession,
   inputs: CommonInputs,
 ): string {
-  const previousId = replacedBy(session, inputs)?.resourceId;
+  const previousId = predecessorOf(session, inputs)?.resourceId;
   return typeof previousId === "string" ? previousId : inputs.resourceId;
 }
 
 /** Whether `diff` has recorded a replacement for the resource with this id. */
-export function isReplaced(
+export function hasRecordedReplacement(
   session: ClusterSession,
   state: CommonInputs,
 ): boolean {
@@ -108,7 +108,7 @@ export function successorOf(
 }
 
 /** Returns the inputs of the replacement if the resource is deleted in order to be recreated with the same id. */
-export function madeAnewAs(
+export function sameIdReplacementInputs(
   session: ClusterSession,
   state: CommonInputs,
 ): Properties | undefined {
@@ -117,7 +117,7 @@ export function madeAnewAs(
 }
 
 /** Whether the resource is deleted in order to be replaced, with the same id or another one. */
-export function isMadeAnew(
+export function isBeingReplaced(
   session: ClusterSession,
   state: CommonInputs,
 ): boolean {
@@ -128,7 +128,7 @@ export function isMadeAnew(
  * Whether a deleted member is replaced within the same group in this run. A replacement in another group does not
  * count, because the old group may already have been updated by then.
  */
-export function comesAgain(
+export function isReplacedInSameGroup(
   session: ClusterSession,
   state: CommonInputs & { readonly group?: string },
 ): boolean {
@@ -148,7 +148,7 @@ const isSameIdentity = (left: Identity, right: Identity): boolean =>
  * Returns `previous` if it describes the same CIB object. Returns undefined if the resource is new, or if its id or
  * agent changes.
  */
-export function sameObject<Inputs extends Identity>(
+export function previousIfSameObject<Inputs extends Identity>(
   inputs: Identity,
   previous: Inputs | undefined,
 ): Inputs | undefined {

@@ -32,7 +32,7 @@ export function holdsUnknown(value: unknown): boolean {
  * Validates inputs against a schema, and returns one failure per problem. Problems that an unknown value may have
  * caused are ignored.
  */
-export function failuresOf(
+export function schemaFailures(
   schema: z.ZodType,
   inputs: Record<string, unknown>,
 ): CheckFailure[] {
@@ -279,7 +279,7 @@ export const standby = (
 ).optional();
 
 /** Removes `standby: "cold"`, so that the explicit default and an omitted input compare as equal. */
-export function withoutCold(
+export function withoutColdStandby(
   inputs: Record<string, unknown>,
 ): Record<string, unknown> {
   const { standby: mode, ...others } = inputs;

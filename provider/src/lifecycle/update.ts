@@ -1,6 +1,6 @@
 /** Pulumi's `update`: changes the object in place, and waits until it is ready. */
 import { HalfAppliedError } from "../cluster/files/rollout";
-import { changeBegins } from "../cluster/transaction/batchWindow";
+import { recordChangeStart } from "../cluster/transaction/batchWindow";
 import { markClean } from "../operations/restore";
 import { enforceMaxDisruption } from "../preview/disruption/preApplyGate";
 import type { ClusterSession } from "../session/clusterSession";
@@ -14,7 +14,7 @@ import {
 } from "./changedInputs";
 import { asInputs, changeKey, type HandlerContext } from "./context";
 import { releaseDroppedHolds } from "./holdDependents";
-import { waitsOf } from "./orphanedWaits";
+import { waitsField } from "./orphanedWaits";
 import { hasStaleActiveNode, needsReconcile } from "./pendingWork";
 import {
   referenceNames,
@@ -32,7 +32,7 @@ export async function update(
   const inputs = asInputs(withoutHiddenInputs(news));
   const previous = asInputs(withoutHiddenInputs(olds));
   const session = deployment.session(inputs.connection);
-  changeBegins(session, changeKey(type, inputs));
+  recordChangeStart(session, changeKey(type, inputs));
   await releaseDroppedHolds(session, previous, inputs);
   const hasWork =
     isUnfinished(type, previous) ||
@@ -90,5 +90,9 @@ async function updateStateOnly(
   if (hasStaleActiveNode(session, type, state))
     outputs.activeNode = (await type.read({ session, state }))?.activeNode;
   delete outputs.waits;
-  return toJson({ ...outputs, ...inputs, ...waitsOf(session, type, inputs) });
+  return toJson({
+    ...outputs,
+    ...inputs,
+    ...waitsField(session, type, inputs),
+  });
 }

@@ -7,7 +7,7 @@ import type { KnownProgram } from "../manifest/knownProgram";
 import { hasStagedMark } from "../model/staging";
 import type { ClusterSession } from "../session/clusterSession";
 import { asInputs } from "./context";
-import { unknownNodes } from "./namedNodes";
+import { checkNodeNames } from "./namedNodes";
 import {
   objectKey,
   type Inputs,
@@ -31,7 +31,7 @@ export async function findProgramConflict(
     (program && duplicateClaim(program, type, inputs)) ??
     (program && invalidClone(program, inputs, previous)) ??
     (await type.validate?.(request)) ??
-    (session && (await unknownNodes(session, type, inputs, previous)))
+    (session && (await checkNodeNames(session, type, inputs, previous)))
   );
 }
 

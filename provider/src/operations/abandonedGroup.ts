@@ -10,10 +10,10 @@ import { findHotStandby } from "../model/hotStandby";
 import { setAttributes } from "../model/cibEdits";
 import { observeRecent } from "../cluster/cibReader";
 import { transact } from "../cluster/transaction/transact";
-import { leaveGroup, startAlone } from "./leaveGroup";
+import { leaveGroup, startStandalone } from "./leaveGroup";
 import { removePrimitive } from "./delete";
 import { stopResources } from "./stop";
-import { untilItsTurn } from "./deleteOrder";
+import { waitForDependentDeletes } from "./deleteOrder";
 import type { ClusterSession } from "../session/clusterSession";
 
 /**
@@ -63,7 +63,7 @@ async function setAbandonedMark(
  * @param id the id of the deleted Pulumi resource
  * @param containerId the id of its group in the CIB, or for a hot standby the id of the service's clone
  */
-export async function abandon(
+export async function abandonContainer(
   session: ClusterSession,
   id: string,
   containerId: string,
@@ -90,7 +90,7 @@ export async function abandon(
 }
 
 /** Removes the `pulumi-deleted` mark from an abandoned group or clone that the program declares again. */
-export async function reclaim(
+export async function reclaimContainer(
   session: ClusterSession,
   container: Container | undefined,
 ): Promise<void> {
@@ -111,7 +111,7 @@ export async function leaveAbandonedGroup(
   const group = cib.groups.get(primitive?.group ?? "");
   if (!isAbandoned(group) || primitive?.meta[movingMark] !== id) return;
   await leaveGroup(session, group.id, [id]);
-  await startAlone(session, [id]);
+  await startStandalone(session, [id]);
 }
 
 /**
@@ -135,7 +135,7 @@ export async function removeMember(
   const dependents = isBeingReplaced ? [] : findUncertainDependents(cib, id);
   if (dependents.length === 0)
     return removePrimitive(session, id, group, clone, isBeingReplaced);
-  await untilItsTurn(session, id);
+  await waitForDependentDeletes(session, id);
   await stopResources(session, id, () => [id, ...dependents], group);
   // As during a replacement, the dependents are not started again.
   await removePrimitive(session, id, group, clone, true);

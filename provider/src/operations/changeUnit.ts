@@ -7,20 +7,23 @@ import {
 import { changeAgentType } from "../pcs/commands";
 import { PacemakerError } from "../common/errors";
 import {
-  namesOf,
+  formatChangedUnits,
   restoreUnits,
-  wayBack,
-  type Touched,
+  formatRestoreCommands,
+  type UnitChange,
 } from "../cluster/systemd/restore";
-import { disableUnit, straysOf } from "../cluster/systemd/disable";
+import {
+  disableUnit,
+  findUnitsRunningOutsideCluster,
+} from "../cluster/systemd/disable";
 import type { UnitOnNodes } from "../cluster/systemd/findUnit";
 import { findOperatorHold } from "../diagnosis/explain";
 import { explainNoEligibleNode } from "../diagnosis/noEligibleNode";
 import { observe, observeRecent, type Observation } from "../cluster/cibReader";
-import type { Preparation } from "../cluster/transaction/preCommit";
-import { rehearse, transact } from "../cluster/transaction/transact";
+import type { PreCommitHook } from "../cluster/transaction/preCommit";
+import { validateOnCopy, transact } from "../cluster/transaction/transact";
 import type { Plan } from "../cluster/transaction/changes";
-import { sayingWhatStays, stopResources } from "./stop";
+import { withStoppedResourcesInError, stopResources } from "./stop";
 import type { ClusterSession } from "../session/clusterSession";
 
 /** A systemd resource that is in the cluster or is about to be created. */
@@ -37,7 +40,7 @@ interface Service {
  *   unit has to be stopped
  * @throws PacemakerError (conflict) with the reasons, if the resource is new and Pacemaker would not start it.
  */
-export async function whyDown(
+export async function checkUnitTakeover(
   observation: Observation,
   { resourceId: id, group }: Service,
   units: UnitOnNodes,
@@ -45,7 +48,10 @@ export async function whyDown(
   const { cib, status } = observation;
   const resourceStatus = status.resources.get(id);
   const isInCib = cib.primitives.has(id);
-  const strayUnits = straysOf(units, new Set(resourceStatus?.nodes ?? []));
+  const strayUnits = findUnitsRunningOutsideCluster(
+    units,
+    new Set(resourceStatus?.nodes ?? []),
+  );
   if (strayUnits.size === 0) return undefined;
   const operatorHold = isInCib && findOperatorHold(status, cib, [id]);
   if (operatorHold) return operatorHold.why;
@@ -69,13 +75,13 @@ export async function whyDown(
  * node, but does not stop an instance that Pacemaker already runs. Its `undo` restores the units, unless a resource in
  * the CIB manages the unit by then.
  */
-export function unitOff(
+export function stopAndDisableUnitHook(
   session: ClusterSession,
   service: Service,
   units: UnitOnNodes,
-): Preparation {
+): PreCommitHook {
   const { resourceId: id } = service;
-  const changedUnits: Touched[] = [];
+  const changedUnits: UnitChange[] = [];
   let running: Promise<void> | undefined;
   const run = async (): Promise<void> => {
     const before = await observeRecent(session);
@@ -84,7 +90,7 @@ export function unitOff(
     // stopped.
     const current = isInCib ? await observe(session) : before;
     const activeNodes = new Set(current.status.resources.get(id)?.nodes ?? []);
-    const downReason = await whyDown(current, service, units);
+    const downReason = await checkUnitTakeover(current, service, units);
     await disableUnit(
       session,
       id,
@@ -102,18 +108,18 @@ export function unitOff(
       const manager = findUnitManager(cib, units.unit);
       if (manager)
         return (
-          `Stopped or disabled meanwhile, and left so, because ${manager.id} is to run it: ${namesOf(changedUnits)}. ` +
-          `To bring it back all the same: ${wayBack(changedUnits)}.`
+          `Stopped or disabled meanwhile, and left so, because ${manager.id} is to run it: ${formatChangedUnits(changedUnits)}. ` +
+          `To bring it back all the same: ${formatRestoreCommands(changedUnits)}.`
         );
       const failed = await restoreUnits(changedUnits);
       return failed.length === 0
-        ? `What was stopped or disabled for it is as it was before: ${namesOf(changedUnits)}.`
-        : `What was stopped or disabled for it could not be brought back everywhere. Run ${wayBack(failed)}.`;
+        ? `What was stopped or disabled for it is as it was before: ${formatChangedUnits(changedUnits)}.`
+        : `What was stopped or disabled for it could not be brought back everywhere. Run ${formatRestoreCommands(failed)}.`;
     },
     describe: () =>
       changedUnits.length === 0
         ? ""
-        : `Stopped or disabled for it: ${namesOf(changedUnits)}. Where Pacemaker is not to run it after all: ${wayBack(changedUnits)}.`,
+        : `Stopped or disabled for it: ${formatChangedUnits(changedUnits)}. Where Pacemaker is not to run it after all: ${formatRestoreCommands(changedUnits)}.`,
   };
 }
 
@@ -139,7 +145,7 @@ export async function changeUnit(
   id: string,
   unit: string,
   followUp: Plan,
-  preparation: Preparation,
+  preparation: PreCommitHook,
 ): Promise<void> {
   const description = `${id} to systemd:${unit}`;
   const change: Plan = ({ cib }) => {
@@ -151,7 +157,7 @@ export async function changeUnit(
     ];
   };
   // Validate both changes on a copy of the CIB first, so that nothing is stopped for a change that would be rejected.
-  await rehearse(session, (observation, createdInBatch) => [
+  await validateOnCopy(session, (observation, createdInBatch) => [
     ...change(observation, createdInBatch),
     ...followUp(
       { ...observation, cib: withUnit(observation.cib, id, unit) },
@@ -159,7 +165,7 @@ export async function changeUnit(
     ),
   ]);
   const { cib: cibBefore } = await observeRecent(session);
-  await sayingWhatStays(
+  await withStoppedResourcesInError(
     session,
     withLaterGroupMembers(cibBefore, id),
     async () => {

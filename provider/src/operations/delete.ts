@@ -21,26 +21,26 @@ import { diagnoseNotStopped } from "../diagnosis/explain";
 import type { ClusterStatus } from "../model/status";
 import { observeRecent } from "../cluster/cibReader";
 import {
-  emptiedGroup,
-  refuseEmptied,
-  warnOfEmptied,
-  warnOfReferences,
+  findEmptiedGroup,
+  assertNoDisabledGroupEmptied,
+  warnAboutEmptiedGroup,
+  warnAboutLostReferences,
 } from "./references";
 import { holdDependents } from "./holdDependents";
 import {
   hasStopped,
-  sayingWhatStays,
+  withStoppedResourcesInError,
   stopResources,
-  stopSeconds,
-  waitStopped,
+  stopTimeoutSeconds,
+  waitUntilStopped,
 } from "./stop";
-import { untilItsTurn } from "./deleteOrder";
+import { waitForDependentDeletes } from "./deleteOrder";
 import { transact } from "../cluster/transaction/transact";
 import {
-  comingTo,
+  membersCreatedInBatch,
   markDependentsDirty,
-  notePlace,
-  standbyLeft,
+  recordPosition,
+  snapshotHotStandby,
 } from "./restore";
 import { waitFor } from "../cluster/await/wait";
 import type { ClusterSession } from "../session/clusterSession";
@@ -64,7 +64,7 @@ export async function removePrimitive(
   const deleting = session.journal.removed.deleting.add(id);
   let hadLaterMembers: boolean;
   try {
-    await untilItsTurn(session, id);
+    await waitForDependentDeletes(session, id);
     hadLaterMembers = await stopAndRemove(
       session,
       id,
@@ -123,31 +123,31 @@ async function stopAndRemove(
       ownGroup !== undefined && idsWaitingOnlyFor(cib, ownGroup).length > 0
     );
   assertRemovable(cib, id, ownGroup, ownClone);
-  warnOfReferences(session, cib, id);
-  warnOfEmptied(session, cib, [id]);
+  warnAboutLostReferences(session, cib, id);
+  warnAboutEmptiedGroup(session, cib, [id]);
   warnAboutLaterMembers(session, statusBefore, cib, id);
   const resourcesToStop = (current: Cib) =>
     listResourcesToStop(current, id, isBeingReplaced);
-  await sayingWhatStays(session, resourcesToStop(cib), async () => {
+  await withStoppedResourcesInError(session, resourcesToStop(cib), async () => {
     await stopResources(
       session,
       id,
       (current) => {
         assertRemovable(current, id, ownGroup, ownClone);
-        refuseEmptied(current, [id]);
+        assertNoDisabledGroupEmptied(current, [id]);
         return resourcesToStop(current);
       },
       ownGroup,
     );
-    const deadline = Date.now() + stopSeconds * 1000;
+    const deadline = Date.now() + stopTimeoutSeconds * 1000;
     const tryRemove = () =>
       removeStopped(session, id, Date.now() < deadline, ownGroup, ownClone);
     while ((await tryRemove()) === "retry")
-      await waitStopped(session, cib, [id]);
+      await waitUntilStopped(session, cib, [id]);
     await waitFor(session, {
-      what: `${id} to be gone`,
+      description: `${id} to be gone`,
       resources: [id],
-      timeoutSeconds: stopSeconds,
+      timeoutSeconds: stopTimeoutSeconds,
       reached: (status) => (status.resources.has(id) ? undefined : true),
       // The nodes clear the resource's operation history a moment after its removal, so wait for that too.
       untilSettled: true,
@@ -192,9 +192,9 @@ async function removeStopped(
     mustRetry =
       mayRetry && isGroupGainingMember(session, cib, primitive, createdInBatch);
     if (mustRetry) return [];
-    notePlace(session, cib, id, ownGroup);
+    recordPosition(session, cib, id, ownGroup);
     markDependentsDirty(session, cib, id);
-    const emptied = emptiedGroup(cib, [id]);
+    const emptied = findEmptiedGroup(cib, [id]);
     return [
       ...holdDependents(session, observation, id, createdInBatch),
       ...removeFromTagsCommands(cib, ...(emptied ? [emptied.id] : []), id),
@@ -219,7 +219,7 @@ function isGroupGainingMember(
   return (
     group !== undefined &&
     cib.groups.get(group)?.members.length === 1 &&
-    comingTo(session, group, createdInBatch).some(
+    membersCreatedInBatch(session, group, createdInBatch).some(
       (member) => !cib.primitives.has(member),
     )
   );
@@ -242,7 +242,7 @@ function listResourcesToStop(
     findHotStandby(cib, id);
   // Addresses of other groups are not held, because this run might never release them. Their own constraints stop them.
   return standby
-    ? standbyLeft(cib, standby).members.filter((member) =>
+    ? snapshotHotStandby(cib, standby).members.filter((member) =>
         cib.primitives.has(member),
       )
     : withLaterGroupMembers(cib, id);

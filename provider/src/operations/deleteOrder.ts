@@ -11,7 +11,7 @@ import type { ClusterSession } from "../session/clusterSession";
 type StartOrder = readonly [first: string, then: string];
 
 /** Runs a delete handler and records its promise in the journal, so that other deletes can wait for it. */
-export async function whileDeleted(
+export async function trackDelete(
   session: ClusterSession,
   id: string,
   work: () => Promise<void>,
@@ -34,7 +34,7 @@ const concurrentDeleteWindowMs = 200;
  * @throws PacemakerError (conflict) if one of those deletes failed, because its resource may still run and need this
  *   one.
  */
-export async function untilItsTurn(
+export async function waitForDependentDeletes(
   session: ClusterSession,
   id: string,
 ): Promise<void> {

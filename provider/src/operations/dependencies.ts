@@ -6,11 +6,14 @@ import { setTimeout as sleep } from "node:timers/promises";
 import {
   observeRecent,
   observeShared,
-  untilPushed,
+  waitForPush,
   type Observation,
 } from "../cluster/cibReader";
 import type { ChangeOptions, Plan } from "../cluster/transaction/changes";
-import { madeAgain, transactWith } from "../cluster/transaction/transact";
+import {
+  replayLostCreates,
+  transactBlocked,
+} from "../cluster/transaction/transact";
 import type { PacemakerError } from "../common/errors";
 import type { Cib } from "../model/cib";
 import type { ClusterSession } from "../session/clusterSession";
@@ -18,7 +21,7 @@ import { isDeclared } from "../manifest/queries";
 import { poll, pollNeverEnds } from "../common/poll";
 
 /** How long to wait for a missing object to appear in the CIB. */
-export const thereSeconds = 120;
+export const dependencyTimeoutSeconds = 120;
 
 /**
  * The polling interval while waiting for an object that this process will create. Our own push wakes the waiter, but
@@ -37,7 +40,7 @@ const pollIntervalMs = 15_000;
  * @param firstRead performs the first read of the CIB
  * @throws PacemakerError from `timeoutError` if the deadline passes.
  */
-export async function untilThere(
+export async function waitForDependencies(
   session: ClusterSession,
   findMissing: (cib: Cib) => readonly string[],
   timeoutError: (missing: string) => PacemakerError,
@@ -62,7 +65,7 @@ export async function untilThere(
         : 200,
     pause: async (delayMs) => {
       if (awaited === "push")
-        await untilPushed(session, pushCount, delayMs, signal);
+        await waitForPush(session, pushCount, delayMs, signal);
       else if (awaited === "pause")
         await sleep(delayMs, undefined, { signal }).catch(() => undefined);
     },
@@ -76,12 +79,13 @@ export async function untilThere(
     observation = await (observation ? observeRecent : firstRead)(session);
     const missing = findMissing(observation.cib);
     if (missing.length === 0) return observation;
-    if (round.isPast(thereSeconds)) throw timeoutError(missing.join(", "));
+    if (round.isPast(dependencyTimeoutSeconds))
+      throw timeoutError(missing.join(", "));
     // Recreate objects that another writer has overwritten. Skip this if we pushed during the read, which may then be
     // stale.
     if (
       pushCount === session.cibCache.pushCount &&
-      (await madeAgain(session, missing))
+      (await replayLostCreates(session, missing))
     ) {
       awaited = "nothing";
       continue;
@@ -106,7 +110,7 @@ export async function untilThere(
  * @returns the observation from before the change
  * @throws PacemakerError if the transaction fails or the deadline passes.
  */
-export async function transactWhenThere(
+export async function transactWithDependencies(
   session: ClusterSession,
   description: string,
   plan: Plan,
@@ -118,16 +122,16 @@ export async function transactWhenThere(
       readonly tooLate: (missing: string) => PacemakerError;
     },
 ): Promise<Observation> {
-  const { made, isHeldBack, begin, giveUp } = transactWith(
-    session,
-    description,
-    plan,
-    options,
-  );
+  const {
+    applied: made,
+    isBlocked: isHeldBack,
+    begin,
+    giveUp,
+  } = transactBlocked(session, description, plan, options);
   const waiting = new AbortController();
   const stopWaiting = (): void => waiting.abort();
   made.then(stopWaiting, stopWaiting);
-  untilThere(session, options.needs, tooLate, {
+  waitForDependencies(session, options.needs, tooLate, {
     signal: waiting.signal,
     // Do not poll while the change is part of a transaction, which reads the CIB itself.
     shouldPoll: isHeldBack,

@@ -7,10 +7,10 @@ import type { Cib, Primitive } from "../model/cib";
 import { indexBy, type Lookup } from "../model/lookup";
 import { canonicalAddress, sameAddress } from "../model/network";
 import { shortUnitName } from "../model/unit";
-import { boundFor } from "../cluster/await/timeout";
+import { waitTimeoutSeconds } from "../cluster/await/timeout";
 import { diagnoseNotStopped } from "../diagnosis/explain";
 import { waitFor } from "../cluster/await/wait";
-import { stopSeconds } from "./stop";
+import { stopTimeoutSeconds } from "./stop";
 import {
   observeRecent,
   observeShared,
@@ -23,17 +23,17 @@ import { poll, pollNeverEnds } from "../common/poll";
 const handoverTimeoutSeconds = 120;
 
 /** The unit or IP address that a resource is about to take. */
-export interface Taking {
+export interface HandoverRequest {
   readonly resourceId: string;
   readonly unit?: string;
   readonly ip?: string;
 }
 
 /** Returns the CIB without the resources that currently have the unit or address, but will release it in this run. */
-export function withoutLeaving(
+export function withoutReleasingResources(
   session: ClusterSession,
   cib: Cib,
-  request: Taking,
+  request: HandoverRequest,
 ): Cib {
   const releasing = findReleasingHolders(session, cib, request);
   return releasing.length === 0
@@ -54,7 +54,7 @@ export function withoutLeaving(
  */
 export async function awaitHandover(
   session: ClusterSession,
-  request: Taking,
+  request: HandoverRequest,
 ): Promise<Observation> {
   const awaited = new Set<string>();
   // Without a unit or address there is nothing to wait for, so the shared read from before our first change is recent
@@ -74,7 +74,7 @@ export async function awaitHandover(
     for (const id of releasing) awaited.add(id);
     const { resourceId, unit, ip } = request;
     // A resource must stop to release its unit, so allow for its stop timeout.
-    const timeoutSeconds = boundFor(
+    const timeoutSeconds = waitTimeoutSeconds(
       observation.cib,
       releasing,
       handoverTimeoutSeconds,
@@ -109,9 +109,11 @@ async function waitUntilReleased(
   resources: readonly string[],
 ): Promise<void> {
   await waitFor(session, {
-    what: `${resources.join(" and ")} to give up what it had`,
+    description: `${resources.join(" and ")} to give up what it had`,
     resources,
-    timeoutSeconds: boundFor(cib, resources, stopSeconds, ["stop"]),
+    timeoutSeconds: waitTimeoutSeconds(cib, resources, stopTimeoutSeconds, [
+      "stop",
+    ]),
     reached: () => true,
     untilSettled: true,
     explain: (status) => diagnoseNotStopped(status, cib, resources),
@@ -125,7 +127,7 @@ async function waitUntilReleased(
 function findReleasingHolders(
   session: ClusterSession,
   cib: Cib,
-  request: Taking,
+  request: HandoverRequest,
 ): string[] {
   const declared = session.program.exclusiveValues;
   const { resourceId, unit, ip } = request;

@@ -43,7 +43,7 @@ export function changesAddress(
  *
  * @param previous the previous declaration, whose meta attributes the change replaces
  */
-export function refuseHeldAddress(
+export function assertAddressChangeable(
   { cib, status }: Pick<Observation, "cib" | "status">,
   desired: Pick<DeclaredPrimitive, "id" | "options" | "meta">,
   previous: Pick<DeclaredPrimitive, "meta"> | undefined,

@@ -16,7 +16,7 @@ import {
   listMandatoryOrders,
 } from "../diagnosis/causes/dependencies";
 import type { Observation } from "../cluster/cibReader";
-import { removedWith } from "./restore";
+import { objectsRemovedWith } from "./restore";
 import type { ClusterSession } from "../session/clusterSession";
 
 /** A resource that cannot start, or cannot be promoted, without another one. */
@@ -48,7 +48,7 @@ export function holdDependents(
       .map(({ resource }) => resource),
   );
   if (!replacement && deleting.size === 0) return [];
-  const removed = removedWith(session, cib, id);
+  const removed = objectsRemovedWith(session, cib, id);
   const holds = findDependents(observation, removed).flatMap(
     ({ resource, role, constraint }): NewHold[] => {
       const hold = { resource, role, cause: id };

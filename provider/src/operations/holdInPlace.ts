@@ -5,7 +5,7 @@ import { indexById } from "../model/lookup";
 import type { Reference } from "../model/references";
 import { isTrue } from "../model/placement";
 import type { PcsCommand } from "../pcs/commands";
-import { instancesOf } from "../cluster/await/clone";
+import { findCloneInstances } from "../cluster/await/clone";
 import type { Observation } from "../cluster/cibReader";
 
 /**
@@ -34,7 +34,7 @@ export function holdInPlace(
     const activeNodes = primitives.flatMap(
       (id) => status.resources.get(id)?.nodes ?? [],
     );
-    const { promotedNodes } = instancesOf(status, primitives);
+    const { promotedNodes } = findCloneInstances(status, primitives);
     return [
       ...keepOn(hold, [...new Set(activeNodes)]),
       ...(isTrue(clone?.meta.promotable)

@@ -15,9 +15,13 @@ import {
   releaseHeldStoppedCommands,
 } from "../model/staging";
 import { observe, observeRecent } from "../cluster/cibReader";
-import { emptyGroup, refuseEmptied, warnOfEmptied } from "./references";
-import { startedOn } from "../cluster/await/start";
-import { refuseWhereHeld, waitStopped } from "./stop";
+import {
+  untagEmptiedGroupCommands,
+  assertNoDisabledGroupEmptied,
+  warnAboutEmptiedGroup,
+} from "./references";
+import { waitForStart } from "../cluster/await/start";
+import { assertStoppable, waitUntilStopped } from "./stop";
 import { transact } from "../cluster/transaction/transact";
 import type { ClusterSession } from "../session/clusterSession";
 
@@ -37,7 +41,7 @@ export async function leaveGroup(
   clone?: string,
 ): Promise<void> {
   if (members.length === 0) return;
-  warnOfEmptied(session, (await observeRecent(session)).cib, members);
+  warnAboutEmptiedGroup(session, (await observeRecent(session)).cib, members);
   for (const id of [...members].reverse()) {
     const { cib } = await transact(
       session,
@@ -50,8 +54,8 @@ export async function leaveGroup(
           currentGroup,
           clone === undefined ? [] : [clone],
         );
-        refuseWhereHeld(observation, group, [id]);
-        refuseEmptied(current, [id]);
+        assertStoppable(observation, group, [id]);
+        assertNoDisabledGroupEmptied(current, [id]);
         // The member has no destination yet. Its own update may declare it as standalone a moment later.
         const hasNoDestination =
           targetGroup === undefined &&
@@ -59,15 +63,15 @@ export async function leaveGroup(
         if (hasNoDestination && isDisabled(currentGroup))
           session.journal.removed.disabled.add(id);
         return [
-          ...emptyGroup(current, [id]),
+          ...untagEmptiedGroupCommands(current, [id]),
           ...removeMembersCommands(current, currentGroup, [id]),
           ...holdStoppedCommands(current, id, targetGroup),
-          ...keepDisabled(current, currentGroup, [id]),
+          ...keepDisabledCommands(current, currentGroup, [id]),
         ];
       },
     );
     try {
-      await waitStopped(session, cib, [id]);
+      await waitUntilStopped(session, cib, [id]);
     } catch (error) {
       const { cib: current } = await observe(session);
       const primitive = current.primitives.get(id);
@@ -84,7 +88,7 @@ export async function leaveGroup(
  * Returns the ids of the declared objects, such as constraints, that must be created before a standalone resource may
  * start. The last of them to be created starts the resource.
  */
-export type AwaitedBy = (
+export type FindStartBlockers = (
   cib: Cib,
   id: string,
   createdInBatch: ReadonlySet<string>,
@@ -94,10 +98,10 @@ export type AwaitedBy = (
  * Returns the held-stopped resources among `ids` that still have start blockers, each with the command that records
  * those blockers in its `pulumi-staged` mark.
  */
-export function waitingOnes(
+export function planBlockedStarts(
   cib: Cib,
   ids: readonly string[],
-  findBlockers: AwaitedBy,
+  findBlockers: FindStartBlockers,
   createdInBatch: ReadonlySet<string>,
 ): Map<string, PcsCommand> {
   return new Map(
@@ -116,28 +120,36 @@ export function waitingOnes(
  *
  * @throws PacemakerError if a resource does not start.
  */
-export async function startAlone(
+export async function startStandalone(
   session: ClusterSession,
   members: readonly string[],
-  findBlockers: AwaitedBy = () => [],
+  findBlockers: FindStartBlockers = () => [],
 ): Promise<void> {
   let waiting: ReadonlyMap<string, PcsCommand> = new Map();
   const { cib } = await transact(
     session,
     `start ${members.join(" and ")}`,
     ({ cib: current }, createdInBatch) => {
-      const standalone = standingAlone(current, members);
-      waiting = waitingOnes(current, standalone, findBlockers, createdInBatch);
+      const standalone = filterStandalone(current, members);
+      waiting = planBlockedStarts(
+        current,
+        standalone,
+        findBlockers,
+        createdInBatch,
+      );
       const starting = standalone.filter((id) => !waiting.has(id));
       return [...finishMoveCommands(current, starting), ...waiting.values()];
     },
   );
-  for (const id of standingAlone(cib, members))
-    if (!waiting.has(id)) await startedOn(session, id, [id]);
+  for (const id of filterStandalone(cib, members))
+    if (!waiting.has(id)) await waitForStart(session, id, [id]);
 }
 
 /** Returns the members that have left their group and whose `pulumi-moves-to` mark declares them as standalone. */
-export function standingAlone(cib: Cib, members: readonly string[]): string[] {
+export function filterStandalone(
+  cib: Cib,
+  members: readonly string[],
+): string[] {
   return members.filter((id) => {
     const primitive = cib.primitives.get(id);
     return primitive?.group === undefined && primitive?.meta[movingMark] === id;
@@ -147,7 +159,7 @@ export function standingAlone(cib: Cib, members: readonly string[]): string[] {
 /**
  * Returns the commands that keep members disabled when they become standalone, if an operator has disabled their group.
  */
-export function keepDisabled(
+export function keepDisabledCommands(
   cib: Cib,
   group: Group,
   members: readonly string[],
@@ -159,7 +171,7 @@ export function keepDisabled(
     return meta[movingMark] === id && !hasRole;
   };
   return isDisabled(group)
-    ? leaveDisabled(cib, members.filter(inheritsDisabledRole))
+    ? convertToDisabledCommands(cib, members.filter(inheritsDisabledRole))
     : [];
 }
 
@@ -167,7 +179,10 @@ export function keepDisabled(
  * Returns the commands that turn resources that we hold stopped into ordinary disabled resources. Our marks are
  * removed, and target-role stays Stopped.
  */
-export function leaveDisabled(cib: Cib, ids: readonly string[]): PcsCommand[] {
+export function convertToDisabledCommands(
+  cib: Cib,
+  ids: readonly string[],
+): PcsCommand[] {
   // If our marks are in a separate attribute set, target-role is removed with that set and must be set again.
   const [withMarksSet, withoutMarksSet] = [true, false].map((hasSet) =>
     ids.filter((id) => hasMarksSet(cib, cib.primitives.get(id)!) === hasSet),

@@ -6,10 +6,14 @@ import type { Cib } from "../model/cib";
 import { hasStagedMark, movingMark } from "../model/staging";
 import { hasOperationInProgress, type ClusterStatus } from "../model/status";
 import { normalizeRole } from "../model/values";
-import { cleanUp, observeRecent, observeShared } from "../cluster/cibReader";
-import { leaveGroup, startAlone } from "./leaveGroup";
-import { noteFailed } from "../cluster/await/start";
-import { hasPlace } from "./restore";
+import {
+  cleanUpResource,
+  observeRecent,
+  observeShared,
+} from "../cluster/cibReader";
+import { leaveGroup, startStandalone } from "./leaveGroup";
+import { recordFailedFollowers } from "../cluster/await/start";
+import { hasRecordedPosition } from "./restore";
 import type { ClusterSession } from "../session/clusterSession";
 
 /** A primitive and its declared group, if any. */
@@ -30,7 +34,7 @@ export async function prepareMember(
   session.journal.reconcile.declaredGroups.set(member.resourceId, member.group);
   const isRetry = previous !== undefined && "incomplete" in previous;
   const observation = await (previous ? observeRecent : observeShared)(session);
-  noteFailed(session, observation, member.resourceId, isRetry);
+  recordFailedFollowers(session, observation, member.resourceId, isRetry);
   await leaveFormerGroup(session, member, previous);
 }
 
@@ -40,7 +44,7 @@ export async function prepareMember(
  *
  * @param before the CIB before the change
  */
-export async function madeMember(
+export async function recordAppliedMember(
   session: ClusterSession,
   before: Cib,
   member: Membership,
@@ -48,7 +52,7 @@ export async function madeMember(
   const { resourceId, group } = member;
   const existed = before.primitives.has(resourceId);
   const hasStarted =
-    hasPlace(session, member) &&
+    hasRecordedPosition(session, member) &&
     !isStagedIn((await observeRecent(session)).cib, resourceId);
   // An existing member also counts as new if an interrupted run created it and never added it to its group.
   const isNewMember =
@@ -94,7 +98,7 @@ async function leaveFormerGroup(
   if (primitive?.group === undefined || primitive.meta[movingMark] !== id)
     return;
   await leaveGroup(session, primitive.group, [id]);
-  await startAlone(session, [id]);
+  await startStandalone(session, [id]);
 }
 
 /**
@@ -106,7 +110,8 @@ export async function cleanUpFailures(
   status: ClusterStatus,
   resources: readonly string[],
 ): Promise<void> {
-  for (const id of failedOf(status, resources)) await cleanUp(session, id);
+  for (const id of findFailedResources(status, resources))
+    await cleanUpResource(session, id);
 }
 
 /**
@@ -116,7 +121,7 @@ export async function cleanUpFailures(
  * @param before the status before the change. A resource that was running then is only restarting, so its old failures
  *   are kept and still ban it from those nodes.
  */
-export async function tryAgain(
+export async function cleanUpAfterChange(
   session: ClusterSession,
   id: string,
   before: ClusterStatus,
@@ -128,7 +133,7 @@ export async function tryAgain(
 }
 
 /** Cleans up the failures of cloned primitives that run on some nodes and have failed on others. */
-export async function tryEverywhere(
+export async function cleanUpFailedInstances(
   session: ClusterSession,
   { resources, failures }: ClusterStatus,
   primitives: readonly string[],
@@ -138,7 +143,8 @@ export async function tryEverywhere(
     const hasFailedElsewhere = failures.some(
       ({ resource, node }) => resource === id && !nodes.includes(node),
     );
-    if (nodes.length > 0 && hasFailedElsewhere) await cleanUp(session, id);
+    if (nodes.length > 0 && hasFailedElsewhere)
+      await cleanUpResource(session, id);
   }
 }
 
@@ -146,7 +152,7 @@ export async function tryEverywhere(
  * Returns the resources that need a cleanup: they have failures, and are not running, blocked or in the middle of an
  * operation.
  */
-export function failedOf(
+export function findFailedResources(
   status: ClusterStatus,
   resources: readonly string[],
 ): string[] {
@@ -176,16 +182,17 @@ const isRunning = (role: string): boolean =>
  *
  * @param status the cluster status before the change
  */
-export async function freeLeftAlone(
+export async function cleanUpBlocked(
   session: ClusterSession,
   status: ClusterStatus,
   resources: readonly string[],
 ): Promise<void> {
-  for (const id of leftAloneOf(status, resources)) await cleanUp(session, id);
+  for (const id of findBlockedResources(status, resources))
+    await cleanUpResource(session, id);
 }
 
 /** Returns the resources that are both failed and blocked, as they are after a failed stop. */
-export function leftAloneOf(
+export function findBlockedResources(
   status: ClusterStatus,
   resources: readonly string[],
 ): string[] {

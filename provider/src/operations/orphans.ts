@@ -3,9 +3,9 @@ import type { Cib } from "../model/cib";
 import type { PcsCommand } from "../pcs/commands";
 import { diagnoseNotStopped } from "../diagnosis/explain";
 import { waitFor } from "../cluster/await/wait";
-import { cleanUp, observeRecent } from "../cluster/cibReader";
+import { cleanUpResource, observeRecent } from "../cluster/cibReader";
 import { transact } from "../cluster/transaction/transact";
-import { describeFailures, refuseWhereHeld, stopSeconds } from "./stop";
+import { describeFailures, assertStoppable, stopTimeoutSeconds } from "./stop";
 import type { ClusterSession } from "../session/clusterSession";
 
 /**
@@ -14,7 +14,7 @@ import type { ClusterSession } from "../session/clusterSession";
  *
  * @param recreateCommands returns the commands that create the primitive as it was, but stopped
  */
-export async function takeUpLeftOver(
+export async function restoreOrphan(
   session: ClusterSession,
   id: string,
   recreateCommands: (cib: Cib) => readonly PcsCommand[],
@@ -33,19 +33,19 @@ export async function takeUpLeftOver(
       `and deleted.\n${describeFailures(status, id)}`.trimEnd(),
   );
   await transact(session, `stop ${id}`, (observation) => {
-    refuseWhereHeld(observation, id, [id]);
+    assertStoppable(observation, id, [id]);
     return observation.cib.primitives.has(id)
       ? []
       : recreateCommands(observation.cib);
   });
   // Pacemaker does not stop the resource until its failure is cleaned up. After that, wait for the probes to find it
   // again.
-  await cleanUp(session, id);
+  await cleanUpResource(session, id);
   const { cib: restoredCib } = await observeRecent(session);
   await waitFor(session, {
-    what: `${id} to be found`,
+    description: `${id} to be found`,
     resources: [id],
-    timeoutSeconds: stopSeconds,
+    timeoutSeconds: stopTimeoutSeconds,
     reached: () => true,
     untilSettled: true,
     explain: (currentStatus) =>

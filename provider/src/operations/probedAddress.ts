@@ -11,9 +11,9 @@ import {
 import type { DeclaredPrimitive } from "../plan/primitive";
 import type { Plan } from "../cluster/transaction/changes";
 import type { Observation } from "../cluster/cibReader";
-import { rehearse, transact } from "../cluster/transaction/transact";
+import { validateOnCopy, transact } from "../cluster/transaction/transact";
 import { changesAddress } from "./heldAddress";
-import { sayingWhatStays, stopResources } from "./stop";
+import { withStoppedResourcesInError, stopResources } from "./stop";
 import type { ClusterSession } from "../session/clusterSession";
 
 /**
@@ -33,8 +33,8 @@ export async function withProbedAddressStopped<Result>(
   if (!changesProbedAddress(observation, desired)) return commit();
   const { id } = desired;
   // Validate the change on a copy of the CIB first, so that nothing is stopped for a change that pcs would reject.
-  await rehearse(session, plan);
-  return sayingWhatStays(session, [id], async () => {
+  await validateOnCopy(session, plan);
+  return withStoppedResourcesInError(session, [id], async () => {
     await stopResources(session, id, () => [id], id);
     try {
       return await commit();
@@ -51,7 +51,7 @@ export async function withProbedAddressStopped<Result>(
  * Whether the change alters an address that runs on a node whose operation history has a successful probe but no start.
  */
 function changesProbedAddress(
-  { cib, status, whole }: Observation,
+  { cib, status, fullXml: whole }: Observation,
   { id, group, options }: DeclaredPrimitive,
 ): boolean {
   const primitive = cib.primitives.get(id);

@@ -16,7 +16,10 @@ import type { ClusterSession } from "../session/clusterSession";
  * Returns the constraints that pcs deletes together with the resources. Constraints with resource sets are not
  * included, because pcs only removes the resources from the sets.
  */
-export const goingWith = (cib: Cib, ids: readonly string[]): Constraint[] =>
+export const constraintsRemovedWith = (
+  cib: Cib,
+  ids: readonly string[],
+): Constraint[] =>
   cib.constraints.filter(({ element }) => {
     const hasSets = element.children.some(
       ({ name }) => name === "resource_set",
@@ -30,7 +33,7 @@ export const goingWith = (cib: Cib, ids: readonly string[]): Constraint[] =>
  * Returns a predicate for the constraints that are meant to be removed with their resources: our holds, and constraints
  * that Pulumi has deleted but whose removal was deferred.
  */
-export function leftToResources(
+export function expectedRemovalPredicate(
   session: ClusterSession,
   cib: Cib,
 ): (constraint: string) => boolean {
@@ -45,15 +48,15 @@ export function leftToResources(
  * Warns about the constraints, tags and ACL roles that refer to a resource that is about to be removed. Those
  * references are removed with it, because the CIB would otherwise be invalid.
  */
-export function warnOfReferences(
+export function warnAboutLostReferences(
   session: ClusterSession,
   cib: Cib,
   id: string,
 ): void {
   const removedIds = [id, ...tagsEmptiedBy(cib, id)];
-  const isExpectedRemoval = leftToResources(session, cib);
+  const isExpectedRemoval = expectedRemovalPredicate(session, cib);
   const restoredLater = session.journal.replacements.sameId.has(id)
-    ? goingWith(cib, [id])
+    ? constraintsRemovedWith(cib, [id])
     : [];
   const references = cib.references.filter(
     (reference) =>
@@ -72,7 +75,7 @@ export function warnOfReferences(
 /**
  * Returns the group that becomes empty when the members leave, if any. pcs then deletes the group and its constraints.
  */
-export function emptiedGroup(cib: Cib, leaving: readonly string[]) {
+export function findEmptiedGroup(cib: Cib, leaving: readonly string[]) {
   const group = cib.groups.get(cib.primitives.get(leaving[0]!)?.group ?? "");
   return group?.members.every((member) => leaving.includes(member))
     ? group
@@ -82,14 +85,14 @@ export function emptiedGroup(cib: Cib, leaving: readonly string[]) {
 /**
  * Warns if a group is removed with its last member, and lists the references and meta attributes that are lost with it.
  */
-export function warnOfEmptied(
+export function warnAboutEmptiedGroup(
   session: ClusterSession,
   cib: Cib,
   leaving: readonly string[],
 ): void {
-  const group = emptiedGroup(cib, leaving);
+  const group = findEmptiedGroup(cib, leaving);
   if (!group) return;
-  warnOfReferences(session, cib, group.id);
+  warnAboutLostReferences(session, cib, group.id);
   const meta = Object.entries(group.meta).map(
     ([name, value]) => `${name}=${value}`,
   );
@@ -104,8 +107,11 @@ export function warnOfEmptied(
  * Throws if a disabled group would be removed with its last member. A new group with the same id would start the
  * resources that an operator has stopped.
  */
-export function refuseEmptied(cib: Cib, leaving: readonly string[]): void {
-  const group = emptiedGroup(cib, leaving);
+export function assertNoDisabledGroupEmptied(
+  cib: Cib,
+  leaving: readonly string[],
+): void {
+  const group = findEmptiedGroup(cib, leaving);
   if (group && isDisabled(group))
     throw new PacemakerError(
       "conflict",
@@ -116,7 +122,10 @@ export function refuseEmptied(cib: Cib, leaving: readonly string[]): void {
 }
 
 /** Returns the commands that remove a group from its tags, if the leaving members are its last ones. */
-export function emptyGroup(cib: Cib, leaving: readonly string[]): PcsCommand[] {
-  const group = emptiedGroup(cib, leaving);
+export function untagEmptiedGroupCommands(
+  cib: Cib,
+  leaving: readonly string[],
+): PcsCommand[] {
+  const group = findEmptiedGroup(cib, leaving);
   return group ? removeFromTagsCommands(cib, group.id) : [];
 }

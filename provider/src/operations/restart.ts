@@ -4,17 +4,17 @@ import {
   releaseHeldStoppedCommands,
   idsWaitingOnlyFor,
 } from "../model/staging";
-import { startedOn } from "../cluster/await/start";
+import { waitForStart } from "../cluster/await/start";
 import { observeRecent } from "../cluster/cibReader";
 import { transact } from "../cluster/transaction/transact";
-import { sayingWhatStays, stopResources } from "./stop";
+import { withStoppedResourcesInError, stopResources } from "./stop";
 import type { ClusterSession } from "../session/clusterSession";
 
 /**
  * Starts the resources that an interrupted restart has left stopped. Resources that an operator has disabled stay
  * stopped.
  */
-export async function startWaiting(
+export async function resumeInterruptedRestart(
   session: ClusterSession,
   id: string,
 ): Promise<void> {
@@ -23,7 +23,7 @@ export async function startWaiting(
   await transact(session, `start ${id} again`, ({ cib }) =>
     releaseHeldStoppedCommands(idsWaitingOnlyFor(cib, id)),
   );
-  await startedOn(session, id, withLaterGroupMembers(cibBefore, id));
+  await waitForStart(session, id, withLaterGroupMembers(cibBefore, id));
 }
 
 /**
@@ -32,13 +32,13 @@ export async function startWaiting(
  *
  * @throws PacemakerError if a resource does not stop, or does not start again.
  */
-export async function restartByCluster(
+export async function restartResource(
   session: ClusterSession,
   id: string,
 ): Promise<void> {
   const { cib: cibBefore } = await observeRecent(session);
   let stopped = withLaterGroupMembers(cibBefore, id);
-  await sayingWhatStays(session, stopped, async () => {
+  await withStoppedResourcesInError(session, stopped, async () => {
     await stopResources(
       session,
       id,
@@ -49,5 +49,5 @@ export async function restartByCluster(
       releaseHeldStoppedCommands(idsWaitingOnlyFor(cib, id)),
     );
   });
-  await startedOn(session, id, stopped);
+  await waitForStart(session, id, stopped);
 }

@@ -32,7 +32,11 @@ import {
   restoreGroupPosition,
   type GroupSnapshot,
 } from "../model/groupPosition";
-import { emptiedGroup, goingWith, leftToResources } from "./references";
+import {
+  findEmptiedGroup,
+  constraintsRemovedWith,
+  expectedRemovalPredicate,
+} from "./references";
 import type { ClusterSession } from "../session/clusterSession";
 
 /** How the dependents of a resource are held while it is replaced. */
@@ -52,11 +56,11 @@ export interface ReplacementPlan {
 }
 
 /** A hot standby as it was before its first member was deleted. */
-export interface LeftStandby {
+export interface HotStandbySnapshot {
   /** The ids of the addresses, followed by the id of the service. */
   readonly members: readonly string[];
   /** Addresses that follow the same service but belong to other groups. */
-  readonly beside: readonly string[];
+  readonly otherAddresses: readonly string[];
   /** The meta attributes of the service's clone. */
   readonly meta: Readonly<Record<string, string>>;
 }
@@ -82,7 +86,7 @@ function declaredOrder(
 }
 
 /** Returns the members that the current transaction creates for a group, in the order of their creation. */
-export function comingTo(
+export function membersCreatedInBatch(
   session: ClusterSession,
   group: string | undefined,
   createdInBatch: ReadonlySet<string>,
@@ -95,7 +99,7 @@ export function comingTo(
  * Records a primitive's position in its group or hot standby, and whether it is disabled, before it is deleted. A
  * replacement restores both.
  */
-export function notePlace(
+export function recordPosition(
   session: ClusterSession,
   cib: Cib,
   id: string,
@@ -107,7 +111,7 @@ export function notePlace(
   const hotStandby =
     primitive?.group === undefined ? findHotStandby(cib, id) : undefined;
   if (hotStandby && ownGroup !== undefined && !hotStandbys.has(ownGroup))
-    hotStandbys.set(ownGroup, standbyLeft(cib, hotStandby));
+    hotStandbys.set(ownGroup, snapshotHotStandby(cib, hotStandby));
   if (primitive?.isAlone && isDisabled(primitive))
     session.journal.removed.disabled.add(id);
   const group = primitive?.group ?? "";
@@ -119,10 +123,10 @@ export function notePlace(
  * Returns a snapshot of a hot standby, which separates the group's own addresses from others that follow the same
  * service.
  */
-export function standbyLeft(
+export function snapshotHotStandby(
   cib: Cib,
   { service, addresses }: NonNullable<ReturnType<typeof findHotStandby>>,
-): LeftStandby {
+): HotStandbySnapshot {
   const clone = hotStandbyCloneId(service);
   const isInCib = (expected: StandbyConstraint): boolean =>
     cib.constraints.some((constraint) =>
@@ -140,7 +144,7 @@ export function standbyLeft(
   const members = [first, ...boundToFirst];
   return {
     members: [...members, service],
-    beside: addresses.filter((address) => !members.includes(address)),
+    otherAddresses: addresses.filter((address) => !members.includes(address)),
     meta: cib.clones.get(clone)?.meta ?? {},
   };
 }
@@ -151,7 +155,7 @@ export function standbyLeft(
  *
  * @param replacedId the id of the replaced group or clone
  */
-export function keepRole(
+export function restoreContainerCommands(
   session: ClusterSession,
   cib: Cib,
   id: string,
@@ -163,7 +167,7 @@ export function keepRole(
     ...(session.journal.removed.disabled.has(replacedId)
       ? [setMeta(id, { "target-role": "Stopped" })]
       : []),
-    ...returnConstraints(session, cib, [id], createdInBatch),
+    ...restoreConstraintsCommands(session, cib, [id], createdInBatch),
   ];
 }
 
@@ -173,14 +177,19 @@ export function keepRole(
  *
  * @param incompleteGroup a group that still lacks members. Its dependents stay held.
  */
-export function returnConstraints(
+export function restoreConstraintsCommands(
   session: ClusterSession,
   cib: Cib,
   created: readonly string[],
   createdInBatch: ReadonlySet<string>,
   incompleteGroup?: string,
 ): PcsCommand[] {
-  return returningWith(session, cib, created, createdInBatch).flatMap((id) => {
+  return findRestorableConstraints(
+    session,
+    cib,
+    created,
+    createdInBatch,
+  ).flatMap((id) => {
     const element = session.journal.removed.lostConstraints.get(id)!;
     const staysHeld = directResourceIds(element).some(
       (resource) => resource === incompleteGroup,
@@ -198,7 +207,7 @@ export function returnConstraints(
  *
  * @param createdInBatch all ids that the transaction creates, in order
  */
-export function returningWith(
+export function findRestorableConstraints(
   session: ClusterSession,
   { ids }: Cib,
   created: readonly string[],
@@ -232,7 +241,7 @@ export function returningWith(
  *
  * @param replacedId the id of the resource that it replaces
  */
-export function returnToPlace(
+export function restorePrimitiveCommands(
   session: ClusterSession,
   cib: Cib,
   { resourceId, group }: { resourceId: string; group?: string },
@@ -241,7 +250,7 @@ export function returnToPlace(
 ): PcsCommand[] {
   const { groups, deleting } = session.journal.removed;
   const snapshot = groups.get(group ?? "");
-  const createdMembers = comingTo(session, group, createdInBatch);
+  const createdMembers = membersCreatedInBatch(session, group, createdInBatch);
   const wasInGroup = snapshot?.members.includes(resourceId) === true;
   // If the transaction recreates several members, the last one restores the constraints of the group.
   const last = createdMembers.findLast((member) =>
@@ -271,7 +280,7 @@ export function returnToPlace(
           { resourceId, group },
           replacedId,
         )),
-    ...returnConstraints(
+    ...restoreConstraintsCommands(
       session,
       cib,
       [
@@ -309,10 +318,10 @@ function restoreDisabledCommands(
 }
 
 /** Returns the snapshot of the hot standby that the member was deleted from in this run, if any. */
-export function leftStandby(
+export function findHotStandbySnapshot(
   session: ClusterSession,
   { resourceId, group }: { resourceId: string; group?: string },
-): LeftStandby | undefined {
+): HotStandbySnapshot | undefined {
   const snapshot = session.journal.removed.hotStandbys.get(group ?? "");
   return snapshot?.members.includes(resourceId) ? snapshot : undefined;
 }
@@ -321,7 +330,7 @@ export function leftStandby(
  * Whether the journal has the member's former position. If so, it may have been restored there without waiting for its
  * group.
  */
-export function hasPlace(
+export function hasRecordedPosition(
   session: ClusterSession,
   { resourceId, group }: { resourceId: string; group?: string },
 ): boolean {
@@ -332,7 +341,7 @@ export function hasPlace(
 }
 
 /** Clears the journal's records for a group once the group has its declared members. */
-export function noteArranged(
+export function markGroupReconciled(
   session: ClusterSession,
   group: string,
   members: readonly string[],
@@ -348,7 +357,7 @@ export function noteArranged(
  * Whether this run has created members that wait for the group. The group then needs an update even if its inputs are
  * unchanged.
  */
-export function isWaitedFor(
+export function hasWaitingMembers(
   session: ClusterSession,
   group: string,
   members: readonly string[],
@@ -361,12 +370,12 @@ export function isWaitedFor(
  * Returns the objects that leave the CIB with a resource: itself, a group that it leaves empty, and the clone of a hot
  * standby.
  */
-export function removedWith(
+export function objectsRemovedWith(
   session: ClusterSession,
   cib: Cib,
   id: string,
 ): string[] {
-  const emptied = emptiedGroup(cib, [
+  const emptied = findEmptiedGroup(cib, [
     id,
     ...session.journal.removed.deletedOrDeleting,
   ]);
@@ -390,10 +399,11 @@ export function markDependentsDirty(
   const { lostConstraints, lostWithTag, deletedOrDeleting } =
     session.journal.removed;
   deletedOrDeleting.add(id);
-  const removedObjects = removedWith(session, cib, id);
+  const removedObjects = objectsRemovedWith(session, cib, id);
   // A tag is removed with its last resource, and so are the constraints on that tag.
   const tags = tagsEmptiedBy(cib, ...removedObjects, ...deletedOrDeleting);
-  for (const constraint of goingWith(cib, tags)) lostWithTag.add(constraint.id);
+  for (const constraint of constraintsRemovedWith(cib, tags))
+    lostWithTag.add(constraint.id);
   const removedIds = [...removedObjects, ...tags];
   // The constraints of a declared hot standby are not recorded, because they are recreated together with its members.
   const { members } =
@@ -406,8 +416,11 @@ export function markDependentsDirty(
         hotStandbyCloneId(members.at(-1)!),
       )
     : [];
-  const isExpectedRemoval = leftToResources(session, cib);
-  for (const { id: constraintId, element } of goingWith(cib, removedIds))
+  const isExpectedRemoval = expectedRemovalPredicate(session, cib);
+  for (const { id: constraintId, element } of constraintsRemovedWith(
+    cib,
+    removedIds,
+  ))
     if (
       !isExpectedRemoval(constraintId) &&
       !standbyConstraints.some((constraint) => constraint.id === constraintId)

@@ -3,7 +3,7 @@ import { declaredOn, withClone } from "../manifest/queries";
 import type { Cib } from "../model/cib";
 import { isAwaitedObjectPresent } from "../model/waitingMark";
 import type { ClusterSession } from "../session/clusterSession";
-import { returningWith } from "./restore";
+import { findRestorableConstraints } from "./restore";
 
 /**
  * Returns the constraints and clones that must be written before the resources may start. They are recorded in the
@@ -11,14 +11,14 @@ import { returningWith } from "./restore";
  *
  * @param createdInBatch the ids that the same transaction creates, which block nothing
  */
-export function awaits(
+export function recordStartBlockers(
   session: ClusterSession,
   cib: Cib,
   ids: readonly string[],
   createdInBatch: ReadonlySet<string>,
 ): string[] {
   const { removed, reconcile } = session.journal;
-  const restored = returningWith(session, cib, ids, createdInBatch);
+  const restored = findRestorableConstraints(session, cib, ids, createdInBatch);
   const blockers = missingConstraints(session, cib, ids).filter(
     (id) =>
       !createdInBatch.has(id) &&
@@ -31,7 +31,7 @@ export function awaits(
 }
 
 /** Adds the clone and the start blockers to a primitive's declaration. A member has no blockers: its group starts it. */
-export function withAwaited<Declared extends object>(
+export function withStartBlockers<Declared extends object>(
   session: ClusterSession,
   cib: Cib,
   { resourceId, group }: { resourceId: string; group?: string },
@@ -42,7 +42,7 @@ export function withAwaited<Declared extends object>(
     ...withClone(session.program, cib, resourceId, declared),
     awaits:
       group === undefined
-        ? awaits(session, cib, [resourceId], createdInBatch)
+        ? recordStartBlockers(session, cib, [resourceId], createdInBatch)
         : [],
   };
 }

@@ -1,13 +1,13 @@
 /** Stops resources through Pacemaker, waits for them, and explains why a resource does not stop. */
 import { PacemakerError } from "../common/errors";
 import type { Cib } from "../model/cib";
-import { boundFor } from "../cluster/await/timeout";
+import { waitTimeoutSeconds } from "../cluster/await/timeout";
 import {
   findOperatorHold,
   type OperatorHold,
   diagnoseNotStopped,
 } from "../diagnosis/explain";
-import { disabledBy } from "../cluster/await/start";
+import { findDisablingResource } from "../cluster/await/start";
 import { explainFreezingTickets } from "../diagnosis/causes/dependencies";
 import { resourceAndAncestors, parsePlacement } from "../model/placement";
 import {
@@ -22,7 +22,7 @@ import { waitFor } from "../cluster/await/wait";
 import type { ClusterSession } from "../session/clusterSession";
 
 /** The base timeout for a stop. It must exceed the stop timeout of 100 s that pcs gives a systemd resource. */
-export const stopSeconds = 180;
+export const stopTimeoutSeconds = 180;
 
 /**
  * Holds resources stopped and waits until none of them runs. Pacemaker determines the order of the stops.
@@ -40,7 +40,7 @@ export async function stopResources(
 ): Promise<void> {
   const { cib } = await transact(session, `stop ${subject}`, (observation) => {
     const stopping = selectResources(observation.cib);
-    refuseWhereHeld(observation, subject, stopping);
+    assertStoppable(observation, subject, stopping);
     return stopping.flatMap((id) =>
       holdStoppedCommands(observation.cib, id, starter),
     );
@@ -48,7 +48,7 @@ export async function stopResources(
   let stopping = selectResources(cib);
   while (stopping.length > 0)
     try {
-      return await waitStopped(session, cib, stopping);
+      return await waitUntilStopped(session, cib, stopping);
     } catch (error) {
       const remaining = await filterStillStopping(session, stopping);
       if (remaining.length === stopping.length) {
@@ -75,7 +75,7 @@ async function filterStillStopping(
     const primitive = observation?.cib.primitives.get(id);
     return (
       !primitive ||
-      disabledBy(observation!.cib, id) !== undefined ||
+      findDisablingResource(observation!.cib, id) !== undefined ||
       hasStagedMark(primitive)
     );
   });
@@ -87,7 +87,7 @@ async function filterStillStopping(
  *
  * @param resources the resources that the work stops
  */
-export async function sayingWhatStays<Result>(
+export async function withStoppedResourcesInError<Result>(
   session: ClusterSession,
   resources: readonly string[],
   work: () => Promise<Result>,
@@ -117,7 +117,7 @@ export async function sayingWhatStays<Result>(
  * Throws if any of the running resources is unmanaged or in maintenance. Pacemaker would not stop it now, but would
  * stop it unexpectedly when the operator ends that state.
  */
-export function refuseWhereHeld(
+export function assertStoppable(
   { status, cib }: Observation,
   subject: string,
   stopping: readonly string[],
@@ -127,11 +127,11 @@ export function refuseWhereHeld(
   );
   const operatorHold =
     running.length > 0 && findOperatorHold(status, cib, running);
-  if (operatorHold) throw cannotStop(subject, running, operatorHold);
+  if (operatorHold) throw cannotStopError(subject, running, operatorHold);
 }
 
 /** Returns the error for resources that cannot be stopped because they are unmanaged or in maintenance. */
-export function cannotStop(
+export function cannotStopError(
   subject: string,
   running: readonly string[],
   operatorHold: OperatorHold,
@@ -166,15 +166,17 @@ async function cancelStopIfUnmanaged(
 }
 
 /** Waits until none of the resources runs. Throws if one is blocked or the timeout expires. */
-export async function waitStopped(
+export async function waitUntilStopped(
   session: ClusterSession,
   cib: Cib,
   stopping: readonly string[],
 ): Promise<void> {
   await waitFor(session, {
-    what: `${stopping.join(" and ")} to stop`,
+    description: `${stopping.join(" and ")} to stop`,
     resources: stopping,
-    timeoutSeconds: boundFor(cib, stopping, stopSeconds, ["stop"]),
+    timeoutSeconds: waitTimeoutSeconds(cib, stopping, stopTimeoutSeconds, [
+      "stop",
+    ]),
     // Check every resource on each poll, so that a blocked one throws at once. It would keep earlier members from ever
     // stopping.
     reached: (status) =>

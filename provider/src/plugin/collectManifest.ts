@@ -10,7 +10,7 @@ import {
   type Declaration,
 } from "../manifest/manifest";
 import { displayName } from "../sdk/collectManifest";
-import { nameIn, typeIn } from "./typeTokens";
+import { resourceNameFromUrn, classNameFromUrn } from "./typeTokens";
 
 export class PluginProgram {
   /** By URN: the resources that Pulumi has checked. */
@@ -93,8 +93,8 @@ export class PluginProgram {
   /** Returns the name for messages. Resources of the same type with the same Pulumi name get distinct numbers. */
   private displayNameOf(urn: string): string {
     for (let number = 1; ; number += 1) {
-      const name = displayName(nameIn(urn), number);
-      const key = `${typeIn(urn)} ${name}`;
+      const name = displayName(resourceNameFromUrn(urn), number);
+      const key = `${classNameFromUrn(urn)} ${name}`;
       if (!this.displayNames.has(key)) this.displayNames.set(key, urn);
       if (this.displayNames.get(key) === urn) return name;
     }

@@ -14,7 +14,7 @@ const healthCheckFields = ["interval", "timeout", "failures", "port"];
  *
  * @throws Error if the plugin has no such component.
  */
-export function constructed(
+export function constructComponent(
   config: PluginConfig,
   name: string,
   type: string,

@@ -5,18 +5,18 @@ import type { Connection } from "../common/connection";
 import { connectionSecrets } from "../sdk/connection";
 import { markSecrets } from "../sdk/secrets";
 import { jumpHostRefusal } from "../lifecycle/jumpHosts";
-import { isObject, withoutNull, wrapped } from "./secrets";
+import { isObject, omitNullsDeep, wrapSecret } from "./secrets";
 import type { PluginConfig } from "./service";
 import type { Properties } from "../lifecycle/resourceType";
 
-export const isProvider = (urn: string): boolean =>
+export const isProviderUrn = (urn: string): boolean =>
   /[:$]pulumi:providers:pacemaker::/.test(urn);
 
 /**
  * Validates the provider's configuration, and returns it with its secrets marked. A connection that arrives as a JSON
  * string becomes secret as a whole.
  */
-export function checkedConfiguration(news: Properties): CheckResult {
+export function checkProviderConfig(news: Properties): CheckResult {
   const { connection } = news;
   const refusal = jumpHostRefusal(connection, (value) =>
     parseIfJson(unwrapRpcSecret(value)),
@@ -30,7 +30,7 @@ export function checkedConfiguration(news: Properties): CheckResult {
     inputs: markSecrets(
       news,
       (name) => (name === "connection" ? connectionSecrets : undefined),
-      wrapped,
+      wrapSecret,
     ),
     failures: isInvalid
       ? [
@@ -68,7 +68,7 @@ function parseIfJson(value: unknown): unknown {
 /** Parses and normalizes a connection. Returns undefined if the text is not a JSON object. */
 function parseConnection(json: string): Connection | undefined {
   try {
-    const value = withoutNull(JSON.parse(json));
+    const value = omitNullsDeep(JSON.parse(json));
     return isObject(value)
       ? (sortKeys(toCamelCaseKeys(value)) as Connection)
       : undefined;

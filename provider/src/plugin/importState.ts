@@ -17,8 +17,12 @@ import { PacemakerError } from "../common/errors";
 import type { Cib, Primitive } from "../model/cib";
 import { shortAgentName, shortUnitName } from "../model/unit";
 import { asStrings } from "../lifecycle/schema";
-import { kindOf, typeOf, resourceTypeFor } from "./typeTokens";
-import { isObject, wrapped } from "./secrets";
+import {
+  classNameToTypeName,
+  typeNameToClassName,
+  resourceTypeFor,
+} from "./typeTokens";
+import { isObject, wrapSecret } from "./secrets";
 import type { Properties } from "../lifecycle/resourceType";
 import type { ClusterSession } from "../session/clusterSession";
 
@@ -108,7 +112,7 @@ function importedDefaults({ values, rule }: Settings): Properties {
  * @throws PacemakerError if the cluster has no such object. With an empty result, Pulumi would tell the user to update
  *   the plugin.
  */
-export async function stateOfFound(
+export async function readImportedState(
   session: ClusterSession,
   className: string,
   id: string,
@@ -148,7 +152,7 @@ function findDeclaration(
     selectableNames(object).includes(id),
   );
   const hasRequestedType = (object: ConvertedObject): object is Declaration =>
-    isDeclaration(object) && object.kind === kindOf(className);
+    isDeclaration(object) && object.kind === classNameToTypeName(className);
   const [match, ...others] = objectsWithId.filter(hasRequestedType);
   if (!match || others.length > 0)
     throw new PacemakerError(
@@ -186,28 +190,28 @@ function formatNotFound(
   }
   if (!isDeclaration(other))
     return `${subject} cannot be declared by a program. ${other.id} ${other.why}.`;
-  const actualClassName = typeOf(other.kind);
+  const actualClassName = typeNameToClassName(other.kind);
   return `${id} is no ${className}, but a resource of the type ${actualClassName}. So it can be imported: pulumi import pacemaker:index:${actualClassName} NAME ${id}`;
 }
 
 /**
  * Marks as secret every value that may be a secret: the values that `adopt` would move to the stack's configuration.
  */
-export function withSecrets(
+export function markLikelySecrets(
   value: unknown,
   name = "",
   parentName?: string,
 ): unknown {
   if (Array.isArray(value))
-    return value.map((item) => withSecrets(item, name, parentName));
+    return value.map((item) => markLikelySecrets(item, name, parentName));
   if (isObject(value))
     return Object.fromEntries(
       Object.entries(value).map(([key, item]) => [
         key,
-        withSecrets(item, key, name),
+        markLikelySecrets(item, key, name),
       ]),
     );
-  return isSecretInput(name, value, parentName) ? wrapped(value) : value;
+  return isSecretInput(name, value, parentName) ? wrapSecret(value) : value;
 }
 
 const memberInputs = ({ group, meta }: Primitive): Inputs => ({

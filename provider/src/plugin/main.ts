@@ -2,7 +2,7 @@
 import { main } from "@pulumi/pulumi/provider";
 import { registerWithPlugin } from "../sdk/registration";
 import { schema, version } from "./schema";
-import { completeService, PluginConfig } from "./service";
+import { patchProviderService, PluginConfig } from "./service";
 import { startProviderDeployment } from "../session/providerProcess";
 import { resourceTypes } from "../resources/registry";
 import { createProvider } from "./provider";
@@ -10,7 +10,7 @@ import { createProvider } from "./provider";
 registerWithPlugin();
 const deployment = startProviderDeployment(resourceTypes);
 const config = new PluginConfig();
-completeService(config);
+patchProviderService(config);
 void main(
   {
     ...createProvider(deployment, config),

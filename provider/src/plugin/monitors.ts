@@ -4,15 +4,15 @@
  */
 import { isRpcSecret, unwrapRpcSecret } from "@pulumi/pulumi/runtime/rpc";
 import { holdsUnknown } from "../lifecycle/schema";
-import { kindOf } from "./typeTokens";
-import { isObject, wrapped } from "./secrets";
+import { classNameToTypeName } from "./typeTokens";
+import { isObject, wrapSecret } from "./secrets";
 import type { Properties } from "../lifecycle/resourceType";
 import { resourceTypes } from "../resources/registry";
 
 /** Whether resources of a type, such as "Primitive", have the input `monitors`. */
 export function takesMonitors(className: string): boolean {
   const names: readonly string[] =
-    resourceTypes.get(kindOf(className))?.inputNames ?? [];
+    resourceTypes.get(classNameToTypeName(className))?.inputNames ?? [];
   return names.includes("operations");
 }
 
@@ -22,7 +22,7 @@ export function hasListInOperations({ operations }: Properties): boolean {
 }
 
 /** Returns the properties with a list in `operations.monitor` moved to `monitors`. Secrets stay secret. */
-export function withMonitorsApart(properties: Properties): Properties {
+export function extractMonitorsInput(properties: Properties): Properties {
   const { operations, ...others } = properties;
   const unwrappedOperations: unknown = unwrapRpcSecret(operations);
   if (
@@ -32,7 +32,7 @@ export function withMonitorsApart(properties: Properties): Properties {
     return properties;
   const { monitor, ...rest } = unwrappedOperations;
   const keepSecret = (value: unknown): unknown =>
-    isRpcSecret(operations) ? wrapped(value) : value;
+    isRpcSecret(operations) ? wrapSecret(value) : value;
   return {
     ...others,
     ...(Object.keys(rest).length > 0 ? { operations: keepSecret(rest) } : {}),
@@ -60,18 +60,18 @@ export function withUnknownMonitors(
  * refresh drops monitors that are missing in the CIB. If that changes the length of a list that contains a secret, the
  * whole list becomes secret.
  */
-export function secretPlaces(
+export function secretTemplate(
   given: Properties,
   result: Properties,
 ): Properties {
-  const template = withMonitorsApart(given);
+  const template = extractMonitorsInput(given);
   const { monitors } = template;
   const isShifted =
     Array.isArray(monitors) &&
     Array.isArray(result.monitors) &&
     monitors.length !== result.monitors.length;
   return isShifted && containsSecret(monitors)
-    ? { ...template, monitors: wrapped(monitors) }
+    ? { ...template, monitors: wrapSecret(monitors) }
     : template;
 }
 

@@ -9,35 +9,39 @@ import {
   toCheckFailure,
   errorWithoutStack,
 } from "../lifecycle/boundary";
-import { noConnection } from "../sdk/connection";
+import { missingConnectionError } from "../sdk/connection";
 import { markSecrets } from "../sdk/secrets";
 import type { CheckFailure } from "../lifecycle/schema";
 import { jumpHostRefusal } from "../lifecycle/jumpHosts";
-import { monitorsFailures } from "../resources/primitives/operationsSchema";
+import { validateMonitorsInput } from "../resources/primitives/operationsSchema";
 import { withMonitorsInOperations } from "../lifecycle/storedMonitors";
-import { constructed } from "./components";
-import { stateOfFound, withSecrets } from "./importState";
-import { typeIn, nameIn, resourceTypeFor } from "./typeTokens";
+import { constructComponent } from "./components";
+import { readImportedState, markLikelySecrets } from "./importState";
+import {
+  classNameFromUrn,
+  resourceNameFromUrn,
+  resourceTypeFor,
+} from "./typeTokens";
 import {
   hasListInOperations,
-  secretPlaces,
+  secretTemplate,
   takesMonitors,
-  withMonitorsApart,
+  extractMonitorsInput,
   withUnknownMonitors,
 } from "./monitors";
 import { PluginProgram } from "./collectManifest";
 import {
-  revealed,
-  withoutNull,
-  withoutSecrets,
-  wrapped,
-  wrappedAs,
+  unwrapDeep,
+  omitNullsDeep,
+  redactSecretInputs,
+  wrapSecret,
+  copySecretMarks,
 } from "./secrets";
-import { noted, type PluginConfig } from "./service";
+import { encodeChangedInputs, type PluginConfig } from "./service";
 import {
-  checkedConfiguration,
+  checkProviderConfig,
   configuredConnection,
-  isProvider,
+  isProviderUrn,
 } from "./configuration";
 import type { Properties } from "../lifecycle/resourceType";
 import type { Deployment } from "../session/deployment";
@@ -54,16 +58,21 @@ export function createProvider(
 ): Provider {
   const program = new PluginProgram();
   const handlersFor = (urn: string): Handlers =>
-    createHandlers(deployment, resourceTypeFor(typeIn(urn)).type, urn);
+    createHandlers(
+      deployment,
+      resourceTypeFor(classNameFromUrn(urn)).type,
+      urn,
+    );
 
   /** Returns the state of an object of which only the id is known. `atBoundary` removes the stack trace from errors. */
   const importedState = atBoundary(
     async (urn: string, id: string, given: Properties) => {
       const connection = given.connection ?? configuredConnection(config);
-      if (connection === undefined) throw noConnection(nameIn(urn));
-      return stateOfFound(
+      if (connection === undefined)
+        throw missingConnectionError(resourceNameFromUrn(urn));
+      return readImportedState(
         deployment.session(connection as Connection),
-        typeIn(urn),
+        classNameFromUrn(urn),
         id,
       );
     },
@@ -71,14 +80,14 @@ export function createProvider(
 
   return {
     async check(urn, olds: Properties, news: Properties) {
-      if (isProvider(urn)) return checkedConfiguration(news);
+      if (isProviderUrn(urn)) return checkProviderConfig(news);
       const refusal = jumpHostRefusal(news.connection, unwrapRpcSecret);
       if (refusal) return refusal;
-      const { type } = resourceTypeFor(typeIn(urn));
-      const name = nameIn(urn);
+      const { type } = resourceTypeFor(classNameFromUrn(urn));
+      const name = resourceNameFromUrn(urn);
       const declared = unwrapProperties(news);
-      const monitorFailures = takesMonitors(typeIn(urn))
-        ? monitorsFailures(declared)
+      const monitorFailures = takesMonitors(classNameFromUrn(urn))
+        ? validateMonitorsInput(declared)
         : [];
       if (monitorFailures.length > 0)
         return {
@@ -91,7 +100,10 @@ export function createProvider(
         return {
           inputs: news,
           failures: [
-            { property: "connection", reason: noConnection(name).message },
+            {
+              property: "connection",
+              reason: missingConnectionError(name).message,
+            },
           ],
         };
       const withDefaults = {
@@ -135,7 +147,7 @@ export function createProvider(
         unwrapProperties(olds),
         unwrapProperties(news),
       ];
-      const previous = withMonitorsApart(stored);
+      const previous = extractMonitorsInput(stored);
       const changed = Object.keys(declared).filter(
         (name) => !isDeepStrictEqual(declared[name], previous[name]),
       );
@@ -146,7 +158,7 @@ export function createProvider(
         changes: result.changes || hasListInOperations(stored),
         replaces: [
           ...result.replaces,
-          ...(result.changes ? noted(changed) : []),
+          ...(result.changes ? encodeChangedInputs(changed) : []),
         ],
       };
     },
@@ -188,7 +200,9 @@ export function createProvider(
         toPluginForm(
           urn,
           state,
-          isImported ? (withSecrets(values) as Properties | undefined) : values,
+          isImported
+            ? (markLikelySecrets(values) as Properties | undefined)
+            : values,
         );
       return {
         id: result.id ?? "",
@@ -212,14 +226,14 @@ export function createProvider(
     },
 
     async construct(name, type, inputs: Inputs, options) {
-      return constructed(config, name, type, inputs, options);
+      return constructComponent(config, name, type, inputs, options);
     },
   };
 }
 
 /** Returns the properties without wrapped secrets and without nulls. */
 function unwrapProperties(properties: Properties): Properties {
-  return withoutNull(revealed(properties)) as Properties;
+  return omitNullsDeep(unwrapDeep(properties)) as Properties;
 }
 
 /** Hides the secrets of the inputs in the reasons of failures. */
@@ -229,7 +243,7 @@ function redactFailures(
 ): CheckFailure[] {
   return failures.map((failure) => ({
     ...failure,
-    reason: withoutSecrets(inputs, failure.reason),
+    reason: redactSecretInputs(inputs, failure.reason),
   }));
 }
 
@@ -239,7 +253,9 @@ function redactFailures(
  */
 function toHandlerForm(urn: string, properties: Properties): Properties {
   const values = unwrapProperties(properties);
-  return takesMonitors(typeIn(urn)) ? withMonitorsInOperations(values) : values;
+  return takesMonitors(classNameFromUrn(urn))
+    ? withMonitorsInOperations(values)
+    : values;
 }
 
 /**
@@ -252,11 +268,14 @@ function toPluginForm<Values extends Properties | undefined>(
   values: Values,
 ): Values {
   if (values === undefined) return values;
-  const { secrets } = resourceTypeFor(typeIn(urn));
-  const result = withMonitorsApart(values);
+  const { secrets } = resourceTypeFor(classNameFromUrn(urn));
+  const result = extractMonitorsInput(values);
   // The `before` output stores the original values under the names of the inputs, so the same secret marks apply.
-  const template = { ...secretPlaces(given, result), before: given };
-  return wrappedAs(template, markSecrets(result, secrets, wrapped)) as Values;
+  const template = { ...secretTemplate(given, result), before: given };
+  return copySecretMarks(
+    template,
+    markSecrets(result, secrets, wrapSecret),
+  ) as Values;
 }
 
 /** Runs a create or an update, and marks the secrets in its outputs, or in the partial state that its error carries. */

@@ -17,15 +17,15 @@ export const isObject = (value: unknown): value is Values =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 
 /** Recursively removes the wrappers. A resource reference becomes the resource's id, as in a TypeScript program. */
-export function revealed(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(revealed);
-  if (isRpcSecret(value)) return revealed(unwrapRpcSecret(value));
+export function unwrapDeep(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(unwrapDeep);
+  if (isRpcSecret(value)) return unwrapDeep(unwrapRpcSecret(value));
   if (!isObject(value)) return value;
   // The id is empty if the resource has not been created yet. A component has no id, so its URN is used.
   if (value[specialSigKey] === specialResourceSig)
     return value.id === "" ? unknownValue : (value.id ?? value.urn);
   return Object.fromEntries(
-    Object.entries(value).map(([name, item]) => [name, revealed(item)]),
+    Object.entries(value).map(([name, item]) => [name, unwrapDeep(item)]),
   );
 }
 
@@ -33,35 +33,35 @@ export function revealed(value: unknown): unknown {
  * Recursively removes null properties, which Python programs send for omitted inputs. Nulls in Postfix's `main` and
  * `master` are kept: there, null resets a parameter to Postfix's default, or removes a service.
  */
-export function withoutNull(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(withoutNull);
+export function omitNullsDeep(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(omitNullsDeep);
   if (!isObject(value)) return value;
   return Object.fromEntries(
     Object.entries(value)
       .filter(([, item]) => item !== null)
       .map(([name, item]) => [
         name,
-        ["main", "master"].includes(name) ? item : withoutNull(item),
+        ["main", "master"].includes(name) ? item : omitNullsDeep(item),
       ]),
   );
 }
 
 /** Wraps a value as a secret in Pulumi's RPC format. */
-export function wrapped(value: unknown): Values {
-  return { [specialSigKey]: specialSecretSig, value: revealed(value) };
+export function wrapSecret(value: unknown): Values {
+  return { [specialSigKey]: specialSecretSig, value: unwrapDeep(value) };
 }
 
 /** Returns `value` with a secret wrapper at every path at which `template` has one. */
-export function wrappedAs(template: unknown, value: unknown): unknown {
+export function copySecretMarks(template: unknown, value: unknown): unknown {
   if (value === undefined || isRpcSecret(value)) return value;
-  if (isRpcSecret(template)) return wrapped(value);
+  if (isRpcSecret(template)) return wrapSecret(value);
   if (Array.isArray(template) && Array.isArray(value))
-    return value.map((item, index) => wrappedAs(template[index], item));
+    return value.map((item, index) => copySecretMarks(template[index], item));
   if (!isObject(template) || !isObject(value)) return value;
   return Object.fromEntries(
     Object.entries(value).map(([name, item]) => [
       name,
-      wrappedAs(template[name], item),
+      copySecretMarks(template[name], item),
     ]),
   );
 }
@@ -70,12 +70,12 @@ export function wrappedAs(template: unknown, value: unknown): unknown {
 const minUnquotedSecretLength = 6;
 
 /** Replaces every secret string in `given` with "[secret]" in the message. */
-export function withoutSecrets(given: unknown, message: string): string {
+export function redactSecretInputs(given: unknown, message: string): string {
   if (isRpcSecret(given)) {
-    const value = revealed(given);
+    const value = unwrapDeep(given);
     if (typeof value === "object" && value !== null)
       return Object.values(value).reduce<string>(
-        (text, item) => withoutSecrets(wrapped(item), text),
+        (text, item) => redactSecretInputs(wrapSecret(item), text),
         message,
       );
     // Numbers are not redacted, because the same digits may occur in other values.
@@ -88,7 +88,7 @@ export function withoutSecrets(given: unknown, message: string): string {
   }
   if (typeof given !== "object" || given === null) return message;
   return Object.values(given).reduce<string>(
-    (text, item) => withoutSecrets(item, text),
+    (text, item) => redactSecretInputs(item, text),
     message,
   );
 }

@@ -28,7 +28,7 @@ const changedPrefix = "~";
  * Encodes the names of changed inputs for a diff's `replaces` list, because Pulumi's server has no field for them.
  * `patchDiffResponse` decodes them.
  */
-export function noted(changed: readonly string[]): string[] {
+export function encodeChangedInputs(changed: readonly string[]): string[] {
   return changed.map((name) => changedPrefix + name);
 }
 
@@ -36,7 +36,7 @@ export function noted(changed: readonly string[]): string[] {
  * Patches Pulumi's provider server so that it passes the configuration to the plugin, supports CheckConfig, accepts an
  * import that has only an id, and reports the changed inputs of a diff, which `replaceOnChanges` needs.
  */
-export function completeService(config: PluginConfig): void {
+export function patchProviderService(config: PluginConfig): void {
   routeCheckConfig();
   patchDiffResponse();
   onRequest<ConfigureRequest>("configure", (request) => {

@@ -6,19 +6,19 @@ import { resourceTypes } from "../resources/registry";
 import { classFacts } from "../sdk/resource";
 
 /** Returns the last part of the type token in a URN, such as "FloatingIp". */
-export const typeIn = (urn: string): string =>
+export const classNameFromUrn = (urn: string): string =>
   urn.split("::")[2]?.split(":").at(-1) ?? "";
 
 /** Returns the Pulumi name in a URN. */
-export const nameIn = (urn: string): string =>
+export const resourceNameFromUrn = (urn: string): string =>
   urn.split("::").slice(3).join("::");
 
 /** Converts a class name to the name of its resource type: "FloatingIp" to "floatingIp". */
-export const kindOf = (className: string): string =>
+export const classNameToTypeName = (className: string): string =>
   className.charAt(0).toLowerCase() + className.slice(1);
 
 /** Converts the name of a resource type to its class name. */
-export const typeOf = (typeName: string): string =>
+export const typeNameToClassName = (typeName: string): string =>
   typeName.charAt(0).toUpperCase() + typeName.slice(1);
 
 /**
@@ -30,7 +30,7 @@ export function resourceTypeFor(className: string): {
   readonly type: ResourceType;
   readonly secrets: Secrets;
 } {
-  const type = resourceTypes.get(kindOf(className));
+  const type = resourceTypes.get(classNameToTypeName(className));
   const facts = classFacts((classes as Record<string, unknown>)[className]);
   if (!type || !facts)
     throw new Error(

@@ -19,9 +19,9 @@ import {
   withoutInstanceNumber,
   type SimulatedStatus,
 } from "../model/simulatedStatus";
-import { onMember, parse } from "../cluster/nodes/nodeSet";
+import { withNodeFailover, parseToolOutput } from "../cluster/nodes/nodeSet";
 import type { Effect } from "./effects";
-import type { Paper } from "./shadow/cluster";
+import type { ShadowCluster } from "./shadow/cluster";
 import { withAwaitedPromotions } from "./shadow/promotion";
 import { simulate } from "../cluster/simulate";
 
@@ -29,19 +29,19 @@ import { simulate } from "../cluster/simulate";
  * Annotates each effect whose target node is uncertain, because other nodes have the same score or because it waits for
  * a promotion.
  */
-export async function withChoices(
-  shadow: Paper,
+export async function withPlacementAlternatives(
+  shadow: ShadowCluster,
   effects: readonly Effect[],
 ): Promise<readonly Effect[]> {
   return withEqualNodes(
     shadow,
-    withAwaitedPromotions(shadow.first, shadow.now(), effects),
+    withAwaitedPromotions(shadow.initial, shadow.now(), effects),
   );
 }
 
 /** Sets `orTo` on each start or move for which other nodes have the same score as the simulated target. */
 async function withEqualNodes(
-  { session, first: initial, now, turns: transitions }: Paper,
+  { session, initial, now, transitions }: ShadowCluster,
   effects: readonly Effect[],
 ): Promise<readonly Effect[]> {
   const placedIds = effects
@@ -59,7 +59,7 @@ async function withEqualNodes(
     effects
       .filter(({ what }) => placementChanges.includes(what))
       .map(({ resource }) =>
-        leaderOf(
+        findPlacementLeader(
           placement.objects.has(resource) ? placement : before,
           resource,
         ),
@@ -67,8 +67,8 @@ async function withEqualNodes(
   );
   // If only one independently placed resource is affected, the order of the changes cannot influence its node.
   if (leaders.size < 2) return effects;
-  const simulated = await onMember(session, async (clusterNode) =>
-    parse(
+  const simulated = await withNodeFailover(session, async (clusterNode) =>
+    parseToolOutput(
       clusterNode,
       "crm_simulate",
       await simulate(clusterNode, text, { showScores: true }),
@@ -78,7 +78,7 @@ async function withEqualNodes(
   return effects.map((effect) => {
     const others =
       targetsOneNode(effect) && !effect.afterPromotionOf
-        ? equalNodes(placement, simulated, effect.resource).filter(
+        ? bestScoringNodes(placement, simulated, effect.resource).filter(
             (node) => !effect.to.includes(node),
           )
         : [];
@@ -120,7 +120,7 @@ function withoutResourceHistory(text: string, ids: readonly string[]): string {
  *
  * @param visited the colocation targets that were followed already, to end a cycle
  */
-export function leaderOf(
+export function findPlacementLeader(
   placement: Placement,
   id: string,
   visited: readonly string[] = [],
@@ -136,14 +136,17 @@ export function leaderOf(
   )?.attributes["with-rsc"];
   return colocatedWith === undefined || visited.includes(colocatedWith)
     ? (primitivesIn(placement, outermost)[0] ?? outermost)
-    : leaderOf(placement, colocatedWith, [...visited, colocatedWith]);
+    : findPlacementLeader(placement, colocatedWith, [
+        ...visited,
+        colocatedWith,
+      ]);
 }
 
 /**
  * Returns the available nodes that share the highest score for the resource's placement leader. The list is empty if no
  * node can run it.
  */
-export function equalNodes(
+export function bestScoringNodes(
   placement: Placement,
   { nodes, scores }: SimulatedStatus,
   id: string,
@@ -152,7 +155,7 @@ export function equalNodes(
     ({ online, standby, standbyOnFail, maintenance }) =>
       online && !standby && !standbyOnFail && !maintenance,
   );
-  const leaderScores = scores.get(leaderOf(placement, id));
+  const leaderScores = scores.get(findPlacementLeader(placement, id));
   const scoreOf = (node: string) => leaderScores?.get(node) ?? -infinityScore;
   const best = Math.max(...availableNodes.map(({ name }) => scoreOf(name)));
   return best <= -infinityScore

@@ -2,14 +2,25 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { clearFailureRecords, type PcsCommand } from "../pcs/commands";
 import { findOperatorHold } from "../diagnosis/explain";
-import { tellOfMoves } from "../postfix/remote/moveWarnings";
-import { describeChange, ownOf, type Foresight } from "./transitionDiff";
-import { failedOf, leftAloneOf } from "../operations/member";
-import { foresee, observeShared, type Observation } from "../cluster/cibReader";
+import { warnOfPostfixMoves } from "../postfix/remote/moveWarnings";
+import {
+  describeChange,
+  actionsCausedByChange,
+  type TransitionDiff,
+} from "./transitionDiff";
+import {
+  findFailedResources,
+  findBlockedResources,
+} from "../operations/member";
+import {
+  stageAndSimulate,
+  observeShared,
+  type Observation,
+} from "../cluster/cibReader";
 import type { ClusterSession } from "../session/clusterSession";
 
 /** The pcs commands that represent a change in a single simulated step. */
-export interface Step {
+export interface ChangeStep {
   readonly commands: readonly PcsCommand[];
   /**
    * Set if the commands only stop the resource: whether the same resource starts again afterwards, or a replacement
@@ -19,7 +30,7 @@ export interface Step {
 }
 
 /** A change of one resource that is to be previewed. */
-export interface Coming {
+export interface PendingChange {
   /** The name under which messages about the change are reported. */
   readonly what: string;
   /** The ids of the cluster resources that the change affects. */
@@ -29,7 +40,7 @@ export interface Coming {
    *
    * @throws PacemakerError if the current state of the cluster does not allow the change.
    */
-  readonly step: (observation: Observation) => Step | Promise<Step>;
+  readonly step: (observation: Observation) => ChangeStep | Promise<ChangeStep>;
 }
 
 /**
@@ -47,9 +58,9 @@ const simulationBudgetMs = 20_000;
  * apply them together. Never throws: a failed simulation is reported as a warning. Does nothing once this process has
  * begun to change the cluster, or once the simulations have taken 20 s.
  */
-export function foretell(
+export function previewChange(
   session: ClusterSession,
-  change: Coming,
+  change: PendingChange,
 ): Promise<void> {
   const { preview } = session;
   if (session.transactions.hasBegun || preview.coversWholeProgram)
@@ -85,7 +96,7 @@ export function foretell(
 /** Plans and simulates a batch of changes. A change that stops its resource first is simulated separately. */
 async function previewBatch(
   session: ClusterSession,
-  changes: readonly Coming[],
+  changes: readonly PendingChange[],
 ): Promise<void> {
   try {
     const observation = await observeShared(session);
@@ -119,8 +130,8 @@ async function previewBatch(
 }
 
 interface PlannedChange {
-  readonly coming: Coming;
-  readonly step: Step;
+  readonly coming: PendingChange;
+  readonly step: ChangeStep;
 }
 
 /**
@@ -137,13 +148,13 @@ async function simulateAndReport(
   const { status } = observation;
   const resources = planned.flatMap(({ coming: change }) => change.resources);
   const commands = [
-    ...failedOf(status, resources).flatMap(clearFailureRecords),
+    ...findFailedResources(status, resources).flatMap(clearFailureRecords),
     ...planned.flatMap(({ step }) => step.commands),
-    ...leftAloneOf(status, resources).flatMap(clearFailureRecords),
+    ...findBlockedResources(status, resources).flatMap(clearFailureRecords),
   ];
   if (commands.length === 0)
     return reportActions(session, observation, planned, noActions);
-  const staged = await foresee(session, observation, commands);
+  const staged = await stageAndSimulate(session, observation, commands);
   if (!("error" in staged))
     return reportActions(
       session,
@@ -157,13 +168,13 @@ async function simulateAndReport(
     await simulateAndReport(session, observation, [plannedChange]);
 }
 
-const noActions: Foresight = { before: [], after: [] };
+const noActions: TransitionDiff = { before: [], after: [] };
 
 async function reportActions(
   session: ClusterSession,
-  { status, cib, whole }: Observation,
+  { status, cib, fullXml: whole }: Observation,
   planned: readonly PlannedChange[],
-  { before, after }: Foresight,
+  { before, after }: TransitionDiff,
 ): Promise<void> {
   const afterStop = planned[0]?.step.afterStop;
   const expectedActions = after.map((action) =>
@@ -183,18 +194,19 @@ async function reportActions(
     hold?.why,
   );
   const startsReplacement =
-    afterStop === "replacement" && ownOf({ before, after }).length > 0;
+    afterStop === "replacement" &&
+    actionsCausedByChange({ before, after }).length > 0;
   session.reporter.previewOnce(
     formatNames(changes),
     `${changes.length > 1 ? "these changes" : "this change"} ${description}` +
       `${startsReplacement ? "; the new one then starts in its place, and with it what had to stop" : ""}.`,
   );
-  await tellOfMoves(session, cib, { before, after });
+  await warnOfPostfixMoves(session, cib, { before, after });
 }
 
 function reportRefusal(
   session: ClusterSession,
-  change: Coming,
+  change: PendingChange,
   error: unknown,
 ): void {
   session.reporter.previewOnce(
@@ -203,7 +215,7 @@ function reportRefusal(
   );
 }
 
-function formatNames(changes: readonly Coming[]): string {
+function formatNames(changes: readonly PendingChange[]): string {
   return changes.map(({ what }) => what).join(", ");
 }
 

@@ -4,20 +4,24 @@
  */
 import { isDirty, markClean } from "../operations/restore";
 import { collectEvidence } from "../diagnosis/collectEvidence";
-import { dampeningFor } from "../cluster/await/dampening";
+import { attributeDampeningMs } from "../cluster/await/dampening";
 import { diagnoseNotStarted } from "../diagnosis/explain";
 import {
-  durationsIn,
-  effectsOf,
+  parseRestartDurations,
+  computeEffects,
   type Disruption,
   type Effect,
 } from "./effects";
-import { isUnanswered } from "../cluster/preflight/preflight";
-import { lossesOn } from "./survival";
-import { paperOf, type Moment, type Paper } from "./shadow/cluster";
-import { withChoices } from "./alternatives";
-import { stoppedUnits } from "./shadow/systemd";
-import { lostFromSight } from "./unmanaged";
+import { isClusterUnreachableError } from "../cluster/preflight/preflight";
+import { simulateNodeLosses } from "./survival";
+import {
+  createShadowCluster,
+  type ShadowState,
+  type ShadowCluster,
+} from "./shadow/cluster";
+import { withPlacementAlternatives } from "./alternatives";
+import { stoppedUnitEffects } from "./shadow/systemd";
+import { unmanagedAddressEffects } from "./unmanaged";
 import { haveCommonHost, type Connection } from "../common/connection";
 import { parseCib, type Cib } from "../model/cib";
 import { splitStatusSection } from "../model/resourceHistory";
@@ -29,7 +33,7 @@ import {
   type XmlElement,
 } from "../model/xml";
 import { withoutHiddenInputs } from "../lifecycle/boundary";
-import { hidden } from "./secrets";
+import { secretPlaceholder } from "./secrets";
 import { claim } from "../manifest/claims";
 import { holdDependentsOnReplace } from "../lifecycle/holdDependents";
 import {
@@ -85,7 +89,7 @@ export type Outcome =
   | "not looked at";
 
 /** The result of one operation in a dry run. */
-export interface Rehearsed {
+export interface OperationResult {
   readonly operation: Operation;
   readonly outcome: Outcome;
   readonly why?: string;
@@ -95,9 +99,9 @@ export interface Rehearsed {
   readonly elsewhere?: readonly string[];
 }
 
-export interface Rehearsal {
-  readonly paper: Paper;
-  readonly results: readonly Rehearsed[];
+export interface DryRunResult {
+  readonly shadow: ShadowCluster;
+  readonly results: readonly OperationResult[];
   /** By id of each declared resource that would not run afterwards: the reasons, one sentence per entry. */
   readonly stopped: ReadonlyMap<string, readonly string[]>;
 }
@@ -109,14 +113,14 @@ export interface Rehearsal {
  *   warnings.
  * @throws PacemakerError if the cluster cannot be copied.
  */
-export async function rehearseProgram(
+export async function dryRun(
   session: ClusterSession,
   operations: readonly Operation[],
   { runsPreflight = false, isMuted = false } = {},
-): Promise<Rehearsal> {
+): Promise<DryRunResult> {
   const { connection } = session;
-  const shadow = await paperOf(session, isMuted);
-  const cib = parseCib(shadow.first.text);
+  const shadow = await createShadowCluster(session, isMuted);
+  const cib = parseCib(shadow.initial.text);
   const toShadowInputs = (properties: Properties): Inputs =>
     asInputs({
       ...withoutHiddenInputs(fillSecretsFromCib(cib, properties)),
@@ -132,21 +136,21 @@ export async function rehearseProgram(
     .filter(
       (operation) => !hasWork(operation) && operation.type.hasCibId !== false,
     )
-    .filter(({ inputs }) => !isElsewhere(connection, inputs))
+    .filter(({ inputs }) => !belongsToOtherCluster(connection, inputs))
     .map(({ inputs }) => String(inputs.resourceId));
   shadow.session.program.unchanged = new Map(
     unchangedIds.map((id) => [id, cib.ids.has(id)]),
   );
-  const started = new Map<Operation, Promise<Rehearsed>>();
+  const started = new Map<Operation, Promise<OperationResult>>();
   const possiblePredecessors = indexPredecessors(operations);
-  const runOperation = (index: number): Promise<Rehearsed> => {
+  const runOperation = (index: number): Promise<OperationResult> => {
     const { operation, inputs, previous } = prepared[index]!;
     const running = started.get(operation);
     if (running) return running;
     const predecessors = [...possiblePredecessors(operation)].filter(
       (position) => comesBefore(operations[position]!, operation),
     );
-    const result = (async (): Promise<Rehearsed> => {
+    const result = (async (): Promise<OperationResult> => {
       // Yield first, so that this promise is stored before any predecessor starts. Each operation then runs only once.
       await Promise.resolve();
       const earlierResults = await Promise.all(predecessors.map(runOperation));
@@ -162,7 +166,7 @@ export async function rehearseProgram(
       const unsimulated = earlierResults.find(
         (other) =>
           other.outcome === "not looked at" &&
-          !isElsewhere(connection, other.operation.inputs) &&
+          !belongsToOtherCluster(connection, other.operation.inputs) &&
           createsDependency(other.operation, operation) &&
           // A resource that the cluster already has is taken over, which does not wait for its files.
           !(
@@ -204,7 +208,9 @@ export async function rehearseProgram(
           operation,
           // An unreachable node means that the result is unknown, not that the change is refused.
           outcome:
-            runsPreflight && isUnanswered(error) ? "not looked at" : "refused",
+            runsPreflight && isClusterUnreachableError(error)
+              ? "not looked at"
+              : "refused",
           why: error instanceof Error ? error.message : String(error),
         };
       }
@@ -216,21 +222,21 @@ export async function rehearseProgram(
     prepared.map((_, index) => runOperation(index)),
   );
   return {
-    paper: shadow,
+    shadow,
     results,
     stopped: await explainStoppedResources(shadow, results),
   };
 }
 
 /** Returns the net effect on each resource of all transitions that the shadow cluster has run. */
-export function effectsIn(shadow: Paper): Effect[] {
-  const { first: initial, now, pending, turns: transitions } = shadow;
+export function shadowEffects(shadow: ShadowCluster): Effect[] {
+  const { initial, now, pending, transitions } = shadow;
   // Actions that were blocked before the dry run are not caused by the program, so they are left out.
   const alreadyBlocked = new Set(
     pending.flatMap(({ resource, blocked }) => (blocked ? [resource] : [])),
   );
   return [
-    ...effectsOf(
+    ...computeEffects(
       initial.status.resources,
       now().status.resources,
       transitions
@@ -238,9 +244,9 @@ export function effectsIn(shadow: Paper): Effect[] {
         .filter(
           ({ resource, blocked }) => !blocked || !alreadyBlocked.has(resource),
         ),
-      durationsIn(initial.text),
+      parseRestartDurations(initial.text),
     ),
-    ...lostFromSight(shadow),
+    ...unmanagedAddressEffects(shadow),
   ];
 }
 
@@ -248,25 +254,29 @@ export function effectsIn(shadow: Paper): Effect[] {
  * Returns the effects for display. Adds alternative target nodes, and the systemd units that are stopped outside
  * Pacemaker.
  */
-export async function effectsToTell(shadow: Paper): Promise<Effect[]> {
-  const effects = effectsIn(shadow);
+export async function effectsForDisplay(
+  shadow: ShadowCluster,
+): Promise<Effect[]> {
+  const effects = shadowEffects(shadow);
   // If the alternative nodes cannot be computed, report the effects without them.
-  const placed = await withChoices(shadow, effects).catch(() => effects);
-  return [...placed, ...stoppedUnits(shadow.asides)];
+  const placed = await withPlacementAlternatives(shadow, effects).catch(
+    () => effects,
+  );
+  return [...placed, ...stoppedUnitEffects(shadow.skippedCommands)];
 }
 
 /** Performs a dry run that logs nothing, and returns only its effects. */
-export async function effectsOfProgram(
+export async function dryRunEffects(
   session: ClusterSession,
   operations: readonly Operation[],
 ): Promise<Effect[]> {
-  return effectsIn(
-    (await rehearseProgram(session, operations, { isMuted: true })).paper,
+  return shadowEffects(
+    (await dryRun(session, operations, { isMuted: true })).shadow,
   );
 }
 
 /** The result of simulating the loss of some nodes. */
-export interface Survival {
+export interface SurvivalResult {
   readonly lost: readonly string[];
   /** Why the remaining nodes have no quorum. Undefined if they have quorum. */
   readonly noQuorum?: string;
@@ -275,14 +285,14 @@ export interface Survival {
 }
 
 /** Returns the highest `survives` input among the resources of this cluster, or 0 if no resource has that input. */
-export function declaredToSurvive(
+export function maxDeclaredNodeLosses(
   connection: Connection,
   operations: readonly Operation[],
 ): number {
   const declared = operations
     .filter(
       ({ verb, inputs }) =>
-        verb !== "delete" && !isElsewhere(connection, inputs),
+        verb !== "delete" && !belongsToOtherCluster(connection, inputs),
     )
     // The value may still be unknown.
     .flatMap(({ inputs: { survives } }) =>
@@ -296,12 +306,12 @@ export function declaredToSurvive(
  *
  * @param maxLostNodes how many nodes may be lost at the same time
  */
-export async function survivalOf(
-  { paper: shadow, results, stopped: alreadyStopped }: Rehearsal,
+export async function simulateSurvival(
+  { shadow, results, stopped: alreadyStopped }: DryRunResult,
   maxLostNodes: number,
-): Promise<Survival[]> {
-  const survivals: Survival[] = [];
-  for await (const { nodes, noQuorum, paper: degraded } of lossesOn(
+): Promise<SurvivalResult[]> {
+  const survivals: SurvivalResult[] = [];
+  for await (const { nodes, noQuorum, shadow: degraded } of simulateNodeLosses(
     shadow,
     maxLostNodes,
   )) {
@@ -322,8 +332,8 @@ export async function survivalOf(
  * @param lost the nodes that are lost. A resource that is active only on these counts as stopped.
  */
 async function explainStoppedResources(
-  { session, now }: Paper,
-  results: readonly Rehearsed[],
+  { session, now }: ShadowCluster,
+  results: readonly OperationResult[],
   lost: readonly string[] = [],
 ): Promise<Map<string, readonly string[]>> {
   const { status, text } = now();
@@ -333,7 +343,7 @@ async function explainStoppedResources(
         verb !== "delete" &&
         outcome !== "refused" &&
         outcome !== "not reached" &&
-        !isElsewhere(session.connection, inputs),
+        !belongsToOtherCluster(session.connection, inputs),
     )
     .map(({ operation }) => String(operation.inputs.resourceId))
     .filter((id) => {
@@ -363,7 +373,7 @@ async function explainStoppedResources(
  */
 function waitsForPing(cib: Cib, text: string, id: string): boolean {
   return (
-    dampeningFor(cib, [id]) > 0 &&
+    attributeDampeningMs(cib, [id]) > 0 &&
     [...cib.primitives.values()].some(
       ({ agent, options }) =>
         agent === "ocf:pacemaker:ping" &&
@@ -437,7 +447,7 @@ function createsDependency(supplier: Operation, dependent: Operation): boolean {
  * lifecycle/renames.ts.
  */
 function isRenamed(
-  { session: { connection } }: Paper,
+  { session: { connection } }: ShadowCluster,
   { urn, type, inputs }: Operation,
   operations: readonly Operation[],
 ): boolean {
@@ -447,7 +457,8 @@ function isRenamed(
       other.urn !== urn &&
       objectKey(other.type, other.inputs.resourceId) ===
         objectKey(type, inputs.resourceId) &&
-      isElsewhere(connection, other.inputs) === isElsewhere(connection, inputs),
+      belongsToOtherCluster(connection, other.inputs) ===
+        belongsToOtherCluster(connection, inputs),
   );
 }
 
@@ -460,13 +471,13 @@ interface PreparedOperation {
 
 /** Records in the shadow session the facts about the program that `check` and `diff` record in a real run. */
 function declareProgram(
-  { session }: Paper,
+  { session }: ShadowCluster,
   prepared: readonly PreparedOperation[],
 ): void {
   const { connection, program } = session;
   const declared = prepared.filter(
     ({ operation: { verb, inputs } }) =>
-      verb !== "delete" && !isElsewhere(connection, inputs),
+      verb !== "delete" && !belongsToOtherCluster(connection, inputs),
   );
   const { exclusiveValues, constraints, inventory } = buildManifest(
     declared.map(({ operation, inputs }) =>
@@ -530,13 +541,13 @@ export function hasWork({
  * outcome.
  */
 async function simulateOperation(
-  { now, session }: Paper,
+  { now, session }: ShadowCluster,
   firstCib: Cib,
   { type, verb, urn, inputs: given }: Operation,
   inputs: Inputs,
   previous: Inputs | undefined,
-): Promise<Omit<Rehearsed, "operation">> {
-  if (isElsewhere(session.connection, given))
+): Promise<Omit<OperationResult, "operation">> {
+  if (belongsToOtherCluster(session.connection, given))
     return {
       outcome: "not looked at",
       why: `it is in another cluster (${hostsOf(given)?.join(", ")})`,
@@ -560,7 +571,7 @@ async function simulateOperation(
     holdsUnknown(value),
   );
   const hasHiddenList = [inputs, previous].some((values) =>
-    type.secretLists?.some((name) => values?.[name] === hidden),
+    type.secretLists?.some((name) => values?.[name] === secretPlaceholder),
   );
   const isHiddenPassive =
     type.isPassive === true && (unknown !== undefined || hasHiddenList);
@@ -630,7 +641,7 @@ async function simulateOperation(
 
 /** Returns the XML of the resource's element or CIB section, or undefined if the configuration does not have it. */
 function renderObjectXml(
-  state: Moment,
+  state: ShadowState,
   { memo }: Cib,
   { cibSection }: ResourceType,
   id: string,
@@ -642,7 +653,7 @@ function renderObjectXml(
 }
 
 function renderConfigurationXml(
-  state: Moment,
+  state: ShadowState,
   { memo }: Cib,
 ): string | undefined {
   const { configuration } = memo(indexElements, state);
@@ -654,7 +665,7 @@ interface ElementIndex {
   readonly byId: ReadonlyMap<string, XmlElement>;
 }
 
-function indexElements(state: Moment): ElementIndex {
+function indexElements(state: ShadowState): ElementIndex {
   const configuration = child(parseXml(state.text), "configuration");
   const byId = new Map<string, XmlElement>();
   for (const element of configuration ? descendants(configuration) : []) {
@@ -670,7 +681,7 @@ function hostsOf({ connection }: Properties): string[] | undefined {
 }
 
 /** Whether the resource belongs to another cluster than `connection`. Returns false if its hosts are unknown. */
-export function isElsewhere(
+export function belongsToOtherCluster(
   connection: Connection,
   inputs: Properties,
 ): boolean {
@@ -695,10 +706,10 @@ function fillSecretsFromCib(cib: Cib, given: Properties): Properties {
   const { options, resourceId } = given;
   const configured = cib.primitives.get(String(resourceId))?.options;
   const properties =
-    given.ip === hidden
+    given.ip === secretPlaceholder
       ? { ...given, ip: configured?.ip ?? unknownValue }
       : given;
-  if (options === hidden)
+  if (options === secretPlaceholder)
     return {
       ...properties,
       options: configured
@@ -716,7 +727,7 @@ function fillSecretsFromCib(cib: Cib, given: Properties): Properties {
     options: Object.fromEntries(
       Object.entries(options).map(([name, value]: [string, unknown]) => [
         name,
-        value === hidden ? (currentOptions[name] ?? value) : value,
+        value === secretPlaceholder ? (currentOptions[name] ?? value) : value,
       ]),
     ),
   };

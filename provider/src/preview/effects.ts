@@ -63,7 +63,7 @@ type Resources = ReadonlyMap<string, ResourceStatus>;
  * @param before the status of the resources before the first transition
  * @param after their status after the last transition
  */
-export function effectsOf(
+export function computeEffects(
   before: Resources,
   after: Resources,
   actions: readonly SimulatedAction[],
@@ -176,7 +176,7 @@ export function disruptionOf({ what }: Pick<Effect, "what">): Disruption {
 }
 
 /** Whether the effect is more disruptive than the limit allows. */
-export function isBeyond(
+export function exceedsLimit(
   effect: Pick<Effect, "what">,
   limit: Disruption,
 ): boolean {
@@ -184,7 +184,7 @@ export function isBeyond(
 }
 
 /** Formats an effect, for example "restarts on node-01 (its last stop and start took 2.1 s)". */
-export function wordsOf(effect: Effect): string {
+export function formatEffect(effect: Effect): string {
   const { what, from, to, orTo, times, lastTook, isStartAlone } = effect;
   const promotion =
     effect.afterPromotionOf &&
@@ -219,7 +219,7 @@ export function wordsOf(effect: Effect): string {
 }
 
 /** Counts the effects by type, the most disruptive first: ["3 move", "2 start"]. */
-export function counted(effects: readonly Effect[]): string[] {
+export function formatEffectCounts(effects: readonly Effect[]): string[] {
   const labels = [
     ["is blocked", "blocked"],
     ["is lost from sight", "lost from sight"],
@@ -244,7 +244,9 @@ interface RestartDuration {
 }
 
 /** Returns, by resource id, the duration of the last successful stop and start in the CIB's status section. */
-export function durationsIn(cib: string): ReadonlyMap<string, RestartDuration> {
+export function parseRestartDurations(
+  cib: string,
+): ReadonlyMap<string, RestartDuration> {
   const lastOperations = new Map<
     string,
     { start?: TimedOperation; stop?: TimedOperation }

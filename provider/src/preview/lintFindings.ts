@@ -1,5 +1,5 @@
 /** Reports the findings of `pulumi-pacemaker lint` for a resource of the program when Pulumi diffs that resource. */
-import { takenElsewhere } from "../cluster/preflight/addresses";
+import { findAddressesInUse } from "../cluster/preflight/addresses";
 import { observeShared } from "../cluster/cibReader";
 import { withTimeoutFallback } from "../common/deferred";
 import { createLintEvidence, parsePromisedOutage } from "../lint/evidence";
@@ -33,7 +33,7 @@ export function readLintSettings(
 const lintTimeoutMs = 5000;
 
 /** Reports the lint findings for an existing resource. The cluster is linted once per session. Never throws. */
-export async function tellFindings(
+export async function reportLintFindings(
   session: ClusterSession,
   resourceId: string,
 ): Promise<void> {
@@ -55,7 +55,7 @@ const addressInUseRule = "address-elsewhere";
  *
  * @param addresses by address: the id of the new resource that declares it
  */
-export async function tellTaken(
+export async function reportAddressesInUse(
   session: ClusterSession,
   addresses: ReadonlyMap<string, string>,
 ): Promise<void> {
@@ -64,7 +64,7 @@ export async function tellTaken(
     session.program.ignoredFindings.includes(addressInUseRule)
   )
     return;
-  const taken = await takenElsewhere(session, [...addresses.keys()]).catch(
+  const taken = await findAddressesInUse(session, [...addresses.keys()]).catch(
     // An unreachable cluster is reported by the checks that depend on the cluster.
     () => [],
   );

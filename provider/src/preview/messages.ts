@@ -1,17 +1,21 @@
 /** Builds and reports the messages that `pulumi preview` shows after a dry run of the whole program. */
 import { findOperatorHold } from "../diagnosis/explain";
-import { tellOfMoves } from "../postfix/remote/moveWarnings";
-import { describeChange, foresightOf, listed } from "./transitionDiff";
-import { counted, wordsOf, type Effect } from "./effects";
-import type { Paper } from "./shadow/cluster";
-import { asidesInWords } from "./shadow/systemd";
+import { warnOfPostfixMoves } from "../postfix/remote/moveWarnings";
+import {
+  describeChange,
+  effectsToTransitionDiff,
+  formatWordList,
+} from "./transitionDiff";
+import { formatEffectCounts, formatEffect, type Effect } from "./effects";
+import type { ShadowCluster } from "./shadow/cluster";
+import { formatSkippedCommands } from "./shadow/systemd";
 import { parseCib, type Cib } from "../model/cib";
 import {
   hasWork,
-  survivalOf,
+  simulateSurvival,
   type Operation,
-  type Rehearsal,
-  type Rehearsed,
+  type DryRunResult,
+  type OperationResult,
 } from "./dryRun";
 import type { ClusterSession } from "../session/clusterSession";
 import { describeResource } from "../manifest/manifest";
@@ -25,7 +29,7 @@ export function changesCluster(operation: Operation): boolean {
 }
 
 /** Whether the operation creates a resource that is not in the state and does not replace another. */
-export function isNew({ verb, isReplacement }: Operation): boolean {
+export function isNewResource({ verb, isReplacement }: Operation): boolean {
   return verb === "create" && !isReplacement;
 }
 
@@ -37,29 +41,29 @@ export function isNew({ verb, isReplacement }: Operation): boolean {
  * @param effects the effects of the dry run
  * @param clusterSuffix " in the cluster of ..." if the program has several clusters, otherwise empty
  */
-export async function tellPlan(
+export async function reportDryRun(
   session: ClusterSession,
-  run: Rehearsal,
+  run: DryRunResult,
   effects: readonly Effect[],
   clusterSuffix: string,
 ): Promise<void> {
-  const { paper: shadow, stopped } = run;
+  const { shadow, stopped } = run;
   const outcomes = collectOutcomes(run, effects);
   const changes = outcomes.filter(({ operation }) => changesCluster(operation));
   const inCluster = effects.filter(({ isUnit }) => !isUnit);
   const soleCause = findSoleCause(changes, inCluster);
-  const commands = asidesInWords(shadow.asides);
+  const commands = formatSkippedCommands(shadow.skippedCommands);
   // The preview may claim that nothing is disrupted only if every change was simulated and accepted.
   const allSimulated = changes.every(wasSimulated);
   const hasNoEffects = inCluster.length === 0 && allSimulated;
-  const cib = parseCib(shadow.first.text);
+  const cib = parseCib(shadow.initial.text);
   const describeOutcome = (
     resourceOutcome: ResourceOutcome,
   ): string | undefined => {
     const { operation, outcome } = resourceOutcome;
     const isChange = changesCluster(operation);
     const isUpdate =
-      isChange && operation.verb !== "delete" && !isNew(operation);
+      isChange && operation.verb !== "delete" && !isNewResource(operation);
     if (resourceOutcome === soleCause || (hasNoEffects && isUpdate))
       return `this change ${describeAllEffects(shadow, cib, operation, inCluster)}.`;
     // Resources that manage files are never simulated here, so that outcome is not reported for them.
@@ -68,7 +72,7 @@ export async function tellPlan(
     if (!wasSimulated(resourceOutcome) && needsExplanation)
       return describeUnsimulated(resourceOutcome);
     if (soleCause) return undefined;
-    return isNew(operation)
+    return isNewResource(operation)
       ? describeNew(resourceOutcome, stopped.get(resourceOutcome.id))
       : describeExisting(resourceOutcome, shadow, allSimulated);
   };
@@ -76,7 +80,7 @@ export async function tellPlan(
   // individually.
   const reportsExisting = session.preview.coversWholeProgram;
   for (const resourceOutcome of outcomes) {
-    if (!reportsExisting && !isNew(resourceOutcome.operation)) continue;
+    if (!reportsExisting && !isNewResource(resourceOutcome.operation)) continue;
     const message = describeOutcome(resourceOutcome);
     if (message !== undefined)
       session.reporter.previewOnce(resourceOutcome.id, message);
@@ -96,15 +100,15 @@ export async function tellPlan(
       clusterSuffix,
     );
   if (reportsExisting && inCluster.some(({ what }) => what === "moves"))
-    await tellOfMoves(
+    await warnOfPostfixMoves(
       session,
       parseCib(shadow.now().text),
-      foresightOf(inCluster),
+      effectsToTransitionDiff(inCluster),
     );
 }
 
 /** The result and the effects of a dry run for one resource of the program. */
-interface ResourceOutcome extends Rehearsed {
+interface ResourceOutcome extends OperationResult {
   readonly id: string;
   readonly effects: readonly Effect[];
   /** The resource that this one replaces, if their ids differ. */
@@ -116,7 +120,7 @@ interface ResourceOutcome extends Rehearsed {
  * its result is kept.
  */
 function collectOutcomes(
-  { results }: Rehearsal,
+  { results }: DryRunResult,
   effects: readonly Effect[],
 ): ResourceOutcome[] {
   const outcomes = new Map<string, ResourceOutcome>();
@@ -139,7 +143,7 @@ function collectOutcomes(
   return [...outcomes.values()];
 }
 
-const wasSimulated = ({ outcome }: Rehearsed): boolean =>
+const wasSimulated = ({ outcome }: OperationResult): boolean =>
   !["refused", "not reached", "not looked at"].includes(outcome);
 
 /** Returns the only change of the run, if one sentence about that change can describe all effects. */
@@ -149,7 +153,8 @@ function findSoleCause(
 ): ResourceOutcome | undefined {
   if (!change || others.length > 0 || !wasSimulated(change)) return undefined;
   const hasOwnMessage =
-    isNew(change.operation) && describeNew(change, undefined) !== undefined;
+    isNewResource(change.operation) &&
+    describeNew(change, undefined) !== undefined;
   const needsDetails = effects.some(
     ({ orTo, times, afterPromotionOf }) => orTo ?? times ?? afterPromotionOf,
   );
@@ -158,7 +163,7 @@ function findSoleCause(
 
 /** Describes all effects of the dry run as the consequence of one operation. */
 function describeAllEffects(
-  { first: initial }: Paper,
+  { initial }: ShadowCluster,
   cib: Cib,
   { type, inputs }: Operation,
   effects: readonly Effect[],
@@ -170,11 +175,15 @@ function describeAllEffects(
   ];
   const ids = named.flat().filter((id) => typeof id === "string");
   const hold = findOperatorHold(initial.status, cib, ids);
-  return describeChange(foresightOf(effects), initial.text, hold?.why);
+  return describeChange(
+    effectsToTransitionDiff(effects),
+    initial.text,
+    hold?.why,
+  );
 }
 
 const formatEffects = ({ effects }: Pick<ResourceOutcome, "effects">): string =>
-  effects.map(wordsOf).join("; ");
+  effects.map(formatEffect).join("; ");
 
 /**
  * Describes the outcome for a resource that is already in the state. Returns undefined for a group or a constraint,
@@ -184,7 +193,7 @@ const formatEffects = ({ effects }: Pick<ResourceOutcome, "effects">): string =>
  */
 function describeExisting(
   resourceOutcome: ResourceOutcome,
-  { first: initial }: Paper,
+  { initial }: ShadowCluster,
   allSimulated: boolean,
 ): string | undefined {
   const { operation, replaced, id } = resourceOutcome;
@@ -217,7 +226,7 @@ function describeUnsimulated({
 function warnOfStopped(
   session: ClusterSession,
   outcomes: readonly ResourceOutcome[],
-  stopped: Rehearsal["stopped"],
+  stopped: DryRunResult["stopped"],
 ): void {
   const warn = session.reporter.warnOnce;
   const appliedIds = new Set<unknown>(
@@ -226,7 +235,7 @@ function warnOfStopped(
   for (const { id, operation, outcome, effects } of outcomes) {
     const reasons = stopped.get(id);
     if (reasons === undefined || operation.type.hasCibId === false) continue;
-    if (isNew(operation)) {
+    if (isNewResource(operation)) {
       // A resource that is adopted unchanged was stopped before. If a member's group was not applied, the message about
       // the group explains why the member does not run.
       const { group } = operation.inputs;
@@ -270,8 +279,8 @@ function reportSummary(
   const parts = [
     ...effects
       .filter(isNamed)
-      .map((effect) => `${effect.resource} ${wordsOf(effect)}`),
-    ...counted(effects.filter((effect) => !isNamed(effect))),
+      .map((effect) => `${effect.resource} ${formatEffect(effect)}`),
+    ...formatEffectCounts(effects.filter((effect) => !isNamed(effect))),
   ];
   const unsimulatedIds = outcomes
     .filter(
@@ -281,7 +290,7 @@ function reportSummary(
     )
     .map(({ id }) => id);
   // During a preview, Pulumi does not tell a provider which resources it will delete.
-  const omitted = listed([
+  const omitted = formatWordList([
     "deletions",
     ...(unsimulatedIds.length > maxNamedInSummary
       ? [`${unsimulatedIds.length} changes`]
@@ -327,15 +336,15 @@ function describeNew(
 }
 
 /** Warns about each node loss that a group would not survive although its `survives` input requires it. */
-export async function tellLosses(
+export async function warnOfUnsurvivedLosses(
   session: ClusterSession,
-  run: Rehearsal,
+  run: DryRunResult,
   surviving: readonly Operation[],
 ): Promise<void> {
   const maxLostNodes = Math.max(
     ...surviving.map(({ inputs }) => Number(inputs.survives)),
   );
-  const losses = await survivalOf(run, maxLostNodes);
+  const losses = await simulateSurvival(run, maxLostNodes);
   for (const { inputs } of surviving) {
     const { resourceId, members, survives } = inputs;
     for (const { lost, noQuorum, stopped } of losses) {

@@ -4,24 +4,32 @@
  * `maxDisruption`.
  */
 import { isDeepStrictEqual } from "node:util";
-import { whyForbidden, type Bound } from "../cluster/preflight/preflight";
-import { expectRehearsal } from "./warmUp";
+import {
+  findPreflightError,
+  type PreflightTimeout,
+} from "../cluster/preflight/preflight";
+import { warmUpDryRun } from "./warmUp";
 import { observeShared } from "../cluster/cibReader";
 import type { Connection } from "../common/connection";
 import { PacemakerError } from "../common/errors";
 import { withoutHiddenInputs } from "../lifecycle/boundary";
-import { beyondGate, type Excess } from "./disruption/error";
+import { disruptionError, type DisruptionViolation } from "./disruption/error";
 import { holdsUnknown } from "../lifecycle/schema";
-import { excessesOf } from "./disruption/violations";
-import { tellTaken } from "./lintFindings";
+import { findViolations } from "./disruption/violations";
+import { reportAddressesInUse } from "./lintFindings";
 import {
-  effectsIn,
-  effectsOfProgram,
-  effectsToTell,
-  rehearseProgram,
+  shadowEffects,
+  dryRunEffects,
+  effectsForDisplay,
+  dryRun,
   type Operation,
 } from "./dryRun";
-import { changesCluster, isNew, tellLosses, tellPlan } from "./messages";
+import {
+  changesCluster,
+  isNewResource,
+  warnOfUnsurvivedLosses,
+  reportDryRun,
+} from "./messages";
 import type { Properties, ResourceType } from "../lifecycle/resourceType";
 import { type HandlerContext, sessionIfKnown } from "../lifecycle/context";
 import { resourceInfoOf } from "../manifest/codec";
@@ -47,7 +55,7 @@ export interface CheckedResource {
  * The time limit for previewing the whole program. It is long because that takes several steps, each with its own
  * timeout.
  */
-const programPreviewTimeout: Bound = {
+const programPreviewTimeout: PreflightTimeout = {
   milliseconds: 120_000,
   late: (seconds) =>
     new PacemakerError(
@@ -132,7 +140,7 @@ function warmUpIfNeeded(
     !holdsUnknown(connection) &&
     !deployment.pulumi.isForCliPreview()
   )
-    expectRehearsal(deployment.session(connection as Connection));
+    warmUpDryRun(deployment.session(connection as Connection));
 }
 
 /** Previews each cluster of the program, if every resource has been checked and diffed. Returns the first refusal. */
@@ -287,11 +295,11 @@ async function previewCluster(
       )
     : [];
   if (!changes.some(changesCluster) && surviving.length === 0) return undefined;
-  return whyForbidden(
+  return findPreflightError(
     session,
     async () => {
       // Probing a free address has to wait for a timeout, so it runs in parallel with the dry run.
-      const addressCheck = tellTaken(session, newAddresses(changes));
+      const addressCheck = reportAddressesInUse(session, newAddresses(changes));
       const violations = await dryRunAndReport(
         session,
         operations,
@@ -309,7 +317,7 @@ async function previewCluster(
         return [];
       });
       await addressCheck;
-      if (violations.length > 0) throw beyondGate(violations);
+      if (violations.length > 0) throw disruptionError(violations);
     },
     programPreviewTimeout,
   );
@@ -318,7 +326,7 @@ async function previewCluster(
 /** Returns, by network address, the id of the new resource that declares it. */
 function newAddresses(changes: readonly Operation[]): Map<string, string> {
   return new Map(
-    changes.filter(isNew).flatMap(({ type, inputs }) => {
+    changes.filter(isNewResource).flatMap(({ type, inputs }) => {
       const address = type.networkAddress?.(inputs);
       return address === undefined
         ? []
@@ -333,18 +341,23 @@ async function dryRunAndReport(
   operations: readonly Operation[],
   surviving: readonly Operation[],
   clusterSuffix: string,
-): Promise<readonly Excess[]> {
-  const run = await rehearseProgram(session, operations, {
+): Promise<readonly DisruptionViolation[]> {
+  const run = await dryRun(session, operations, {
     isMuted: true,
   });
-  const effects = effectsIn(run.paper);
+  const effects = shadowEffects(run.shadow);
   if (operations.some(changesCluster))
-    await tellPlan(session, run, await effectsToTell(run.paper), clusterSuffix);
-  const violations = await excessesOf(operations, effects, (subset) =>
-    effectsOfProgram(session, subset),
+    await reportDryRun(
+      session,
+      run,
+      await effectsForDisplay(run.shadow),
+      clusterSuffix,
+    );
+  const violations = await findViolations(operations, effects, (subset) =>
+    dryRunEffects(session, subset),
   );
   // A program that is refused needs no simulation of node losses.
   if (violations.length === 0 && surviving.length > 0)
-    await tellLosses(session, run, surviving);
+    await warnOfUnsurvivedLosses(session, run, surviving);
   return violations;
 }

@@ -1,5 +1,9 @@
 /** Plans the commands with which the change of a single primitive or group is previewed. */
-import { foretell, type Coming, type Step } from "./changePreview";
+import {
+  previewChange,
+  type PendingChange,
+  type ChangeStep,
+} from "./changePreview";
 import type { Cib } from "../model/cib";
 import {
   createPlaceholderPrimitive,
@@ -23,13 +27,13 @@ import { isOwnOn } from "../manifest/queries";
  * @param id the current id of the primitive
  * @param step plans the change if the primitive is updated in place
  */
-export function foretellPrimitive(
+export function previewPrimitiveChange(
   session: ClusterSession,
   id: string,
   isReplacement: boolean,
-  step: Coming["step"],
+  step: PendingChange["step"],
 ): Promise<void> {
-  return foretell(session, {
+  return previewChange(session, {
     what: id,
     resources: [id],
     step: isReplacement ? ({ cib }) => replacementStep(cib, [id]) : step,
@@ -37,14 +41,14 @@ export function foretellPrimitive(
 }
 
 /** Reports what a change of a group will make the cluster do. */
-export function foretellGroup(
+export function previewGroupChange(
   session: ClusterSession,
   members: readonly string[],
   declaredIn: (cib: Cib) => DeclaredGroup,
   previous: DeclaredGroup,
   isReplacement: boolean,
 ): Promise<void> {
-  return foretell(session, {
+  return previewChange(session, {
     what: previous.id,
     resources: members,
     step: ({ cib }) => {
@@ -52,13 +56,13 @@ export function foretellGroup(
       const declared = declaredIn(cib);
       const hot = declared.standby === "hot" ? declared : previous;
       const isOwn = isOwnOn(session.program, hotStandbyParts(hot, cib).service);
-      return { commands: foreseeGroup(cib, declared, previous, isOwn) };
+      return { commands: groupPreviewCommands(cib, declared, previous, isOwn) };
     },
   });
 }
 
 /** Returns the first step of a replacement, which stops the old resources. */
-function replacementStep(cib: Cib, ids: readonly string[]): Step {
+function replacementStep(cib: Cib, ids: readonly string[]): ChangeStep {
   return {
     commands: ids.flatMap((id) => holdStoppedCommands(cib, id)),
     afterStop: "replacement",
@@ -72,7 +76,7 @@ function replacementStep(cib: Cib, ids: readonly string[]): Step {
  * @param isOwn whether the program declares a constraint (see `planMembers`). A caller that only checks for a refusal
  *   can omit it.
  */
-export function foreseeGroup(
+export function groupPreviewCommands(
   cib: Cib,
   declared: DeclaredGroup,
   previous: PreviousGroup | undefined,

@@ -11,7 +11,7 @@ import { unknownValue } from "../lifecycle/schema";
 import type { Properties } from "../lifecycle/resourceType";
 
 /** The text that Pulumi's preview prints in place of a secret. */
-export const hidden = "[secret]";
+export const secretPlaceholder = "[secret]";
 
 /**
  * Represents the new value of a secret option. For Pacemaker it only matters that the value differs from the old one.
@@ -53,9 +53,9 @@ export function reportChangedInputs(
 }
 
 /** Parses a message of `reportChangedInputs`. Returns undefined for any other message. */
-export function changedIn(message: string): Differences | undefined {
+export function parseChangedInputs(message: string): Differences | undefined {
   const [, text] = message.split(messagePrefix);
-  if (text === undefined || text.includes(hidden)) return undefined;
+  if (text === undefined || text.includes(secretPlaceholder)) return undefined;
   try {
     return differencesSchema.parse(
       JSON.parse(Buffer.from(text, "base64").toString("utf8")),
@@ -66,7 +66,7 @@ export function changedIn(message: string): Differences | undefined {
 }
 
 const containsSecret = (value: unknown): boolean =>
-  value === hidden ||
+  value === secretPlaceholder ||
   (typeof value === "object" &&
     value !== null &&
     Object.values(value).some(containsSecret));
@@ -81,7 +81,7 @@ const secretInputNames = (inputs: Properties): string[] =>
   );
 
 /** Whether any input that affects the cluster contains a secret placeholder. */
-export const isHiding = (inputs: Properties): boolean =>
+export const hasSecretInputs = (inputs: Properties): boolean =>
   secretInputNames(inputs).length > 0;
 
 /**
@@ -91,7 +91,7 @@ export const isHiding = (inputs: Properties): boolean =>
  * @param reported the differences that the provider logged. Without them, all secrets count as unknown if nothing else
  *   differs, and as unchanged otherwise.
  */
-export function withChanged(
+export function markChangedSecrets(
   inputs: Properties,
   before: Properties,
   reported: Differences | undefined,

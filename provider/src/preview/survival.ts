@@ -1,16 +1,16 @@
 /** Simulates the loss of nodes, starting from the current state of a shadow cluster. */
 import { PacemakerError } from "../common/errors";
 import { explainQuorumLoss } from "../model/votes";
-import { onMember } from "../cluster/nodes/nodeSet";
-import { votesOf } from "../cluster/nodes/votes";
-import type { Paper } from "./shadow/cluster";
+import { withNodeFailover } from "../cluster/nodes/nodeSet";
+import { readVotes } from "../cluster/nodes/votes";
+import type { ShadowCluster } from "./shadow/cluster";
 
-export interface Loss {
+export interface NodeLoss {
   readonly nodes: readonly string[];
   /** Why the remaining nodes have no quorum. Undefined if they have quorum. */
   readonly noQuorum?: string;
   /** The shadow cluster after the loss. */
-  readonly paper: Paper;
+  readonly shadow: ShadowCluster;
 }
 
 /**
@@ -19,17 +19,17 @@ export interface Loss {
  * @param maxLostNodes how many nodes may be lost at the same time
  * @throws PacemakerError if the quorum votes cannot be read, or if a simulation fails.
  */
-export async function* lossesOn(
-  shadow: Paper,
+export async function* simulateNodeLosses(
+  shadow: ShadowCluster,
   maxLostNodes: number,
-): AsyncGenerator<Loss> {
+): AsyncGenerator<NodeLoss> {
   const { status } = shadow.now();
   const votingNodes = status.nodes
     // A remote node has no vote, and Pacemaker tracks it only through its connection resource.
     .filter(({ online, isRemote }) => online && !isRemote)
     .map(({ name }) => name);
-  const votes = await onMember(shadow.session, async (clusterNode) => {
-    const nodeVotes = await votesOf(clusterNode);
+  const votes = await withNodeFailover(shadow.session, async (clusterNode) => {
+    const nodeVotes = await readVotes(clusterNode);
     if (nodeVotes) return nodeVotes;
     throw new PacemakerError(
       "cluster",
@@ -43,7 +43,7 @@ export async function* lossesOn(
     yield {
       nodes,
       ...(noQuorum === undefined ? {} : { noQuorum }),
-      paper: await shadow.lose(nodes, noQuorum === undefined),
+      shadow: await shadow.withLostNodes(nodes, noQuorum === undefined),
     };
   }
 }

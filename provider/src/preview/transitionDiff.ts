@@ -1,9 +1,9 @@
 /** Compares the scheduler's actions without and with a change, and describes the difference. */
 import type { SimulatedAction } from "../model/simulatedActions";
-import { durationsIn, type Effect } from "./effects";
+import { parseRestartDurations, type Effect } from "./effects";
 
 /** The actions that the scheduler plans without a change (`before`) and with it (`after`). */
-export interface Foresight {
+export interface TransitionDiff {
   readonly before: readonly SimulatedAction[];
   readonly after: readonly SimulatedAction[];
 }
@@ -12,18 +12,20 @@ export interface Foresight {
  * Describes the actions that a change causes, for example "restart smtp_ip and smtp_service on node-01". Returns
  * undefined if it causes none.
  */
-export function describeForesight(diff: Foresight): string | undefined {
+export function describeTransitionDiff(
+  diff: TransitionDiff,
+): string | undefined {
   const resources = new Map<string, string[]>();
-  for (const action of ownOf(diff)) {
+  for (const action of actionsCausedByChange(diff)) {
     const [verb, place] = formatAction(action);
     const key = `${verb}\n${place}`;
     resources.set(key, [...(resources.get(key) ?? []), action.resource]);
   }
   const parts = [...resources].map(([key, names]) => {
     const [verb, place] = key.split("\n");
-    return `${verb} ${listed(names)}${place}`;
+    return `${verb} ${formatWordList(names)}${place}`;
   });
-  return parts.length > 0 ? listed(parts) : undefined;
+  return parts.length > 0 ? formatWordList(parts) : undefined;
 }
 
 /**
@@ -34,11 +36,11 @@ export function describeForesight(diff: Foresight): string | undefined {
  * @param holdReason why the cluster does not act on the changed resources, if an operator has put them on hold
  */
 export function describeChange(
-  diff: Foresight,
+  diff: TransitionDiff,
   cib: string,
   holdReason: string | undefined,
 ): string {
-  const description = describeForesight(diff);
+  const description = describeTransitionDiff(diff);
   return description === undefined
     ? `will not stop, restart or move anything${holdReason === undefined ? "" : ` as long as ${holdReason}`}`
     : `will ${description}${formatLastDurations(cib, diff)}`;
@@ -48,16 +50,16 @@ export function describeChange(
  * Formats how long the restarted or moved resources took to start last time, including the stop if the history still
  * has it.
  */
-function formatLastDurations(cib: string, diff: Foresight): string {
+function formatLastDurations(cib: string, diff: TransitionDiff): string {
   const restartedIds = new Set(
-    ownOf(diff)
+    actionsCausedByChange(diff)
       .filter(
         ({ action, blocked }) =>
           !blocked && (action === "restart" || action === "move"),
       )
       .map(({ resource }) => resource),
   );
-  const durations = durationsIn(cib);
+  const durations = parseRestartDurations(cib);
   const times = [...restartedIds].flatMap((id) => {
     const time = durations.get(id);
     return time === undefined ? [] : [{ id, time: time.took }];
@@ -83,7 +85,9 @@ const actionByEffect = {
 } as const satisfies Record<Effect["what"], string>;
 
 /** Converts the net effects of a dry run to the actions of a single transition. */
-export function foresightOf(effects: readonly Effect[]): Foresight {
+export function effectsToTransitionDiff(
+  effects: readonly Effect[],
+): TransitionDiff {
   const after = effects.flatMap(
     ({ resource, what, from, to }): SimulatedAction[] => {
       const blocked = what === "is blocked";
@@ -100,7 +104,10 @@ export function foresightOf(effects: readonly Effect[]): Foresight {
 }
 
 /** Returns the actions that the scheduler plans only because of the change. */
-export function ownOf({ before, after }: Foresight): SimulatedAction[] {
+export function actionsCausedByChange({
+  before,
+  after,
+}: TransitionDiff): SimulatedAction[] {
   const expected = new Set(before.map(actionKey));
   return after.filter((action) => !expected.has(actionKey(action)));
 }
@@ -128,7 +135,7 @@ function formatAction({
 }
 
 /** Joins words as an English list: "a", "a and b", "a, b and c". */
-export function listed(words: readonly string[]): string {
+export function formatWordList(words: readonly string[]): string {
   const last = words.at(-1) ?? "";
   return words.length > 1
     ? `${words.slice(0, -1).join(", ")} and ${last}`

@@ -3,14 +3,17 @@ import { parseCib } from "../model/cib";
 import { changesAddress } from "../operations/heldAddress";
 import { findMaintenanceHold } from "../diagnosis/explain";
 import type { Effect } from "./effects";
-import type { Paper } from "./shadow/cluster";
+import type { ShadowCluster } from "./shadow/cluster";
 
 /**
  * Returns an effect for each address that changes in the same run that makes it unmanaged. Pacemaker's monitor does not
  * find the new address, and shows the resource as stopped. Resources in maintenance are left out, because no monitor
  * runs for them.
  */
-export function lostFromSight({ first: initial, now }: Paper): Effect[] {
+export function unmanagedAddressEffects({
+  initial,
+  now,
+}: ShadowCluster): Effect[] {
   const { status, text } = now();
   const monitored = [...status.resources.values()].filter(
     ({ id, managed, active }) =>

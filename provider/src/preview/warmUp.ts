@@ -1,21 +1,21 @@
 /** Starts slow work in the background early in a preview, so that later checks take less time. */
-import { reachEach } from "../cluster/nodes/nodeSet";
-import { begin } from "./shadow/cluster";
-import { warmUp } from "../cluster/cibReader";
+import { connectToAllHosts } from "../cluster/nodes/nodeSet";
+import { startBaselineSimulation } from "./shadow/cluster";
+import { warmUpPcsRunner } from "../cluster/cibReader";
 import type { ClusterSession } from "../session/clusterSession";
 
 /** Opens the connections to all nodes in parallel, because the checks of a new resource will query every node. */
-export function expectLooks(session: ClusterSession): void {
+export function warmUpConnections(session: ClusterSession): void {
   if (session.preview.hasOpenedConnections) return;
   session.preview.hasOpenedConnections = true;
-  void Promise.all(reachEach(session));
+  void Promise.all(connectToAllHosts(session));
 }
 
 /** Prepares the dry run that follows once Pulumi has checked all resources. */
-export function expectRehearsal(session: ClusterSession): void {
+export function warmUpDryRun(session: ClusterSession): void {
   if (session.preview.hasWarmedUpDryRun) return;
   session.preview.hasWarmedUpDryRun = true;
   // Errors are ignored here. The dry run meets the same errors and reports them.
-  warmUp(session).catch(() => undefined);
-  begin(session).catch(() => undefined);
+  warmUpPcsRunner(session).catch(() => undefined);
+  startBaselineSimulation(session).catch(() => undefined);
 }

@@ -24,7 +24,7 @@ const enginePollMs = 5000;
  *
  * @param close closes the connections
  */
-export function endWithEngine(
+export function exitWithEngine(
   pulumi: PulumiHost,
   close: () => Promise<void>,
 ): void {

@@ -3,19 +3,25 @@ import type { z } from "zod";
 import type * as pulumi from "@pulumi/pulumi";
 import {
   cleanUpFailures,
-  tryEverywhere,
-  freeLeftAlone,
+  cleanUpFailedInstances,
+  cleanUpBlocked,
 } from "../operations/member";
-import { abandon, reclaim } from "../operations/abandonedGroup";
-import { leaveDisabled } from "../operations/leaveGroup";
-import { keepRole, markDependentsDirty } from "../operations/restore";
+import {
+  abandonContainer,
+  reclaimContainer,
+} from "../operations/abandonedGroup";
+import { convertToDisabledCommands } from "../operations/leaveGroup";
+import {
+  restoreContainerCommands,
+  markDependentsDirty,
+} from "../operations/restore";
 import { holdDependents } from "../operations/holdDependents";
-import { warnOfReferences } from "../operations/references";
-import { sayingWhatStays, stopResources } from "../operations/stop";
-import { untilItsTurn } from "../operations/deleteOrder";
-import { cloneSettles, instancesOf } from "../cluster/await/clone";
-import { startedOn } from "../cluster/await/start";
-import { foretell } from "../preview/changePreview";
+import { warnAboutLostReferences } from "../operations/references";
+import { withStoppedResourcesInError, stopResources } from "../operations/stop";
+import { waitForDependentDeletes } from "../operations/deleteOrder";
+import { waitForClone, findCloneInstances } from "../cluster/await/clone";
+import { waitForStart } from "../cluster/await/start";
+import { previewChange } from "../preview/changePreview";
 import {
   observeRecent,
   observeShared,
@@ -41,25 +47,28 @@ import {
 } from "../plan/clone";
 import { readAttributes } from "../plan/primitive";
 import type { CloneArgs, CloneOutputs } from "../sdk/clone";
-import { gateSchema, objectSchema } from "../lifecycle/commonSchema";
+import { maxDisruptionSchema, objectSchema } from "./commonSchema";
 import { define, inputsOf } from "../lifecycle/define";
 import { asStrings, attributes, flag, id } from "../lifecycle/schema";
 import {
-  isMadeAnew,
+  isBeingReplaced,
   replacedId,
-  sameObject,
+  previousIfSameObject,
   withoutReplaced,
 } from "../lifecycle/replacements";
-import { thereSeconds, untilThere } from "../operations/dependencies";
+import {
+  dependencyTimeoutSeconds,
+  waitForDependencies,
+} from "../operations/dependencies";
 import type { ClusterSession } from "../session/clusterSession";
-import { keptOf } from "../lifecycle/keptResources";
-import { awaits } from "../operations/startBlockers";
+import { keptResourcesOf } from "../lifecycle/keptResources";
+import { recordStartBlockers } from "../operations/startBlockers";
 import { isDeclared, isOwnOn } from "../manifest/queries";
 import { cloneTraits } from "../manifest/traits";
 
 const schema = inputsOf<CloneArgs<pulumi.Input<string>>>()({
   ...objectSchema,
-  ...gateSchema,
+  ...maxDisruptionSchema,
   resource: id,
   promotable: flag.optional(),
   unique: flag.optional(),
@@ -85,7 +94,7 @@ export const clone = define<CloneState>()({
 
   async preflight({ session, inputs, previous }) {
     const { cib: currentCib } = await observeShared(session);
-    const previousOfSameObject = sameObject(inputs, previous);
+    const previousOfSameObject = previousIfSameObject(inputs, previous);
     const cib = withoutReplaced(currentCib, inputs, previous);
     assertNoCloneConflict(
       cib,
@@ -113,10 +122,15 @@ export const clone = define<CloneState>()({
         cib,
         toDeclaredClone(inputs),
         baselineOf(inputs, previous),
-        awaits(session, cib, [resourceId, resource], createdInBatch),
+        recordStartBlockers(
+          session,
+          cib,
+          [resourceId, resource],
+          createdInBatch,
+        ),
         isOwnOn(session.program, resource),
       ),
-      ...keepRole(
+      ...restoreContainerCommands(
         session,
         cib,
         resourceId,
@@ -132,12 +146,12 @@ export const clone = define<CloneState>()({
     await transact(session, `start what waits for ${resourceId}`, plan);
     session.journal.reconcile.startBlockers.delete(resourceId);
     const { cib } = await observeRecent(session);
-    await reclaim(session, cib.clones.get(resourceId));
+    await reclaimContainer(session, cib.clones.get(resourceId));
     const content = clonedPrimitives(cib, resource);
     await cleanUpFailures(session, status, content);
     // Only an update retries failed instances. Adopting a clone leaves them as they are.
-    if (previous) await tryEverywhere(session, status, content);
-    await freeLeftAlone(session, status, content);
+    if (previous) await cleanUpFailedInstances(session, status, content);
+    await cleanUpBlocked(session, status, content);
     const isStaged = content.some((primitiveId) =>
       hasStagedMark(cib.primitives.get(primitiveId)!),
     );
@@ -171,7 +185,7 @@ export const clone = define<CloneState>()({
 
   async awaitReady({ session, inputs, applied }) {
     const { resourceId } = inputs;
-    return cloneSettles(session, resourceId, applied.statusBefore);
+    return waitForClone(session, resourceId, applied.statusBefore);
   },
 
   placedResources: () => [],
@@ -196,7 +210,7 @@ export const clone = define<CloneState>()({
       promotable: readFlag(state.promotable, "promotable"),
       unique: readFlag(state.unique, "globally-unique"),
       meta: readAttributes(configured.meta, state.meta),
-      ...instancesOf(status, clonedPrimitives(cib, configured.content)),
+      ...findCloneInstances(status, clonedPrimitives(cib, configured.content)),
       // An interrupted delete may have left the content stopped and waiting for this clone.
       ...(idsWaitingFor(cib, state.resourceId).length > 0
         ? { incomplete: true }
@@ -206,54 +220,63 @@ export const clone = define<CloneState>()({
 
   async delete({ session, state, isRollback }) {
     const { resourceId } = state;
-    await untilItsTurn(session, resourceId);
+    await waitForDependentDeletes(session, resourceId);
     const { cib: initialCib } = await observeRecent(session);
     const configured = initialCib.clones.get(resourceId);
     if (!configured) return;
     const fate = contentFate(session, state);
     if (fate === "may stay" && !isRollback && !isDisabled(configured))
-      return abandon(session, resourceId, resourceId, {
+      return abandonContainer(session, resourceId, resourceId, {
         staying: [configured.content],
         uncertain: [],
       });
     const isOwn = isOwnOn(session.program, state.resource);
     const references = initialCib.references.filter(({ id }) => !isOwn(id));
-    warnOfReferences(session, { ...initialCib, references }, resourceId);
+    warnAboutLostReferences(session, { ...initialCib, references }, resourceId);
     // If an operator has disabled the clone, its content stays stopped after the delete.
     const wasDisabled = isDisabled(configured);
     if (wasDisabled) session.journal.removed.disabled.add(resourceId);
     const content = (cib: Cib) =>
       clonedPrimitives(cib, cib.clones.get(resourceId)?.content ?? "");
     // Stop all instances first. Otherwise it would be a matter of chance which instance becomes the uncloned resource.
-    await sayingWhatStays(session, content(initialCib), async () => {
-      await stopResources(session, resourceId, content, resourceId);
-      // Content that is about to be deleted or cloned again stays stopped. Other content runs alone, as after `pcs
-      // resource unclone`.
-      const staying = (cib: Cib) => (fate === "waits" ? [] : content(cib));
-      const { cib } = await transact(
-        session,
-        `delete ${resourceId}`,
-        (observation, createdInBatch) => {
-          const { cib: current } = observation;
-          markDependentsDirty(session, current, resourceId);
-          return [
-            ...holdDependents(session, observation, resourceId, createdInBatch),
-            ...planCloneDeletion(current, resourceId, isOwn),
-            // Start the content in the same transaction: if the run is interrupted after it, no later run would start
-            // it.
-            ...planContentRestart(
-              current,
-              state.resource,
-              staying(current),
-              wasDisabled,
-            ),
-          ];
-        },
-      );
-      const remaining = staying(cib);
-      if (remaining.length > 0)
-        await startedOn(session, state.resource, remaining);
-    });
+    await withStoppedResourcesInError(
+      session,
+      content(initialCib),
+      async () => {
+        await stopResources(session, resourceId, content, resourceId);
+        // Content that is about to be deleted or cloned again stays stopped. Other content runs alone, as after `pcs
+        // resource unclone`.
+        const staying = (cib: Cib) => (fate === "waits" ? [] : content(cib));
+        const { cib } = await transact(
+          session,
+          `delete ${resourceId}`,
+          (observation, createdInBatch) => {
+            const { cib: current } = observation;
+            markDependentsDirty(session, current, resourceId);
+            return [
+              ...holdDependents(
+                session,
+                observation,
+                resourceId,
+                createdInBatch,
+              ),
+              ...planCloneDeletion(current, resourceId, isOwn),
+              // Start the content in the same transaction: if the run is interrupted after it, no later run would start
+              // it.
+              ...planContentRestart(
+                current,
+                state.resource,
+                staying(current),
+                wasDisabled,
+              ),
+            ];
+          },
+        );
+        const remaining = staying(cib);
+        if (remaining.length > 0)
+          await waitForStart(session, state.resource, remaining);
+      },
+    );
   },
 });
 
@@ -267,9 +290,9 @@ function contentFate(
   session: ClusterSession,
   state: Inputs & Partial<CloneState>,
 ): "waits" | "runs alone" | "may stay" {
-  if (isMadeAnew(session, state)) return "waits";
+  if (isBeingReplaced(session, state)) return "waits";
   if (isDeclared(session.program, state.resource)) return "runs alone";
-  if (keptOf(state).retained.length > 0) return "may stay";
+  if (keptResourcesOf(state).retained.length > 0) return "may stay";
   if (
     state.contentIsDeclared !== true ||
     session.pulumi.excludesCloneContent(state.resourceId)
@@ -300,7 +323,7 @@ function planContentRestart(
         }),
         ...releaseHeldStoppedCommands(staged),
       ]
-    : leaveDisabled(cib, staged);
+    : convertToDisabledCommands(cib, staged);
 }
 
 function previewCloneChange(
@@ -308,7 +331,7 @@ function previewCloneChange(
   inputs: Inputs,
   before: Pick<DeclaredClone, "meta"> | undefined,
 ): Promise<void> {
-  return foretell(session, {
+  return previewChange(session, {
     what: inputs.resourceId,
     resources: [inputs.resource],
     step: ({ cib }) => ({
@@ -354,13 +377,13 @@ function waitForContent(
   session: ClusterSession,
   { resource, resourceId }: Inputs,
 ): Promise<Observation> {
-  return untilThere(
+  return waitForDependencies(
     session,
     (cib) => (clonedPrimitives(cib, resource).length > 0 ? [] : [resource]),
     (missing) =>
       new PacemakerError(
         "conflict",
-        `${resourceId}: ${missing} is not in the cluster's configuration, ${thereSeconds} s after the clone was to be ` +
+        `${resourceId}: ${missing} is not in the cluster's configuration, ${dependencyTimeoutSeconds} s after the clone was to be ` +
           `made. Give the resource itself (resource: web), so that it is created before it, or fix the id. Nothing was ` +
           `changed.`,
       ),

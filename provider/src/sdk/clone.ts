@@ -3,8 +3,8 @@ import type { AttributeValue } from "./args";
 import type { ConstraintArgs } from "./constraint";
 import type { GateArgs } from "./disruption";
 import {
-  place,
-  refuseMisplaced,
+  createPlacementConstraints,
+  validatePlacementArgs,
   withoutPlacement,
   type PlacementArgs,
 } from "./placement";
@@ -65,6 +65,6 @@ export class Clone extends resourceClass<
     ...withoutPlacement(args),
     resource: idOf(resource),
   }),
-  refuse: refuseMisplaced,
-  beside: place,
+  validateArgs: validatePlacementArgs,
+  createChildren: createPlacementConstraints,
 }) {}

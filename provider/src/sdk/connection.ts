@@ -58,7 +58,7 @@ export const connectionSecrets: Secrets = (name) =>
   (name === "proxy" ? connectionSecrets : undefined);
 
 /** Returns the error for a resource that has no connection, neither as an input nor in the stack's configuration. */
-export function noConnection(resource: string): Error {
+export function missingConnectionError(resource: string): Error {
   return new pulumi.RunError(
     `${resource}: there is no connection. Give it as the input "connection", or for the whole stack: ` +
       `pulumi config set --path 'pacemaker:connection.hosts[0]' ADDRESS, and so on for each node.`,
@@ -78,7 +78,7 @@ export function connectionInput(
   const connection =
     input ??
     new pulumi.Config("pacemaker").getObject<ConnectionArgs>("connection");
-  if (connection === undefined) throw noConnection(resource);
+  if (connection === undefined) throw missingConnectionError(resource);
   return markSecrets(
     checkJumpHostLimit(connection, resource),
     connectionSecrets,

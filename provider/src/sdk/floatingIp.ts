@@ -1,8 +1,8 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { GateArgs } from "./disruption";
 import {
-  place,
-  refuseMisplaced,
+  createPlacementConstraints,
+  validatePlacementArgs,
   withoutPlacement,
   type PlacementArgs,
 } from "./placement";
@@ -42,7 +42,7 @@ export class FloatingIp extends resourceClass<
   type: "FloatingIp",
   traits: addressTraits,
   prepare: withoutPlacement,
-  refuse: refuseMisplaced,
-  beside: place,
+  validateArgs: validatePlacementArgs,
+  createChildren: createPlacementConstraints,
   outputs: { activeNode: null },
 }) {}

@@ -6,7 +6,7 @@ import type * as pulumi from "@pulumi/pulumi";
  * unique in a CIB, so the old object must be deleted first. Setting the flag in `diff` is not enough, because Pulumi
  * ignores that for a forced replacement (`--replace`, `pulumi state taint`).
  */
-export function replacedInOrder(
+export function buildResourceOptions(
   options: pulumi.CustomResourceOptions | undefined,
   aliases: readonly pulumi.Alias[] = [],
   secretOutputs: readonly string[] = [],

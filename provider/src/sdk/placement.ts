@@ -116,7 +116,10 @@ type ChildArgsFactory = (
  * @throws Error if the resource is a group member or in hot standby, an id is not known synchronously, or a node's
  *   score has a sign.
  */
-export function refuseMisplaced(name: string, args: PlacedResourceArgs): void {
+export function validatePlacementArgs(
+  name: string,
+  args: PlacedResourceArgs,
+): void {
   const [firstInput] = (["prefers", "avoids", "with", "after"] as const).filter(
     (input) => toArray<unknown>(args[input]).length > 0,
   );
@@ -155,7 +158,7 @@ export function refuseMisplaced(name: string, args: PlacedResourceArgs): void {
 }
 
 /** Creates a child constraint for each entry of the placement inputs, which `validatePlacementArgs` has accepted. */
-export function place(
+export function createPlacementConstraints(
   resource: PlacedResource,
   name: string,
   args: PlacedResourceArgs,

@@ -3,8 +3,8 @@ import type { AgentOptions } from "./agentOptions";
 import type { AttributeValue, ResourceArgs } from "./args";
 import type { GateArgs } from "./disruption";
 import {
-  place,
-  refuseMisplaced,
+  createPlacementConstraints,
+  validatePlacementArgs,
   withoutPlacement,
   type PlacementArgs,
 } from "./placement";
@@ -114,8 +114,8 @@ export class Primitive<
   type: "Primitive",
   traits: primitiveTraits,
   prepare: withoutPlacement,
-  refuse: refuseMisplaced,
-  beside: place,
+  validateArgs: validatePlacementArgs,
+  createChildren: createPlacementConstraints,
   outputs: { activeNode: null },
 }) {
   constructor(

@@ -9,7 +9,11 @@ export type ResourceReference =
 const knownIds = new WeakMap<object, string>();
 
 /** Records the id of a resource for `knownId`, unless the id is an Output or a Promise. */
-export function noteId(resource: object, output: object, id: unknown): void {
+export function recordKnownId(
+  resource: object,
+  output: object,
+  id: unknown,
+): void {
   if (typeof id !== "string") return;
   knownIds.set(resource, id);
   knownIds.set(output, id);

@@ -16,7 +16,7 @@ interface Registration {
    * Inputs that carry the manifest to the dynamic provider. The plugin gets none, and knows only the resources that
    * Pulumi sends to it.
    */
-  readonly told: object;
+  readonly hiddenInputs: object;
   readonly aliases: Alias[];
 }
 
@@ -26,7 +26,7 @@ interface Registration {
  * @param type the last part of the type token
  * @param manifestInputs returns the hidden inputs that describe the program to the dynamic provider
  */
-export function registrationOf(
+export function buildRegistration(
   type: string,
   manifestInputs: (token: string) => object,
 ): Registration {
@@ -34,14 +34,14 @@ export function registrationOf(
   if (usesPlugin)
     return {
       token: `pacemaker:index:${type}`,
-      told: {},
+      hiddenInputs: {},
       // The alias lets a program in another language take over resources that a TypeScript program created.
       aliases: [{ type: dynamicToken }],
     };
   const handlersName = type.charAt(0).toLowerCase() + type.slice(1);
   return {
     token: dynamicToken,
-    told: {
+    hiddenInputs: {
       ...manifestInputs(dynamicToken),
       __provider: providerText(handlersName),
     },

@@ -6,11 +6,11 @@ import {
   connectionSecrets,
   type ConnectionArgs,
 } from "./connection";
-import { replacedInOrder } from "./options";
+import { buildResourceOptions } from "./options";
 import { declareResource } from "./collectManifest";
 import type { PlacementName } from "./placement";
-import { knownId, noteId, type ResourceReference } from "./reference";
-import { registrationOf } from "./registration";
+import { knownId, recordKnownId, type ResourceReference } from "./reference";
+import { buildRegistration } from "./registration";
 import { markSecrets, type Secrets } from "./secrets";
 import type { Traits } from "../manifest/traits";
 import { describeResource } from "../manifest/manifest";
@@ -72,9 +72,9 @@ interface ResourceClassDefinition<Args, Own> {
    *
    * @throws Error if the arguments are invalid.
    */
-  readonly refuse?: (name: string, args: Args) => void;
+  readonly validateArgs?: (name: string, args: Args) => void;
   /** Creates the child resources that the arguments imply, such as the constraints for `prefers`. */
-  readonly beside?: (
+  readonly createChildren?: (
     resource: pulumi.CustomResource & ResourceOutputs<object, CommonOutputs>,
     name: string,
     args: Args,
@@ -103,8 +103,8 @@ export function resourceClass<Args extends CommonArgs, Own>({
   secrets = () => undefined,
   secretOutputs = () => [],
   prepare = (args) => args,
-  refuse: validateArgs,
-  beside: createChildren,
+  validateArgs,
+  createChildren,
 }: ResourceClassDefinition<Args, Own>): ResourceClass<Args, Own> {
   const facts: ClassFacts = {
     traits,
@@ -134,18 +134,16 @@ export function resourceClass<Args extends CommonArgs, Own>({
         ),
       };
       const isMember = "group" in args && args.group !== undefined;
-      const {
-        token,
-        told: hiddenInputs,
-        aliases,
-      } = registrationOf(type, (token) =>
-        declareResource(declaration, {
-          name,
-          token,
-          connection,
-          isMember,
-          options,
-        }),
+      const { token, hiddenInputs, aliases } = buildRegistration(
+        type,
+        (token) =>
+          declareResource(declaration, {
+            name,
+            token,
+            connection,
+            isMember,
+            options,
+          }),
       );
       super(
         token,
@@ -159,11 +157,11 @@ export function resourceClass<Args extends CommonArgs, Own>({
           ),
           ...hiddenInputs,
         },
-        replacedInOrder(options, aliases, secretOutputs(args)),
+        buildResourceOptions(options, aliases, secretOutputs(args)),
       );
 
       const outputsOfThis = this as unknown as { resourceId: object };
-      noteId(this, outputsOfThis.resourceId, resourceId);
+      recordKnownId(this, outputsOfThis.resourceId, resourceId);
       createChildren?.(this as never, name, args, options?.retainOnDelete);
     }
   }

@@ -1,8 +1,8 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { GateArgs, SurvivalArgs } from "./disruption";
 import {
-  place,
-  refuseMisplaced,
+  createPlacementConstraints,
+  validatePlacementArgs,
   withoutPlacement,
   type PlacementArgs,
 } from "./placement";
@@ -59,7 +59,7 @@ export class ResourceGroup extends resourceClass<
   type: "ResourceGroup",
   traits: groupTraits,
   prepare: withoutPlacement,
-  refuse: refuseMisplaced,
-  beside: place,
+  validateArgs: validatePlacementArgs,
+  createChildren: createPlacementConstraints,
   outputs: { activeNode: null },
 }) {}

@@ -1,8 +1,8 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { GateArgs } from "./disruption";
 import {
-  place,
-  refuseMisplaced,
+  createPlacementConstraints,
+  validatePlacementArgs,
   withoutPlacement,
   type PlacementArgs,
 } from "./placement";
@@ -91,8 +91,8 @@ export class SystemdResource extends resourceClass<
   type: "SystemdResource",
   traits: systemdUnitTraits,
   prepare: withoutPlacement,
-  refuse: refuseMisplaced,
-  beside: place,
+  validateArgs: validatePlacementArgs,
+  createChildren: createPlacementConstraints,
   outputs: {
     registeredUnit: null,
     pendingNodes: null,

@@ -11,7 +11,7 @@ import { Reporter } from "../common/reporter";
 import { KnownProgram } from "../manifest/knownProgram";
 import type { AgentValidation } from "../model/agent";
 import type { AgentMetadata } from "../model/metadata";
-import type { SharedLook } from "../cluster/await/serviceCheck";
+import type { CachedNetworkState } from "../cluster/await/serviceCheck";
 import type { PulumiHost } from "../pulumi/host";
 import type { Deployment } from "./deployment";
 import { RunJournal } from "./journal";
@@ -46,7 +46,7 @@ export class ClusterSession {
     /** By node: the cluster properties that its Pacemaker knows. */
     clusterOptions: new PromiseCache<AgentMetadata>(),
     /** By node: its addresses and listening sockets, with the time at which they were read. */
-    networkState: new Map<string, SharedLook>(),
+    networkState: new Map<string, CachedNetworkState>(),
   };
 
   /** @param original for a shadow session, the session of the real cluster */

@@ -3,14 +3,17 @@
  * tells neither call about the other, and does not update a dependent whose inputs are unchanged. The journal is in
  * memory only: whatever must survive a crash is a mark in the CIB.
  */
-import type { Maker } from "../cluster/transaction/replay";
-import type { Preparation } from "../cluster/transaction/preCommit";
-import type { Resting } from "../lifecycle/reapplyDependents";
+import type { CreatingChange } from "../cluster/transaction/replay";
+import type { PreCommitHook } from "../cluster/transaction/preCommit";
+import type { UnchangedDependent } from "../lifecycle/reapplyDependents";
 import type { Properties } from "../lifecycle/resourceType";
 import type { GroupSnapshot } from "../model/groupPosition";
 import type { ClusterStatus } from "../model/status";
 import type { XmlElement } from "../model/xml";
-import type { LeftStandby, ReplacementPlan } from "../operations/restore";
+import type {
+  HotStandbySnapshot,
+  ReplacementPlan,
+} from "../operations/restore";
 
 /** Resources that Pulumi replaces in this run. */
 class Replacements {
@@ -38,7 +41,7 @@ class Removals {
   /** By group: its members and meta attributes before the first member was deleted. */
   readonly groups = new Map<string, GroupSnapshot>();
   /** The same for groups in hot standby, which have no group element in the CIB. */
-  readonly hotStandbys = new Map<string, LeftStandby>();
+  readonly hotStandbys = new Map<string, HotStandbySnapshot>();
   /** Resources that an operator had disabled, directly or through their group, when they were deleted or left the group. */
   readonly disabled = new Set<string>();
   /** By id: constraints that pcs deleted together with a resource. */
@@ -70,7 +73,7 @@ class Reconciliation {
   /** By constraint: the resources that were waiting for it when it was written. */
   readonly released = new Map<string, readonly string[]>();
   /** By id: groups, clones and constraints whose diff was empty. See lifecycle/reapplyDependents.ts. */
-  readonly unchangedDependents = new Map<string, Resting>();
+  readonly unchangedDependents = new Map<string, UnchangedDependent>();
 }
 
 /** The values that settings had before the program set them, for settings that move from one resource to another. */
@@ -98,7 +101,7 @@ export class RunJournal {
   readonly originalValues = new OriginalValues();
   readonly checks = new CheckResults();
   /** By id: the change that created an object. It is replayed if another writer overwrites the CIB. */
-  readonly created = new Map<string, Maker>();
+  readonly created = new Map<string, CreatingChange>();
   /** By resource: the step that stopped and disabled its systemd unit, which a rollback undoes. */
-  readonly disabledUnits = new Map<string, Preparation>();
+  readonly disabledUnits = new Map<string, PreCommitHook>();
 }

@@ -1,7 +1,7 @@
 /** Sets up the process that Pulumi starts for the dynamic provider or the plugin. */
 import type { ResourceTypes } from "../lifecycle/resourceType";
 import { connectEngine } from "../pulumi/engine";
-import { endWithEngine } from "../pulumi/shutdown";
+import { exitWithEngine } from "../pulumi/shutdown";
 import { createPool } from "../ssh/pool";
 import { Deployment } from "./deployment";
 
@@ -12,6 +12,6 @@ export function startProviderDeployment(
   const transport = createPool();
   const engine = connectEngine();
   const deployment = new Deployment({ transport, resourceTypes, engine });
-  endWithEngine(deployment.pulumi, transport.closeAll);
+  exitWithEngine(deployment.pulumi, transport.closeAll);
   return deployment;
 }

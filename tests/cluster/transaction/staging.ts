@@ -2,9 +2,9 @@
 import { randomBytes } from "node:crypto";
 import { execOnNode, type Lab } from "../../../lab";
 import {
-  readStaged,
-  stagingScript,
-  type Staged,
+  parseStagingOutput,
+  buildStagingScript,
+  type StagingResult,
 } from "../../../provider/src/cluster/transaction/stage";
 import type { PcsCommand } from "../../../provider/src/pcs/commands";
 
@@ -15,7 +15,7 @@ import type { PcsCommand } from "../../../provider/src/pcs/commands";
 export type PcsStart = "python" | "shell";
 
 export interface Staging {
-  readonly staged: Staged;
+  readonly staged: StagingResult;
   /** For each call of pcs, whether its imports had been done before it began, by the process that it was forked from. */
   readonly calls: ("forked" | "ordinary")[];
 }
@@ -69,7 +69,7 @@ export async function stageOn(
       ...["/bin/sh", "-c", wrapper, "stage", start],
     ],
     {
-      stdin: stagingScript(cib, commands, boundary, runner),
+      stdin: buildStagingScript(cib, commands, boundary, runner),
       timeoutMs: 240_000,
     },
   );
@@ -77,7 +77,7 @@ export async function stageOn(
   if (code !== 0 || calls === undefined)
     throw new Error(`staging ended with code ${code}: ${stdout}${stderr}`);
   return {
-    staged: readStaged(printed + stderr, commands, boundary, node),
+    staged: parseStagingOutput(printed + stderr, commands, boundary, node),
     calls: calls.split("\n").filter(Boolean) as Staging["calls"],
   };
 }

@@ -2,15 +2,15 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { execOnNode, type Lab } from "../../../lab";
 import {
-  advanceScript,
-  advanceStaged,
-  readAdvanced,
-  withLost,
+  buildSchedulerScript,
+  stagedSchedulerLines,
+  parseSchedulerOutput,
+  markNodesLost,
 } from "../../../provider/src/preview/shadow/scheduler";
 import {
-  continued,
-  readStaged,
-  stagingScript,
+  extendStagingScript,
+  parseStagingOutput,
+  buildStagingScript,
 } from "../../../provider/src/cluster/transaction/stage";
 import { parseCib } from "../../../provider/src/model/cib";
 import { parseSimulatedActions } from "../../../provider/src/model/simulatedActions";
@@ -68,7 +68,7 @@ const changes: readonly {
   },
   {
     what: "a node is lost, and nobody can fence",
-    change: (text) => withLost(text, ["node-02"], true),
+    change: (text) => markNodesLost(text, ["node-02"], true),
   },
   {
     what: "a value that means something in XML",
@@ -126,19 +126,22 @@ for (const suite of suitesOr("trixie"))
       const create = ["resource", "create"];
       const agent = "ocf:pacemaker:Dummy";
       const isSimulated = async (commands: string[][]): Promise<boolean> => {
-        const script = continued(
-          stagingScript(parseCib(whole).text, commands, "staged"),
-          advanceStaged(whole, "mark"),
+        const script = extendStagingScript(
+          buildStagingScript(parseCib(whole).text, commands, "staged"),
+          stagedSchedulerLines(whole, "mark"),
         );
         const printed = await printedBy(lab(), script!);
-        const staged = readStaged(
+        const staged = parseStagingOutput(
           printed.slice(0, printed.search(/mark (simulation|cib) /)),
           ...([commands, "staged", "node-01"] as const),
         );
         assert.ok("diff" in staged, printed);
         const made = seenIn(printed);
         const patched = seenIn(
-          await printedBy(lab(), advanceScript(whole, staged.diff, "mark")),
+          await printedBy(
+            lab(),
+            buildSchedulerScript(whole, staged.diff, "mark"),
+          ),
         );
         assert.match(
           made.text,
@@ -184,7 +187,9 @@ const advanced = async (
   cib: string,
   spelled: (script: string) => string,
 ) =>
-  seenIn(await printedBy(lab, spelled(advanceScript(cib, undefined, "mark"))));
+  seenIn(
+    await printedBy(lab, spelled(buildSchedulerScript(cib, undefined, "mark"))),
+  );
 
 async function printedBy(lab: Lab, script: string): Promise<string> {
   const { stdout, stderr } = await execOnNode(
@@ -195,7 +200,7 @@ async function printedBy(lab: Lab, script: string): Promise<string> {
 }
 
 function seenIn(printed: string) {
-  const found = readAdvanced(printed, "mark");
+  const found = parseSchedulerOutput(printed, "mark");
   assert.ok(found, printed);
   const turns = found.simulations.map(parseSimulatedActions);
   return {

@@ -3,8 +3,8 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { execOnNode } from "../../../lab";
 import {
-  readStaged,
-  stagingScript,
+  parseStagingOutput,
+  buildStagingScript,
 } from "../../../provider/src/cluster/transaction/stage";
 import { createPrimitive } from "../../../provider/src/pcs/commands";
 import { parseXml, type XmlElement } from "../../../provider/src/model/xml";
@@ -68,9 +68,17 @@ onTransportLab("hostile values through a real pcs", (lab) => {
         lab(),
         node,
         ["/bin/sh", "-s"],
-        { stdin: stagingScript(cib, commands, boundary), timeoutMs: 200_000 },
+        {
+          stdin: buildStagingScript(cib, commands, boundary),
+          timeoutMs: 200_000,
+        },
       );
-      const staged = readStaged(stdout + stderr, commands, boundary, node);
+      const staged = parseStagingOutput(
+        stdout + stderr,
+        commands,
+        boundary,
+        node,
+      );
       if ("diff" in staged) {
         const found = new Map<string, string>();
         options(parseXml(staged.diff), found);
@@ -120,7 +128,7 @@ onTransportLab("hostile values through a real pcs", (lab) => {
   test("with a NUL are refused before anything is sent", () => {
     assert.throws(
       () =>
-        stagingScript(
+        buildStagingScript(
           "<cib/>",
           [["resource", "meta", "x", "a=\0"]],
           "boundary",

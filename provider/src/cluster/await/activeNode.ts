@@ -3,7 +3,7 @@ import type { ClusterStatus } from "../../model/status";
 import type { ClusterSession } from "../../session/clusterSession";
 
 /** The location of a resource according to its Pulumi state. */
-export interface Placed {
+export interface StoredLocation {
   readonly id: string;
   /** The ids of the primitives: the resource itself, or the members of a group. */
   readonly resources: readonly string[];
@@ -14,7 +14,7 @@ export interface Placed {
  * Returns the node that runs those of the resources that are running, or undefined unless there is exactly one such
  * node.
  */
-export function nodeOf(
+export function findActiveNode(
   { resources: statusById }: ClusterStatus,
   resources: readonly string[],
 ): string | undefined {
@@ -29,7 +29,10 @@ export function nodeOf(
  * the cluster, and returns false if no status has been read yet. If the resource has not moved, its node is recorded in
  * the journal for `findResourcesRecordedOn`.
  */
-export function hasMoved(session: ClusterSession, location: Placed): boolean {
+export function hasMoved(
+  session: ClusterSession,
+  location: StoredLocation,
+): boolean {
   const status = session.cibCache.lastStatus;
   const moved = status !== undefined && isStoredNodeStale(status, location);
   const storedNodes = session.journal.checks.storedActiveNodes;
@@ -41,9 +44,9 @@ export function hasMoved(session: ClusterSession, location: Placed): boolean {
 /** Whether the resources run on a node other than the stored one, or the stored node is offline. */
 function isStoredNodeStale(
   status: ClusterStatus,
-  { node, resources }: Placed,
+  { node, resources }: StoredLocation,
 ): boolean {
-  const activeNode = nodeOf(status, resources);
+  const activeNode = findActiveNode(status, resources);
   if (activeNode !== undefined) return activeNode !== node;
   // Resources that run on no single node may just be restarting, so they count as moved only if their node is offline.
   return status.nodes.some(({ name, online }) => name === node && !online);
@@ -52,7 +55,7 @@ function isStoredNodeStale(
 /**
  * Returns the ids of the resources that this run does not update, and whose `activeNode` output is one of the nodes.
  */
-export function keptOn(
+export function findResourcesRecordedOn(
   session: ClusterSession,
   nodes: readonly string[],
 ): string[] {

@@ -6,16 +6,16 @@ import type { ClusterStatus } from "../../model/status";
 import { observeRecent } from "../cibReader";
 import { collectEvidence } from "../../diagnosis/collectEvidence";
 import { diagnoseNotStarted } from "../../diagnosis/explain";
-import { waitsForOperator, warnIfHeld } from "./operatorHold";
+import { tolerateStartIfHeld, warnIfHeld } from "./operatorHold";
 import { reportIfKeptStopped } from "./keptStopped";
 import { newStartFailures } from "./startFailures";
-import { startBound } from "./start";
+import { startTimeoutSeconds } from "./start";
 import { waitFor } from "./wait";
 import type { ClusterSession } from "../../session/clusterSession";
 import { formatDiagnostics } from "../../diagnosis/diagnostic";
 
 /** The nodes that run an instance of a clone, and the nodes whose instance is promoted. */
-export interface Instances {
+export interface CloneInstances {
   readonly nodes: string[];
   readonly promotedNodes: string[];
 }
@@ -26,10 +26,10 @@ export interface Instances {
  *
  * @param primitiveIds the primitives that the clone contains
  */
-export function instancesOf(
+export function findCloneInstances(
   { resources }: ClusterStatus,
   primitiveIds: readonly string[],
-): Instances {
+): CloneInstances {
   const nodesWithRole = (
     id: string,
     matchesRole: (role: string) => boolean,
@@ -69,11 +69,11 @@ export function instancesOf(
  * @throws PacemakerError with a diagnosis if no instance runs, or if a new start failure leaves a node without its
  *   instance.
  */
-export async function cloneSettles(
+export async function waitForClone(
   session: ClusterSession,
   id: string,
   statusBefore?: ClusterStatus,
-): Promise<Instances> {
+): Promise<CloneInstances> {
   const { cib, status } = await observeRecent(session);
   const clone = cib.clones.get(id);
   const primitiveIds = clonedPrimitives(cib, clone?.content ?? "");
@@ -89,7 +89,7 @@ export async function cloneSettles(
       `${primitiveIds.join(", ")} is not started: ${disabled.id} is disabled by an operator (target-role=Stopped); left so. ` +
         `"pcs resource enable ${disabled.id}" ends it.`,
     );
-    return instancesOf(status, primitiveIds);
+    return findCloneInstances(status, primitiveIds);
   }
   const explain = async (current: ClusterStatus) =>
     diagnoseNotStarted(
@@ -99,11 +99,11 @@ export async function cloneSettles(
       await collectEvidence(session),
     );
   const started = await waitFor(session, {
-    what: `${id} to start`,
+    description: `${id} to start`,
     resources: primitiveIds,
-    timeoutSeconds: startBound(cib, primitiveIds),
+    timeoutSeconds: startTimeoutSeconds(cib, primitiveIds),
     reached: (current) => {
-      const instances = instancesOf(current, primitiveIds);
+      const instances = findCloneInstances(current, primitiveIds);
       const noneFailed = primitiveIds.every(
         (primitiveId) => !current.resources.get(primitiveId)?.failed,
       );
@@ -114,9 +114,9 @@ export async function cloneSettles(
     untilSettled: true,
     explain,
   }).catch(async (error: unknown) => {
-    const current = await waitsForOperator(session, id, primitiveIds, error);
+    const current = await tolerateStartIfHeld(session, id, primitiveIds, error);
     if (current)
-      return { instances: instancesOf(current, primitiveIds), current };
+      return { instances: findCloneInstances(current, primitiveIds), current };
     if (await reportIfKeptStopped(session, primitiveIds, error))
       return undefined;
     throw error;

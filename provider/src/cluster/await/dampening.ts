@@ -24,7 +24,10 @@ const reactionTimeMs = 3000;
  * ocf:pacemaker:ping writes its node attribute to the CIB only after its `dampen` delay. Returns 0 unless the cluster
  * has such an agent and a location rule that may apply to the resources tests a custom node attribute.
  */
-export function dampeningFor(cib: Cib, resources: readonly string[]): number {
+export function attributeDampeningMs(
+  cib: Cib,
+  resources: readonly string[],
+): number {
   const delaysMs = cib.memo(findDampenDelays, cib.primitives);
   if (delaysMs.length === 0) return 0;
   const placement = cib.memo(parseCibPlacement, cib);

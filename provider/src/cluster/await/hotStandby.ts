@@ -8,14 +8,19 @@ import { PacemakerError } from "../../common/errors";
 import { observe, observeRecent } from "../cibReader";
 import { collectEvidence } from "../../diagnosis/collectEvidence";
 import { diagnoseNotStarted } from "../../diagnosis/explain";
-import { waitsForOperator, warnIfHeld } from "./operatorHold";
-import { memberSettled, runsTogether, startBound, type Started } from "./start";
+import { tolerateStartIfHeld, warnIfHeld } from "./operatorHold";
+import {
+  waitForGroupMember,
+  findCommonStartedNode,
+  startTimeoutSeconds,
+  type StartedResources,
+} from "./start";
 import { waitFor } from "./wait";
 import type { ClusterSession } from "../../session/clusterSession";
 import { formatDiagnostics } from "../../diagnosis/diagnostic";
 
 /** The resource ids of a service in hot standby, and of the addresses that are colocated with it, if any. */
-export interface Standby {
+export interface HotStandbyResources {
   readonly service: string;
   readonly addresses: readonly string[];
 }
@@ -29,11 +34,11 @@ export interface Standby {
  *   are waiting for maintenance to end
  * @throws PacemakerError with a diagnosis if the cluster cannot start the resources.
  */
-export async function standsBy(
+export async function waitForHotStandby(
   session: ClusterSession,
   label: string,
-  { service, addresses }: Standby,
-): Promise<Started | undefined> {
+  { service, addresses }: HotStandbyResources,
+): Promise<StartedResources | undefined> {
   const { cib, status: before } = await observeRecent(session);
   const resources = [...addresses, service];
   warnIfHeld(session, label, { status: before, cib }, resources);
@@ -47,12 +52,12 @@ export async function standsBy(
     return undefined;
   }
   const findStarted = (status: ClusterStatus) => {
-    const running = runningOn(status, service);
+    const running = nodesRunningService(status, service);
     // Addresses that belong to different groups may follow the service to different nodes. Only the addresses of one
     // group are colocated with each other.
     const nodes =
       addresses.length > 0
-        ? addresses.map((address) => runsTogether(status, [address]))
+        ? addresses.map((address) => findCommonStartedNode(status, [address]))
         : running.slice(0, 1);
     const [node] = nodes;
     const allOnServiceNodes = nodes.every(
@@ -67,11 +72,11 @@ export async function standsBy(
     diagnoseNotStarted(status, cib, resources, await collectEvidence(session));
   try {
     return await waitFor(session, {
-      what: `${label} to start`,
+      description: `${label} to start`,
       resources,
-      timeoutSeconds: startBound(cib, resources),
+      timeoutSeconds: startTimeoutSeconds(cib, resources),
       reached: (status) =>
-        nodesWithout(status, service).length === 0
+        nodesMissingService(status, service).length === 0
           ? findStarted(status)
           : undefined,
       // Right after a change, a resource that is about to restart still appears as started.
@@ -86,12 +91,15 @@ export async function standsBy(
     if (!isWaitFailure) throw error;
     const { status } = await observe(session);
     const started = findStarted(status);
-    const missingNodes = nodesWithout(status, service);
+    const missingNodes = nodesMissingService(status, service);
     const hasServiceFailed = status.failures.some(
       ({ resource, node }) =>
         resource === service && missingNodes.includes(node),
     );
-    if (!started && (await waitsForOperator(session, label, resources, error)))
+    if (
+      !started &&
+      (await tolerateStartIfHeld(session, label, resources, error))
+    )
       return undefined;
     if (!started || hasServiceFailed) throw error;
     session.reporter.warn(
@@ -103,11 +111,11 @@ export async function standsBy(
 }
 
 /** Waits until a group member runs after a change, whether its group is an ordinary one or is in hot standby. */
-export async function memberSettles(
+export async function waitForMember(
   session: ClusterSession,
   id: string,
   group: string,
-): Promise<Started | undefined> {
+): Promise<StartedResources | undefined> {
   const { cib } = await observeRecent(session);
   const primitive = cib.primitives.get(id);
   const standby = findHotStandby(cib, id);
@@ -122,8 +130,8 @@ export async function memberSettles(
     primitive.group !== undefined ||
     hasStagedMark(primitive)
   )
-    return memberSettled(session, id, group);
-  return standsBy(session, id, {
+    return waitForGroupMember(session, id, group);
+  return waitForHotStandby(session, id, {
     service: standby.service,
     // Staged addresses are started by another handler later, so they are not waited for.
     addresses: standby.addresses
@@ -137,7 +145,7 @@ export async function memberSettles(
 /** Returns the id of the clone, service or address whose target-role an operator has set to Stopped, if any. */
 function findDisabledResource(
   cib: Cib,
-  { service, addresses }: Standby,
+  { service, addresses }: HotStandbyResources,
 ): string | undefined {
   const clone = cib.clones.get(hotStandbyCloneId(service));
   const primitives = [service, ...addresses].flatMap(
@@ -147,7 +155,7 @@ function findDisabledResource(
 }
 
 /** Returns the nodes on which an instance of the service is started, has not failed and has no pending operation. */
-export function runningOn(
+export function nodesRunningService(
   { resources }: ClusterStatus,
   service: string,
 ): string[] {
@@ -166,8 +174,11 @@ export function runningOn(
  * Returns the nodes that could run the service but do not: those that are online, and not pending, in standby or in
  * maintenance.
  */
-export function nodesWithout(status: ClusterStatus, service: string): string[] {
-  const running = runningOn(status, service);
+export function nodesMissingService(
+  status: ClusterStatus,
+  service: string,
+): string[] {
+  const running = nodesRunningService(status, service);
   const isAvailable = (node: NodeStatus): boolean =>
     node.online && !node.pending && !node.standby && !node.maintenance;
   return status.nodes

@@ -1,10 +1,14 @@
 /** Waits for the cluster to finish the actions that a change of its settings has caused. */
 import { diagnoseNotStopped } from "../../diagnosis/explain";
 import { hasOperationInProgress, type ClusterStatus } from "../../model/status";
-import { refuseLost } from "./startFailures";
-import { startBound } from "./start";
+import { assertNoResourceLost } from "./startFailures";
+import { startTimeoutSeconds } from "./start";
 import { waitFor } from "./wait";
-import { observePlans, observeRecent, observeStatus } from "../cibReader";
+import {
+  observeScheduledActions,
+  observeRecent,
+  observeStatus,
+} from "../cibReader";
 import type { ClusterSession } from "../../session/clusterSession";
 
 /**
@@ -18,14 +22,14 @@ import type { ClusterSession } from "../../session/clusterSession";
  * @throws PacemakerError (timeout) if the cluster is still busy after the start timeout, which is at least 300 s, or
  *   (cluster) if a resource that ran before the change has failed to start.
  */
-export async function untilQuiet(
+export async function waitForScheduledActions(
   session: ClusterSession,
   label: string,
   before?: ClusterStatus,
   includeFailing = false,
 ): Promise<void> {
   const status = await observeStatus(session);
-  const { actions, resources } = await observePlans(session, status);
+  const { actions, resources } = await observeScheduledActions(session, status);
   const scheduledIds = [
     ...actions
       .filter(({ blocked, action }) => !blocked && action !== "delete")
@@ -43,14 +47,14 @@ export async function untilQuiet(
   const ids = [...busyIds].filter((id) => resources.has(id));
   const { cib } = await observeRecent(session);
   const after = await waitFor(session, {
-    what: `${ids.join(", ")} to become as ${label} has it`,
+    description: `${ids.join(", ")} to become as ${label} has it`,
     resources: ids,
-    timeoutSeconds: startBound(cib, ids),
+    timeoutSeconds: startTimeoutSeconds(cib, ids),
     reached: (current) => current,
     untilSettled: true,
     explain: (current) => diagnoseNotStopped(current, cib, ids),
   });
-  if (before) await refuseLost(session, label, cib, before, after);
+  if (before) await assertNoResourceLost(session, label, cib, before, after);
 }
 
 /** Whether the resource has a failed start on record, and is not running normally. */

@@ -33,7 +33,7 @@ export async function reportIfKeptStopped(
 ): Promise<boolean> {
   if (!(error instanceof PacemakerError) || error.kind !== "cluster")
     return false;
-  const { member, cib, status, whole } = await observe(session);
+  const { member, cib, status, fullXml: whole } = await observe(session);
   const stopped = resources.filter(
     (id) => status.resources.get(id)?.active !== true,
   );

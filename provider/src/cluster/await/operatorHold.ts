@@ -45,7 +45,7 @@ function warnChangeDeferred(
  * @param error the error that ended the wait for the resources to start
  * @returns the current cluster status if the error can be ignored, or undefined if the caller must throw it
  */
-export async function waitsForOperator(
+export async function tolerateStartIfHeld(
   session: ClusterSession,
   label: string,
   resources: readonly string[],
@@ -72,7 +72,7 @@ export async function waitsForOperator(
  *
  * @returns the current cluster status if the error can be ignored, or undefined if the caller must throw it
  */
-export async function checkWaitsForOperator(
+export async function tolerateCheckIfHeld(
   session: ClusterSession,
   label: string,
   resources: readonly string[],
@@ -122,7 +122,7 @@ function isRunning({ resources }: ClusterStatus, id: string): boolean {
  * resources.
  */
 async function findIndirectHold(
-  { member, status, cib, whole }: Observation,
+  { member, status, cib, fullXml: whole }: Observation,
   resources: readonly string[],
 ): Promise<OperatorHold | undefined> {
   // A resource that failed to start is an error, even if a node in maintenance could take it later.

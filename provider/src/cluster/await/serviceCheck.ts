@@ -6,7 +6,7 @@ import {
   sameAddress,
   type NodeAddress,
 } from "../../model/network";
-import { memberOn, type Member } from "../nodes/nodeSet";
+import { findNodeByName, type ClusterNode } from "../nodes/nodeSet";
 import { indent } from "../../common/reporter";
 import type { ClusterSession } from "../../session/clusterSession";
 import { poll } from "../../common/poll";
@@ -60,7 +60,7 @@ export async function checkPorts(
   for await (const round of poll({ intervalMs: 100 })) {
     const network = await readNetworkState(session, node, resource);
     const closed =
-      network && describeClosedPorts(network.tables, ports, addresses);
+      network && describeClosedPorts(network.socketTables, ports, addresses);
     if (closed === undefined) return;
     if (round.isPast(listenTimeoutSeconds))
       throw new PacemakerError(
@@ -72,7 +72,7 @@ export async function checkPorts(
 }
 
 /** The addresses and listening ports that a resource must have on its node. */
-export interface Expected {
+export interface ExpectedEndpoints {
   readonly resource: string;
   readonly node: string;
   readonly addresses: readonly ExpectedAddress[];
@@ -85,9 +85,9 @@ export interface Expected {
  *
  * @returns false if a check failed; true if all passed or the node could not be inspected
  */
-export async function isStillProved(
+export async function recheckEndpoints(
   session: ClusterSession,
-  { resource, node, addresses, ports }: Expected,
+  { resource, node, addresses, ports }: ExpectedEndpoints,
 ): Promise<boolean> {
   if (addresses.length === 0 && ports.length === 0) return true;
   for await (const round of poll({ intervalMs: recheckDelayMs })) {
@@ -99,7 +99,7 @@ export async function isStillProved(
       addresses,
     );
     const closed = describeClosedPorts(
-      network.tables,
+      network.socketTables,
       ports,
       addresses.map(({ ip }) => ip),
     );
@@ -120,14 +120,15 @@ export async function isStillProved(
 }
 
 /** Whether all the ports are open now, without waiting. Returns true if the node cannot be inspected. */
-export async function listensNow(
+export async function arePortsOpen(
   session: ClusterSession,
-  { resource, node, addresses, ports }: Expected,
+  { resource, node, addresses, ports }: ExpectedEndpoints,
 ): Promise<boolean> {
   const network = await readNetworkStateCached(session, node, resource);
   const ips = addresses.map(({ ip }) => ip);
   return (
-    !network || describeClosedPorts(network.tables, ports, ips) === undefined
+    !network ||
+    describeClosedPorts(network.socketTables, ports, ips) === undefined
   );
 }
 
@@ -143,14 +144,14 @@ const networkStateTtlMs = 1000;
 interface NetworkState {
   readonly addresses: readonly NodeAddress[];
   /** The contents of /proc/net/tcp and /proc/net/tcp6. */
-  readonly tables: string;
+  readonly socketTables: string;
 }
 
-export interface SharedLook {
+export interface CachedNetworkState {
   /** When the read began, in milliseconds since the epoch. */
-  readonly at: number;
+  readonly readAt: number;
   /** The result of the read, which is undefined if the node could not be inspected. */
-  readonly look: Promise<NetworkState | undefined>;
+  readonly state: Promise<NetworkState | undefined>;
 }
 
 /**
@@ -164,7 +165,8 @@ function readNetworkStateCached(
 ): Promise<NetworkState | undefined> {
   const cache = session.nodeCache.networkState;
   const cached = cache.get(node);
-  if (cached && Date.now() - cached.at < networkStateTtlMs) return cached.look;
+  if (cached && Date.now() - cached.readAt < networkStateTtlMs)
+    return cached.state;
   const reading = readNetworkState(session, node, resource).catch(
     (error: unknown) => {
       session.reporter.warn(
@@ -174,7 +176,7 @@ function readNetworkStateCached(
       return undefined;
     },
   );
-  cache.set(node, { at: Date.now(), look: reading });
+  cache.set(node, { readAt: Date.now(), state: reading });
   return reading;
 }
 
@@ -195,7 +197,7 @@ async function readNetworkState(
     ...["/usr/bin/env", pathAssignment, "sh", "-c", script],
   ]);
   const [json = "", ...tables] = output.split("\n");
-  return { addresses: parseAddresses(json), tables: tables.join("\n") };
+  return { addresses: parseAddresses(json), socketTables: tables.join("\n") };
 }
 
 /** Returns an error for each expected address that is missing on the node, or has another prefix length. */
@@ -275,8 +277,8 @@ async function connectOrWarn(
   session: ClusterSession,
   node: string,
   resource: string,
-): Promise<Member | undefined> {
-  const member = await memberOn(session, node);
+): Promise<ClusterNode | undefined> {
+  const member = await findNodeByName(session, node);
   if (!member)
     session.reporter.warn(
       resource,
@@ -286,7 +288,7 @@ async function connectOrWarn(
 }
 
 async function runReadOnly(
-  member: Member,
+  member: ClusterNode,
   argv: readonly string[],
 ): Promise<string> {
   const result = await member.host.exec(argv, { reads: true });

@@ -4,15 +4,15 @@ import {
   type Cib,
   type Primitive,
 } from "../../model/cib";
-import { boundFor } from "./timeout";
-import { dampeningFor } from "./dampening";
+import { waitTimeoutSeconds } from "./timeout";
+import { attributeDampeningMs } from "./dampening";
 import { collectEvidence } from "../../diagnosis/collectEvidence";
 import {
   enableResourceCommand,
   explainNotStarted,
   diagnoseNotStarted,
 } from "../../diagnosis/explain";
-import { waitsForOperator, warnIfHeld } from "./operatorHold";
+import { tolerateStartIfHeld, warnIfHeld } from "./operatorHold";
 import { reportIfKeptStopped } from "./keptStopped";
 import { isDisabled, hasStagedMark } from "../../model/staging";
 import type { ClusterStatus } from "../../model/status";
@@ -23,17 +23,24 @@ import type { ClusterSession } from "../../session/clusterSession";
 /**
  * The base timeout of a start. The cluster may try three nodes in turn, each with an operation timeout of up to 100 s.
  */
-export const startSeconds = 300;
+export const baseStartTimeoutSeconds = 300;
 
 /**
  * Returns the timeout for starting the resources, in seconds. It includes stopping them first, because a change may
  * restart them.
  */
-export const startBound = (cib: Cib, resources: readonly string[]): number =>
-  boundFor(cib, resources, startSeconds, ["stop", "start", "promote"]);
+export const startTimeoutSeconds = (
+  cib: Cib,
+  resources: readonly string[],
+): number =>
+  waitTimeoutSeconds(cib, resources, baseStartTimeoutSeconds, [
+    "stop",
+    "start",
+    "promote",
+  ]);
 
 /** The node on which the resources were found started, with the CIB and the cluster status at that time. */
-export interface Started {
+export interface StartedResources {
   readonly node: string;
   readonly cib: Cib;
   readonly status: ClusterStatus;
@@ -49,11 +56,11 @@ export interface Started {
  *   operator has disabled them or they are waiting for maintenance to end
  * @throws PacemakerError with a diagnosis if the cluster cannot start the resources.
  */
-export async function startedOn(
+export async function waitForStart(
   session: ClusterSession,
   label: string,
   selection: readonly string[] | ((cib: Cib) => readonly string[]),
-): Promise<Started | undefined> {
+): Promise<StartedResources | undefined> {
   const startedAt = Date.now();
   const selectResources =
     typeof selection === "function" ? selection : () => selection;
@@ -68,7 +75,7 @@ export async function startedOn(
   let expected = takeUntilDisabled(cib, resources);
   const firstDisabled = resources.find((id) => !expected.includes(id));
   if (firstDisabled !== undefined) {
-    const disabled = disabledBy(cib, firstDisabled)!;
+    const disabled = findDisablingResource(cib, firstDisabled)!;
     session.reporter.warn(
       label,
       `${resources.slice(resources.indexOf(firstDisabled)).join(", ")} is not started: ${disabled} is disabled by an operator ` +
@@ -78,21 +85,21 @@ export async function startedOn(
   while (expected.length > 0) {
     const awaitedIds = expected;
     const attemptCib = cib;
-    const timeoutSeconds = startBound(attemptCib, awaitedIds);
+    const timeoutSeconds = startTimeoutSeconds(attemptCib, awaitedIds);
     try {
       const started = await waitFor(session, {
-        what: `${label} to start`,
+        description: `${label} to start`,
         resources: awaitedIds,
         timeoutSeconds,
         reached: (status) => {
-          const node = runsTogether(status, awaitedIds);
+          const node = findCommonStartedNode(status, awaitedIds);
           return node === undefined
             ? undefined
             : { node, cib: attemptCib, status };
         },
         untilSettled,
         ...(attemptCib === initialCib ? { seen } : {}),
-        idleFor: dampeningFor(attemptCib, awaitedIds),
+        idleGraceMs: attributeDampeningMs(attemptCib, awaitedIds),
         explain: async (status) =>
           diagnoseNotStarted(
             status,
@@ -113,7 +120,7 @@ export async function startedOn(
         hasSameConfigVersion(attemptCib, cib) ||
         Date.now() - startedAt > timeoutSeconds * 1000;
       if (expected.length < awaitedIds.length || !isFinalAttempt) continue;
-      if (await waitsForOperator(session, label, awaitedIds, error))
+      if (await tolerateStartIfHeld(session, label, awaitedIds, error))
         return undefined;
       if (await reportIfKeptStopped(session, awaitedIds, error))
         return undefined;
@@ -159,11 +166,11 @@ function hasSameConfigVersion(
  *
  * @returns the node, CIB and status, or undefined if the member is not expected to start
  */
-export async function memberSettled(
+export async function waitForGroupMember(
   session: ClusterSession,
   id: string,
   group: string,
-): Promise<Started | undefined> {
+): Promise<StartedResources | undefined> {
   const failedFollowers = session.journal.checks.failedFollowers.get(id);
   const isExcluded = (primitive: Primitive): boolean =>
     hasStagedMark(primitive) || failedFollowers?.has(primitive.id) === true;
@@ -185,7 +192,7 @@ export async function memberSettled(
           await collectEvidence(session),
         ),
     );
-  return startedOn(session, id, (currentCib) => {
+  return waitForStart(session, id, (currentCib) => {
     if (currentCib.primitives.get(id)?.group !== group) return [];
     const members = withLaterGroupMembers(currentCib, id);
     const end = members.findIndex((member) =>
@@ -201,7 +208,7 @@ export async function memberSettled(
  *
  * @param isRetry whether the previous change of this member ended with an error
  */
-export function noteFailed(
+export function recordFailedFollowers(
   session: ClusterSession,
   { cib, status }: Observation,
   id: string,
@@ -224,7 +231,10 @@ export function noteFailed(
  * Returns the primitives that run on no node and are not staged. `id` is a group, whose members are checked, or a
  * primitive, which is checked together with the members after it.
  */
-export function downOf({ cib, status }: Observation, id: string): string[] {
+export function findStoppedMembers(
+  { cib, status }: Observation,
+  id: string,
+): string[] {
   const members = cib.groups.get(id)?.members ?? withLaterGroupMembers(cib, id);
   return members.filter((member) => {
     const primitive = cib.primitives.get(member);
@@ -240,7 +250,9 @@ export function downOf({ cib, status }: Observation, id: string): string[] {
  * on.
  */
 function takeUntilDisabled(cib: Cib, resources: readonly string[]): string[] {
-  const end = resources.findIndex((id) => disabledBy(cib, id) !== undefined);
+  const end = resources.findIndex(
+    (id) => findDisablingResource(cib, id) !== undefined,
+  );
   return resources.slice(0, end < 0 ? resources.length : end);
 }
 
@@ -248,7 +260,10 @@ function takeUntilDisabled(cib: Cib, resources: readonly string[]): string[] {
  * Returns the id of the object that keeps a resource stopped because an operator set its target-role to Stopped: the
  * resource itself, an earlier member of its group, or the group.
  */
-export function disabledBy(cib: Cib, id: string): string | undefined {
+export function findDisablingResource(
+  cib: Cib,
+  id: string,
+): string | undefined {
   const group = cib.groups.get(cib.primitives.get(id)?.group ?? "");
   const membersUpToId = group?.members.slice(
     0,
@@ -285,7 +300,7 @@ function isUp({ resources }: ClusterStatus, id: string): boolean {
  * Returns the node on which all the resources are started without a pending operation, or undefined if there is no such
  * single node.
  */
-export function runsTogether(
+export function findCommonStartedNode(
   status: ClusterStatus,
   resources: readonly string[],
 ): string | undefined {

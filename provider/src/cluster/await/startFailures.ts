@@ -31,7 +31,7 @@ export function newStartFailures(
  * @param before the cluster status right before the change
  * @throws PacemakerError (cluster) that names those resources, with a diagnosis.
  */
-export async function refuseLost(
+export async function assertNoResourceLost(
   session: ClusterSession,
   label: string,
   cib: Cib,

@@ -19,7 +19,7 @@ const standardTimeoutSeconds = 100;
  *
  * @param operations the names of the operations that may run during the wait, such as "start"
  */
-export function boundFor(
+export function waitTimeoutSeconds(
   cib: Cib,
   resources: readonly string[],
   baseSeconds: number,

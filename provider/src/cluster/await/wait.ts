@@ -7,13 +7,13 @@ import {
   type ClusterStatus,
 } from "../../model/status";
 import {
-  isIdle,
-  observePlans,
+  isDcIdle,
+  observeScheduledActions,
   observeStatus,
-  plansIn,
+  scheduledActionsFor,
   type Observation,
 } from "../cibReader";
-import { isLost } from "../nodes/nodeSet";
+import { isNodeLostError } from "../nodes/nodeSet";
 import type { ClusterSession } from "../../session/clusterSession";
 import {
   type Diagnostic,
@@ -23,9 +23,9 @@ import {
 import { poll, pollNeverEnds } from "../../common/poll";
 
 /** Describes the state that `waitFor` waits for. */
-export interface Wait<Result> {
+export interface WaitOptions<Result> {
   /** A phrase that follows "waited for" in messages, such as "smtp-stack to start". */
-  readonly what: string;
+  readonly description: string;
   /** The ids of the resources whose scheduled and running actions matter to the wait. */
   readonly resources: readonly string[];
   readonly timeoutSeconds: number;
@@ -45,7 +45,7 @@ export interface Wait<Result> {
    */
   readonly seen?: Observation;
   /** How long to keep waiting after the cluster has become idle, in milliseconds. The default and minimum is 1500. */
-  readonly idleFor?: number;
+  readonly idleGraceMs?: number;
   /**
    * Returns the reasons why the state is not reached in the given status. It may query the cluster, and must not throw.
    */
@@ -81,12 +81,12 @@ const statusOutageTimeoutMs = 30_000;
  */
 export async function waitFor<Result>(
   session: ClusterSession,
-  wait: Wait<Result>,
+  wait: WaitOptions<Result>,
 ): Promise<Result> {
   const { seen } = wait;
   if (seen && session.cibCache.pushCount === 0) {
     // A program may adopt hundreds of resources unchanged. They can all share one observation.
-    const readPlans = () => plansIn(session, seen);
+    const readPlans = () => scheduledActionsFor(session, seen);
     const result = await checkReached(wait, seen.status, readPlans);
     if (result !== undefined) return result;
   }
@@ -96,7 +96,7 @@ export async function waitFor<Result>(
   let lastBusyAt = Date.now();
   for await (const round of poll({ intervalMs })) {
     const status = await readStatusWithRetry(session);
-    const readPlans = () => observePlans(session, status);
+    const readPlans = () => observeScheduledActions(session, status);
     const result = await checkReached(wait, status, readPlans);
     if (result !== undefined) {
       // Later changes must not be planned with a CIB that was read before this state was reached.
@@ -125,21 +125,21 @@ export async function waitFor<Result>(
       }
       throw new PacemakerError(
         "timeout",
-        `waited for ${wait.what}, but it did not within ${wait.timeoutSeconds} s:\n${formatDiagnostics(await wait.explain(status))}\n` +
+        `waited for ${wait.description}, but it did not within ${wait.timeoutSeconds} s:\n${formatDiagnostics(await wait.explain(status))}\n` +
           `Fix the cause and run this again.`,
       );
     }
     if (round.isProgressDue()) {
       const [firstDiagnostic] = await wait.explain(status);
       session.reporter.progress(
-        wait.what,
+        wait.description,
         elapsedMs / 1000,
         wait.timeoutSeconds,
         firstDiagnostic ? formatDiagnostic(firstDiagnostic) : "",
       );
     }
     if (elapsedMs > minIdleGraceMs) {
-      const isNowIdle = await isIdle(session, status).catch(ignoreLostNode);
+      const isNowIdle = await isDcIdle(session, status).catch(ignoreLostNode);
       if (!isNowIdle) lastBusyAt = Date.now();
       const settled = isNowIdle
         ? await statusIfNothingScheduled(readPlans(), status, wait.resources)
@@ -156,7 +156,7 @@ export async function waitFor<Result>(
         }
       } else {
         idleSince ??= Date.now();
-        const graceMs = Math.max(wait.idleFor ?? 0, minIdleGraceMs);
+        const graceMs = Math.max(wait.idleGraceMs ?? 0, minIdleGraceMs);
         if (Date.now() - idleSince > graceMs) {
           // A pending first monitor is waited for only while the cluster is busy. Now ignore pending monitors, because
           // a recurring one may be in progress at any time.
@@ -167,7 +167,7 @@ export async function waitFor<Result>(
           }
           throw new PacemakerError(
             "cluster",
-            `waited for ${wait.what}, but the cluster has stopped trying:\n${formatDiagnostics(await wait.explain(status))}\n` +
+            `waited for ${wait.description}, but the cluster has stopped trying:\n${formatDiagnostics(await wait.explain(status))}\n` +
               `Fix the cause and run this again; failures on record are cleaned up then.`,
           );
         }
@@ -183,7 +183,7 @@ export async function waitFor<Result>(
  */
 function acceptDespitePlans<Result>(
   session: ClusterSession,
-  wait: Wait<Result>,
+  wait: WaitOptions<Result>,
   status: ClusterStatus,
 ): Result | undefined {
   const result = wait.reached(status);
@@ -208,7 +208,7 @@ async function readStatusWithRetry(
       return await observeStatus(session);
     } catch (error) {
       if (
-        !isLost(error) ||
+        !isNodeLostError(error) ||
         !session.nodes.isReached ||
         round.elapsedMs() > statusOutageTimeoutMs
       )
@@ -220,7 +220,7 @@ async function readStatusWithRetry(
 
 /** Ignores the error of a lost node, because the next poll repeats the query. Rethrows any other error. */
 function ignoreLostNode(error: unknown): undefined {
-  if (!isLost(error)) throw error;
+  if (!isNodeLostError(error)) throw error;
 }
 
 /**
@@ -228,7 +228,7 @@ function ignoreLostNode(error: unknown): undefined {
  * running for the resources.
  */
 async function checkReached<Result>(
-  wait: Wait<Result>,
+  wait: WaitOptions<Result>,
   status: ClusterStatus,
   readPlans: () => Promise<SchedulerSnapshot>,
 ): Promise<Result | undefined> {

@@ -17,14 +17,17 @@ import { systemctl } from "../systemd/inspect";
 export type MainProcess = "known" | "after-reload" | "unknown" | "never";
 
 /** Returns the `systemctl show` command whose output `parseMainProcess` reads. */
-export const showMainProcess = (unit: string): string[] => [
+export const showMainProcessCommand = (unit: string): string[] => [
   ...[systemctl, "show"],
   "--property=Type,RemainAfterExit,GuessMainPID,PIDFile,MainPID,ActiveState",
   ...["--", fullUnitName(unit)],
 ];
 
 /** Classifies a unit from the output of `showMainProcessCommand`. */
-export function mainProcessOf(unit: string, showOutput: string): MainProcess {
+export function parseMainProcess(
+  unit: string,
+  showOutput: string,
+): MainProcess {
   const lines = new Set(showOutput.split("\n"));
   if (lines.has("Type=oneshot")) return "never";
   if (!lines.has("Type=forking")) return "known";
@@ -45,7 +48,10 @@ export function mainProcessOf(unit: string, showOutput: string): MainProcess {
  * GuessMainPID works at a start, but not at a reload: "postfix reload" leaves postsuper running in the background, and
  * systemd does not choose between two processes. The command therefore gives the unit a PIDFile for this one reload.
  */
-export function findMaster(unit: string, instance: string): string[] {
+export function trackPostfixMasterCommand(
+  unit: string,
+  instance: string,
+): string[] {
   const script = `${instanceShellFunctions}
 unit=$1
 isKnown() { [ "$(systemctl show --property=MainPID --value -- "$unit")" != 0 ]; }

@@ -3,15 +3,15 @@ import { PacemakerError } from "../../common/errors";
 import { fullUnitName } from "../../model/unit";
 import { isFilesPlanEmpty, planFiles, type FilesPlan } from "../../plan/files";
 import { postfixInstanceOfUnit } from "../../postfix/instance";
-import { lookEverywhere, type FilesNode } from "../files/inspect";
-import { inWords, rollOut } from "../files/rollout";
+import { inspectFilesOnAllNodes, type FilesNode } from "../files/inspect";
+import { formatFailedCommands, rollOut } from "../files/rollout";
 import { deleteFiles } from "../files/script";
 import { systemctl } from "../systemd/inspect";
 import { crashReportFiles, dropInFolder } from "./dropIn";
 import {
-  findMaster,
-  mainProcessOf,
-  showMainProcess,
+  trackPostfixMasterCommand,
+  parseMainProcess,
+  showMainProcessCommand,
   type MainProcess,
 } from "./mainProcess";
 import type { ClusterSession } from "../../session/clusterSession";
@@ -28,7 +28,7 @@ export interface CrashReportTarget {
 }
 
 /** The changes that one node needs. */
-export interface NodePlan {
+export interface CrashReportNodePlan {
   readonly at: FilesNode;
   readonly files: FilesPlan;
   readonly mainProcess: MainProcess;
@@ -39,7 +39,7 @@ export interface NodePlan {
 }
 
 export interface CrashReportPlan extends CrashReportTarget {
-  readonly nodes: readonly NodePlan[];
+  readonly nodes: readonly CrashReportNodePlan[];
   readonly down: readonly string[];
 }
 
@@ -48,8 +48,10 @@ const daemonReload = [systemctl, "daemon-reload"];
 const crashReportPaths = (resource: string, unit: string): string[] =>
   crashReportFiles(resource, unit).map(({ path }) => path);
 
-export const needsInstall = ({ files, reloads }: NodePlan): boolean =>
-  !isFilesPlanEmpty(files) || reloads;
+export const needsInstall = ({
+  files,
+  reloads,
+}: CrashReportNodePlan): boolean => !isFilesPlanEmpty(files) || reloads;
 
 /** Works out which files each node needs to have installed or removed. Runs one read-only command per node. */
 export async function planCrashReport(
@@ -59,16 +61,21 @@ export async function planCrashReport(
   const desiredFiles =
     unit === undefined ? [] : crashReportFiles(resource, unit);
   const units = [...(unit === undefined ? [] : [unit]), ...dropped];
-  const { nodes, down } = await lookEverywhere(session, resource, resource, {
-    paths: units.flatMap((unitName) => crashReportPaths(resource, unitName)),
-    folders: units.map(dropInFolder),
-    texts: [],
-    owners: [],
-    reports: unit === undefined ? [] : [showMainProcess(unit)],
-  });
-  const planNode = (at: FilesNode): NodePlan => {
-    const { files, reports } = at.looked;
-    const mainProcess = mainProcessOf(unit ?? "", reports[0]?.words ?? "");
+  const { nodes, down } = await inspectFilesOnAllNodes(
+    session,
+    resource,
+    resource,
+    {
+      paths: units.flatMap((unitName) => crashReportPaths(resource, unitName)),
+      folders: units.map(dropInFolder),
+      texts: [],
+      owners: [],
+      reports: unit === undefined ? [] : [showMainProcessCommand(unit)],
+    },
+  );
+  const planNode = (at: FilesNode): CrashReportNodePlan => {
+    const { files, reports } = at.inspection;
+    const mainProcess = parseMainProcess(unit ?? "", reports[0]?.words ?? "");
     const observedFiles = Object.entries(files).filter(([path]) =>
       desiredFiles.some((file) => file.path === path),
     );
@@ -82,7 +89,7 @@ export async function planCrashReport(
       reloads:
         mainProcess === "after-reload" &&
         isRegistered &&
-        at.runs(resource).includes(at.node),
+        at.nodesRunning(resource).includes(at.node),
       dropped: dropped.filter((droppedUnit) =>
         crashReportPaths(resource, droppedUnit).some(
           (path) => files[path]?.sha256,
@@ -107,9 +114,9 @@ export async function installCrashReport(
   if (unit === undefined || outdatedNodes.length === 0) return [];
   if (session.isShadow) {
     for (const { at, reloads } of outdatedNodes) {
-      await at.who.host.exec(daemonReload);
+      await at.target.host.exec(daemonReload);
       if (reloads)
-        await at.who.host.exec([systemctl, "reload", fullUnitName(unit)]);
+        await at.target.host.exec([systemctl, "reload", fullUnitName(unit)]);
     }
     return [];
   }
@@ -117,7 +124,9 @@ export async function installCrashReport(
   // Every node checks for itself whether it needs the reload, because Postfix may have moved since the plan was made.
   const argv = [
     daemonReload,
-    ...(instance === undefined ? [] : [findMaster(unit, instance)]),
+    ...(instance === undefined
+      ? []
+      : [trackPostfixMasterCommand(unit, instance)]),
   ];
   return rollOut(
     {
@@ -142,12 +151,15 @@ export async function removeCrashReport(
   units: readonly string[],
 ): Promise<void> {
   if (units.length === 0) return;
-  const removeFrom = async ({ at, dropped }: NodePlan): Promise<void> => {
+  const removeFrom = async ({
+    at,
+    dropped,
+  }: CrashReportNodePlan): Promise<void> => {
     if (session.isShadow) {
-      if (dropped.length > 0) await at.who.host.exec(daemonReload);
+      if (dropped.length > 0) await at.target.host.exec(daemonReload);
       return;
     }
-    const failed = await deleteFiles(at.who, at.node, {
+    const failed = await deleteFiles(at.target, at.node, {
       files: [],
       paths: units.flatMap((unit) => crashReportPaths(resource, unit)),
       folders: units.map(dropInFolder),
@@ -157,8 +169,8 @@ export async function removeCrashReport(
       throw new PacemakerError(
         "cluster",
         `${resource}: the drop-in of reportCrashes was deleted on ${at.node}, but systemd has not read that. ` +
-          `Run "systemctl daemon-reload" there.\n${inWords(failed)}`,
-        at.who.host.address,
+          `Run "systemctl daemon-reload" there.\n${formatFailedCommands(failed)}`,
+        at.target.host.address,
       );
   };
   const outcomes = await Promise.allSettled(nodes.map(removeFrom));

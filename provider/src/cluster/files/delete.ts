@@ -1,11 +1,11 @@
 /** Deletes files from every node. */
 import { PacemakerError } from "../../common/errors";
-import { lookEverywhere } from "./inspect";
-import { inWords } from "./rollout";
+import { inspectFilesOnAllNodes } from "./inspect";
+import { formatFailedCommands } from "./rollout";
 import { deleteFiles } from "./script";
 import type { ClusterSession } from "../../session/clusterSession";
 
-export interface Deletion {
+export interface FileDeletion {
   readonly paths: readonly string[];
   /** Folders that are removed too, if they are empty afterwards. */
   readonly folders: readonly string[];
@@ -18,23 +18,28 @@ export interface Deletion {
  *
  * @throws PacemakerError if a file could not be deleted, or a command failed.
  */
-export async function deleteEverywhere(
+export async function deleteFilesOnAllNodes(
   session: ClusterSession,
   resource: string,
-  deletion: Deletion,
+  deletion: FileDeletion,
 ): Promise<void> {
-  const { nodes, down } = await lookEverywhere(session, resource, undefined, {
-    paths: [],
-    texts: [],
-    owners: [],
-    reports: [],
-  });
-  for (const { who: target, node } of nodes) {
+  const { nodes, down } = await inspectFilesOnAllNodes(
+    session,
+    resource,
+    undefined,
+    {
+      paths: [],
+      texts: [],
+      owners: [],
+      reports: [],
+    },
+  );
+  for (const { target, node } of nodes) {
     const failed = await deleteFiles(target, node, { ...deletion, files: [] });
     if (failed.length > 0)
       throw new PacemakerError(
         "cluster",
-        `${resource}: its files were deleted on ${node}, but then a command failed there:\n${inWords(failed)}`,
+        `${resource}: its files were deleted on ${node}, but then a command failed there:\n${formatFailedCommands(failed)}`,
         target.host.address,
       );
   }

@@ -2,35 +2,40 @@
 import { userOf } from "../../common/connection";
 import { PacemakerError } from "../../common/errors";
 import { parseStatus, type ClusterStatus } from "../../model/status";
-import { asPacemakerError, noMember } from "../nodes/nodeSet";
+import { asPacemakerError, noUsableHostError } from "../nodes/nodeSet";
 import {
   findMaintenanceHold,
   findUnmanagedResources,
   type OperatorHold,
 } from "../../diagnosis/explain";
-import { lookAt, type Looked, type LookRequest, type Who } from "./script";
+import {
+  inspectFiles,
+  type FileInspection,
+  type FileInspectionRequest,
+  type FileScriptTarget,
+} from "./script";
 import type { ClusterSession } from "../../session/clusterSession";
 import { onEachHost } from "../nodes/onEach";
 
 /** A reachable node, with the state of its files and the cluster's view of its resources. */
 export interface FilesNode {
-  readonly who: Who;
+  readonly target: FileScriptTarget;
   /** The node's name in Pacemaker, or its host name if Pacemaker did not report a name. */
   readonly node: string;
-  readonly looked: Looked;
+  readonly inspection: FileInspection;
   /** Whether the node runs the resource that reads the files or serves the clients. The active node is updated last. */
   readonly isActive: boolean;
   /** Returns the nodes on which a resource runs. */
-  readonly runs: (resource: string) => readonly string[];
+  readonly nodesRunning: (resource: string) => readonly string[];
   /**
    * Returns the reason why Pacemaker would not stop or start a resource (maintenance or unmanaged), if there is one.
    */
-  readonly held: (resource: string) => OperatorHold | undefined;
+  readonly findHold: (resource: string) => OperatorHold | undefined;
   /** The resource agents of all the cluster's resources, such as "systemd:postfix". */
   readonly agents: readonly string[];
 }
 
-export interface Everywhere {
+export interface ClusterFileInspection {
   /** The reachable nodes in update order, with the active node last. */
   readonly nodes: readonly FilesNode[];
   /** The names of the nodes that are down, or their addresses if no node reported the cluster status. */
@@ -40,8 +45,8 @@ export interface Everywhere {
 
 interface InspectedHost {
   readonly address: string;
-  readonly who: Who;
-  readonly looked: Looked;
+  readonly who: FileScriptTarget;
+  readonly looked: FileInspection;
 }
 
 interface FailedHost {
@@ -62,12 +67,12 @@ const hostDownErrorKinds = ["connect", "timeout"];
  * @param activeResource the resource whose node is sorted last
  * @throws PacemakerError if no host answers, or if a node that the cluster reports as online does not.
  */
-export async function lookEverywhere(
+export async function inspectFilesOnAllNodes(
   session: ClusterSession,
   resource: string,
   activeResource: string | undefined,
-  request: LookRequest,
-): Promise<Everywhere> {
+  request: FileInspectionRequest,
+): Promise<ClusterFileInspection> {
   const { answered: allAnswers, lost } = await inspectAllHosts(
     session,
     resource,
@@ -80,7 +85,7 @@ export async function lookEverywhere(
       allAnswers.findIndex((answer) => answer.looked.node === node) === index,
   );
   if (answered.length === 0)
-    throw noMember(
+    throw noUsableHostError(
       session.connection.hosts,
       new Map(lost.map(({ address, error }) => [address, error])),
     );
@@ -100,12 +105,12 @@ export async function lookEverywhere(
       const isActive = nodesRunning(activeResource ?? "").includes(node);
       const findHold = (id: string) => status && findHoldInStatus(status, id);
       return {
-        who: target,
+        target,
         node,
-        looked: inspection,
+        inspection,
         isActive,
-        runs: nodesRunning,
-        held: findHold,
+        nodesRunning,
+        findHold,
         agents,
       };
     },
@@ -165,7 +170,7 @@ function findHoldInStatus(
 async function inspectAllHosts(
   session: ClusterSession,
   resource: string,
-  request: LookRequest,
+  request: FileInspectionRequest,
 ): Promise<{ answered: InspectedHost[]; lost: FailedHost[] }> {
   const { hosts } = session.connection;
   const answered: InspectedHost[] = [];
@@ -185,7 +190,7 @@ async function inspectAllHosts(
     try {
       const host = await session.nodes.open(session.connection, address);
       const target = { host, user: userOf(session.connection), resource };
-      const inspection = await lookAt(target, request);
+      const inspection = await inspectFiles(target, request);
       answered.push({ address, who: target, looked: inspection });
       lost.delete(address);
     } catch (error) {
@@ -236,7 +241,7 @@ function chooseClusterStatus(
 
 /** Returns the name by which the cluster knows the inspected host, or the host's own name if no node matches. */
 function resolveNodeName(
-  inspection: Looked,
+  inspection: FileInspection,
   status: ClusterStatus | undefined,
 ): string {
   const clusterNames = status?.nodes.map(({ name }) => name) ?? [];
@@ -265,7 +270,7 @@ function assertHostsAreClusterNodes(
   status: ClusterStatus | undefined,
 ): void {
   if (!status) return;
-  for (const { who: target, node } of nodes)
+  for (const { target, node } of nodes)
     if (!status.nodes.some(({ name }) => name === node))
       throw new PacemakerError(
         "configuration",

@@ -14,16 +14,16 @@ import {
   revertFiles,
   stageFiles,
   unstageFiles,
-  type Failed,
-  type Report,
+  type FailedCommand,
+  type CommandReport,
 } from "./script";
 import {
-  recordService,
-  refusalsIn,
+  recordServiceBaseline,
+  formatBlockingFindings,
   warnOfFindings,
-  type Finding,
   type Trial,
 } from "./trial";
+import type { Finding } from "../../lint";
 
 /** The part of a rollout that applies to one node. */
 export interface NodeRollout {
@@ -77,10 +77,10 @@ export interface Rollout {
    *
    * @throws PacemakerError if the reports show that the new files must not be used.
    */
-  readonly accept?: (node: string, reports: readonly Report[]) => void;
+  readonly accept?: (node: string, reports: readonly CommandReport[]) => void;
   readonly activation: (
     node: NodeRollout,
-    reports: readonly Report[],
+    reports: readonly CommandReport[],
   ) => Activation;
   /**
    * Validates the activation of a node. It is called for every node before any file is replaced.
@@ -95,7 +95,7 @@ export interface Rollout {
  *
  * @throws PacemakerError with the output of each failed check, or with the reason why the files could not be activated.
  */
-export async function tryEverywhere(
+export async function checkRollout(
   rollout: Rollout,
   nodes: readonly NodeRollout[],
 ): Promise<void> {
@@ -114,7 +114,7 @@ export async function tryEverywhere(
 function validateActivations(
   { accept, activation, permit }: Rollout,
   nodes: readonly NodeRollout[],
-  reports: ReadonlyMap<NodeRollout, readonly Report[]>,
+  reports: ReadonlyMap<NodeRollout, readonly CommandReport[]>,
 ): void {
   for (const node of nodes) {
     accept?.(node.at.node, reports.get(node) ?? []);
@@ -159,10 +159,10 @@ export async function rollOut(
       };
       const assertServiceNotWorse =
         trial && activation.isServing
-          ? await recordService(resource, trial, node)
+          ? await recordServiceBaseline(resource, trial, node)
           : undefined;
       updated.push(updatedNode);
-      const failed = await commitFiles(node.at.who, node.at.node, {
+      const failed = await commitFiles(node.at.target, node.at.node, {
         files: node.files,
         seen: inspectedDigests(node),
         paths: node.paths,
@@ -172,8 +172,8 @@ export async function rollOut(
       if (failed.length > 0)
         throw new PacemakerError(
           "cluster",
-          `${resource}: the new files could not be put to use on ${node.at.node}:\n${inWords(failed)}`,
-          node.at.who.host.address,
+          `${resource}: the new files could not be put to use on ${node.at.node}:\n${formatFailedCommands(failed)}`,
+          node.at.target.host.address,
         );
       if (activation.byCluster) {
         updatedNode.byCluster = true;
@@ -194,7 +194,7 @@ export async function rollOut(
     }
   }
   const finished = await Promise.allSettled(
-    nodes.map(({ at, all }) => finishFiles(at.who, all)),
+    nodes.map(({ at, all }) => finishFiles(at.target, all)),
   );
   return nodes.flatMap(({ at }, index) =>
     finished[index]!.status === "rejected" ? [at.node] : [],
@@ -203,7 +203,7 @@ export async function rollOut(
 
 /** Whether the node has backup files from a rollout that did not finish there. */
 const hasBackups = ({ at }: NodeRollout): boolean =>
-  Object.values(at.looked.files).some(({ isUnfinished }) => isUnfinished);
+  Object.values(at.inspection.files).some(({ isUnfinished }) => isUnfinished);
 
 /**
  * Returns the nodes on which the previous rollout succeeded except for removing the backups. Such a node is listed in
@@ -215,7 +215,9 @@ function findCompletedNodes(
   lostDuringCleanup: readonly string[],
 ): NodeRollout[] {
   const digestKey = ({ at, all }: NodeRollout): string =>
-    JSON.stringify(all.map((path) => at.looked.files[path]?.sha256 ?? null));
+    JSON.stringify(
+      all.map((path) => at.inspection.files[path]?.sha256 ?? null),
+    );
   const completedKeys = [
     ...nodes.filter((node) => !hasBackups(node)),
     ...upToDate,
@@ -236,7 +238,7 @@ function findCompletedNodes(
 function findInterruptedNodes(
   rollout: Rollout,
   nodes: readonly NodeRollout[],
-  reports: ReadonlyMap<NodeRollout, readonly Report[]>,
+  reports: ReadonlyMap<NodeRollout, readonly CommandReport[]>,
 ): UpdatedNode[] {
   return nodes.filter(hasBackups).map((node) => ({
     node,
@@ -256,7 +258,7 @@ function inspectedDigests({ at, files, paths }: NodeRollout) {
   return Object.fromEntries(
     files
       .filter(({ path }) => paths.includes(path))
-      .map(({ path }) => [path, at.looked.files[path]?.sha256 ?? null]),
+      .map(({ path }) => [path, at.inspection.files[path]?.sha256 ?? null]),
   );
 }
 
@@ -278,17 +280,17 @@ async function stageOnAllNodes(
   { resource, folders, checks, trial, reports = [] }: Rollout,
   nodes: readonly NodeRollout[],
   isTrial: boolean,
-): Promise<ReadonlyMap<NodeRollout, readonly Report[]>> {
+): Promise<ReadonlyMap<NodeRollout, readonly CommandReport[]>> {
   const outcomes = await Promise.allSettled(
     nodes.map(({ at, files, paths, builds, fileChecks = [] }) =>
-      stageFiles(at.who, at.node, {
+      stageFiles(at.target, at.node, {
         ...{ files, paths, folders, builds, reports, isTrial },
         checks: [...fileChecks, ...checks],
         trial: trial?.staged,
       }),
     ),
   );
-  const reportsByNode = new Map<NodeRollout, readonly Report[]>();
+  const reportsByNode = new Map<NodeRollout, readonly CommandReport[]>();
   const nodeFailures: string[] = [];
   const findings = new Map<string, readonly Finding[]>();
   let advice = "Correct the files.";
@@ -303,10 +305,10 @@ async function stageOnAllNodes(
     const nodeFindings =
       trial && isTrial ? stagedFindings.map(trial.inPreview) : stagedFindings;
     findings.set(node.at.node, nodeFindings);
-    const refusals = trial ? refusalsIn(trial, nodeFindings) : [];
+    const refusals = trial ? formatBlockingFindings(trial, nodeFindings) : [];
     if (trial && refusals.length > 0)
       advice = `Correct the files. ${trial.howToSkip}`;
-    if (failed.length > 0) refusals.push(inWords(failed));
+    if (failed.length > 0) refusals.push(formatFailedCommands(failed));
     if (refusals.length === 0) reportsByNode.set(node, reports);
     else nodeFailures.push(`On ${node.at.node}:\n${refusals.join("\n")}`);
   });
@@ -328,7 +330,7 @@ async function stageOnAllNodes(
  */
 async function unstage(nodes: readonly NodeRollout[]): Promise<void> {
   await Promise.allSettled(
-    nodes.map(({ at, all }) => unstageFiles(at.who, all)),
+    nodes.map(({ at, all }) => unstageFiles(at.target, all)),
   );
 }
 
@@ -346,7 +348,7 @@ async function rollBack(
       const { node } = updatedNode;
       try {
         const { activation, byCluster } = updatedNode;
-        const failed = await revertFiles(node.at.who, node.at.node, {
+        const failed = await revertFiles(node.at.target, node.at.node, {
           files: node.files,
           paths: node.all,
           activate: [...activation.argv, ...(activation.onReturn ?? [])],
@@ -355,7 +357,7 @@ async function rollBack(
         return failed.length === 0
           ? []
           : [
-              `The old files are back on ${node.at.node}, and could not be put to use there:\n${inWords(failed)}`,
+              `The old files are back on ${node.at.node}, and could not be put to use there:\n${formatFailedCommands(failed)}`,
             ];
       } catch (error) {
         return [
@@ -380,7 +382,7 @@ async function rollBack(
 export class HalfAppliedError extends PacemakerError {}
 
 /** Formats failed commands for an error message, each with its exit code and output. */
-export function inWords(failed: readonly Failed[]): string {
+export function formatFailedCommands(failed: readonly FailedCommand[]): string {
   return failed
     .map(
       ({ argv, code, words: output }) =>

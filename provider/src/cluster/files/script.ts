@@ -7,23 +7,23 @@ import type { FileBuild, ObservedFile, DesiredFile } from "../../model/files";
 import { findPython, pythonCommand } from "../../common/python";
 import { readNodeScript } from "../../common/nodeScripts";
 import type { Host } from "../../ssh";
-import { refuseOldPacemaker } from "../nodes/version";
+import { assertSupportedPacemaker } from "../nodes/version";
 import { indent } from "../../common/reporter";
 
 /** The exit code and output of a command that ran on a node. */
-export interface Report {
+export interface CommandReport {
   readonly code: number;
   /** The combined standard output and standard error. */
   readonly words: string;
 }
 
 /** A command that exited with a nonzero code. */
-export interface Failed extends Report {
+export interface FailedCommand extends CommandReport {
   readonly argv: readonly string[];
 }
 
 /** A problem that a trial of the service has detected. */
-export interface Finding {
+export interface TrialFinding {
   readonly kind: string;
   /** The part of the service that the finding concerns, or an empty string. */
   readonly subject: string;
@@ -32,21 +32,21 @@ export interface Finding {
 }
 
 /** The result of probing the running service. */
-export interface Probed {
-  readonly findings: readonly Finding[];
+export interface ServiceProbeResult {
+  readonly findings: readonly TrialFinding[];
   /** A record of the service's responses, which a later probe compares against. */
   readonly state?: unknown;
 }
 
 /** A reason why a file cannot be managed as declared on a node. `problemFormatters` lists the kinds. */
-export interface Problem {
+export interface FileProblem {
   readonly kind: string;
   readonly path: string;
   readonly detail: string;
 }
 
 /** The result of inspecting the files on one node. */
-export interface Looked {
+export interface FileInspection {
   /** The output of `crm_node --name`, or an empty string if that failed. */
   readonly node: string;
   readonly hostName: string;
@@ -55,11 +55,11 @@ export interface Looked {
   /** The output of `crm_mon --version`. */
   readonly version?: string;
   readonly files: Readonly<Record<string, ObservedFile>>;
-  readonly problems: readonly Problem[];
-  readonly reports: readonly Report[];
+  readonly problems: readonly FileProblem[];
+  readonly reports: readonly CommandReport[];
 }
 
-export interface LookRequest {
+export interface FileInspectionRequest {
   readonly paths: readonly string[];
   /**
    * Folders that staging will create. If such a folder is missing, its files count as absent, which is not an error.
@@ -88,10 +88,10 @@ export interface StageRequest {
   readonly isTrial: boolean;
 }
 
-export interface Staged {
-  readonly failed: readonly Failed[];
-  readonly reports: readonly Report[];
-  readonly findings?: readonly Finding[];
+export interface StageResponse {
+  readonly failed: readonly FailedCommand[];
+  readonly reports: readonly CommandReport[];
+  readonly findings?: readonly TrialFinding[];
 }
 
 export interface ActivateRequest {
@@ -130,7 +130,7 @@ ${findPython}
  * Returns node.py with the request embedded at the top. The text is sent on standard input, so that file contents never
  * appear in a process's arguments.
  */
-export function scriptFor(request: object): string {
+export function buildFileScript(request: object): string {
   const script = readNodeScript(__dirname, "node.py");
   const encodedRequest = Buffer.from(JSON.stringify(request), "utf8").toString(
     "base64",
@@ -139,7 +139,7 @@ export function scriptFor(request: object): string {
 }
 
 /** The host on which node.py runs, and the resource whose files it works on. */
-export interface Who {
+export interface FileScriptTarget {
   readonly host: Host;
   /** The login user. Any user other than root needs sudo. */
   readonly user: string;
@@ -152,22 +152,20 @@ export interface Who {
 /**
  * Returns the state of the files on a node, together with the node's name and its view of the cluster. Changes nothing.
  */
-export async function lookAt(
-  target: Who,
-  request: LookRequest,
-): Promise<Looked> {
-  const response = await runFileScript<Partial<Looked> & ProblemResponse>(
-    target,
-    { do: "look", ...request },
-    ...([true, 60] as const),
-  );
+export async function inspectFiles(
+  target: FileScriptTarget,
+  request: FileInspectionRequest,
+): Promise<FileInspection> {
+  const response = await runFileScript<
+    Partial<FileInspection> & ProblemResponse
+  >(target, { do: "look", ...request }, ...([true, 60] as const));
   // If the script failed before it could inspect anything, the response contains only `problems`.
   if (response.hostName === undefined)
-    refuseProblems(target.resource, [
+    assertNoFileProblems(target.resource, [
       { node: target.host.label, problems: response.problems ?? [] },
     ]);
-  const inspection = response as Looked;
-  refuseOldPacemaker(target.host, inspection);
+  const inspection = response as FileInspection;
+  assertSupportedPacemaker(target.host, inspection);
   return inspection;
 }
 
@@ -176,17 +174,17 @@ export async function lookAt(
  * files next to the existing ones.
  */
 export async function stageFiles(
-  target: Who,
+  target: FileScriptTarget,
   node: string,
   request: StageRequest,
-): Promise<Staged> {
-  const response = await runFileScript<Staged & ProblemResponse>(
+): Promise<StageResponse> {
+  const response = await runFileScript<StageResponse & ProblemResponse>(
     target,
     { do: "stage", ...request },
     request.isTrial,
     180,
   );
-  refuseProblems(target.resource, [
+  assertNoFileProblems(target.resource, [
     { node, problems: response.problems ?? [] },
   ]);
   return response;
@@ -194,17 +192,14 @@ export async function stageFiles(
 
 /** Runs the trial command that probes the running service. */
 export async function probeService(
-  target: Who,
+  target: FileScriptTarget,
   node: string,
   request: Pick<ActivateRequest, "files"> & { argv: readonly string[] },
-): Promise<Probed> {
-  const response = await runFileScript<Partial<Probed> & ProblemResponse>(
-    target,
-    { do: "probe", ...request },
-    true,
-    90,
-  );
-  refuseProblems(target.resource, [
+): Promise<ServiceProbeResult> {
+  const response = await runFileScript<
+    Partial<ServiceProbeResult> & ProblemResponse
+  >(target, { do: "probe", ...request }, true, 90);
+  assertNoFileProblems(target.resource, [
     { node, problems: response.problems ?? [] },
   ]);
   return { findings: response.findings ?? [], state: response.state };
@@ -215,10 +210,10 @@ export async function probeService(
  * command that failed, if any.
  */
 export async function commitFiles(
-  target: Who,
+  target: FileScriptTarget,
   node: string,
   request: CommitRequest,
-): Promise<readonly Failed[]> {
+): Promise<readonly FailedCommand[]> {
   return runAndActivate(target, node, { do: "commit", ...request });
 }
 
@@ -227,25 +222,25 @@ export async function commitFiles(
  * any.
  */
 export async function revertFiles(
-  target: Who,
+  target: FileScriptTarget,
   node: string,
   request: ActivateRequest,
-): Promise<readonly Failed[]> {
+): Promise<readonly FailedCommand[]> {
   return runAndActivate(target, node, { do: "revert", ...request });
 }
 
 /** Deletes the files, and then the folders that are empty. The activation commands run only if a file was deleted. */
 export async function deleteFiles(
-  target: Who,
+  target: FileScriptTarget,
   node: string,
   request: ActivateRequest & { readonly folders: readonly string[] },
-): Promise<readonly Failed[]> {
+): Promise<readonly FailedCommand[]> {
   return runAndActivate(target, node, { do: "delete", ...request });
 }
 
 /** Removes the staged copies of the files. */
 export async function unstageFiles(
-  target: Who,
+  target: FileScriptTarget,
   paths: readonly string[],
 ): Promise<void> {
   await runFileScript(target, { do: "unstage", paths }, true, 60);
@@ -253,25 +248,25 @@ export async function unstageFiles(
 
 /** Removes the backups and staged copies that a rollout has left next to the files. */
 export async function finishFiles(
-  target: Who,
+  target: FileScriptTarget,
   paths: readonly string[],
 ): Promise<void> {
   await runFileScript(target, { do: "finish", paths }, true, 60);
 }
 
 interface ProblemResponse {
-  readonly problems?: readonly Problem[];
+  readonly problems?: readonly FileProblem[];
 }
 
 async function runAndActivate(
-  target: Who,
+  target: FileScriptTarget,
   node: string,
   request: ActivateRequest & { do: string },
-): Promise<readonly Failed[]> {
+): Promise<readonly FailedCommand[]> {
   const { failed, problems } = await runFileScript<
-    { failed: readonly Failed[] } & ProblemResponse
+    { failed: readonly FailedCommand[] } & ProblemResponse
   >(target, { ...request, activateSeconds }, false, activateSeconds + 60);
-  refuseProblems(target.resource, [{ node, problems: problems ?? [] }]);
+  assertNoFileProblems(target.resource, [{ node, problems: problems ?? [] }]);
   return failed;
 }
 
@@ -279,7 +274,9 @@ async function runAndActivate(
  * Returns the command that runs Python on the node. A sudoers rule names the interpreter itself, so its path is looked
  * up first for a user other than root.
  */
-async function resolvePythonCommand(target: Who): Promise<string[]> {
+async function resolvePythonCommand(
+  target: FileScriptTarget,
+): Promise<string[]> {
   if (target.user === "root") return pythonCommand("-");
   if (target.python === undefined) {
     const { stdout } = await target.host.exec(["/bin/sh", "-s"], {
@@ -298,14 +295,14 @@ async function resolvePythonCommand(target: Who): Promise<string[]> {
  * @param reads whether the request is safe to repeat after a lost connection
  */
 async function runFileScript<Result>(
-  target: Who,
+  target: FileScriptTarget,
   request: object,
   reads: boolean,
   timeoutSeconds: number,
 ): Promise<Result> {
   const { host, user, resource } = target;
   const result = await host.exec(await resolvePythonCommand(target), {
-    stdin: scriptFor({ ...request, id: resource }),
+    stdin: buildFileScript({ ...request, id: resource }),
     rights: user === "root" ? "none" : "root",
     reads,
     timeoutSeconds,
@@ -332,7 +329,7 @@ async function runFileScript<Result>(
 }
 
 const problemFormatters: Readonly<
-  Record<string, (problem: Problem) => string>
+  Record<string, (problem: FileProblem) => string>
 > = {
   "no-folder": ({ detail }) =>
     `the folder ${detail} is not there: make it on each node, or correct the path`,
@@ -354,11 +351,11 @@ const problemFormatters: Readonly<
 };
 
 /** Throws a PacemakerError (conflict) that lists the file problems of all nodes, if there are any. */
-export function refuseProblems(
+export function assertNoFileProblems(
   resource: string,
   problemsByNode: readonly {
     readonly node: string;
-    readonly problems: readonly Problem[];
+    readonly problems: readonly FileProblem[];
   }[],
 ): void {
   const lines = problemsByNode.flatMap(({ node, problems }) =>

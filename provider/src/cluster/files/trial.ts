@@ -2,9 +2,9 @@
 import { PacemakerError } from "../../common/errors";
 import { indent, type Warn } from "../../common/reporter";
 import type { NodeRollout } from "./rollout";
-import { probeService, type Finding } from "./script";
+import { probeService, type TrialFinding } from "./script";
 
-export type { Finding };
+export type { TrialFinding };
 
 /**
  * The commands that test the service that reads the files. The last line that each command prints is JSON of the form
@@ -21,20 +21,20 @@ export interface Trial {
   /** The kinds of findings that make the change fail. Other kinds are warnings. */
   readonly refusing: readonly string[];
   /** Adjusts a finding for a preview, in which other resources have not written their files yet. */
-  readonly inPreview: (finding: Finding) => Finding;
-  readonly describe: (finding: Finding) => string;
+  readonly inPreview: (finding: TrialFinding) => TrialFinding;
+  readonly describe: (finding: TrialFinding) => string;
   /** The last sentence of an error, which tells the user how to turn the trial off. */
   readonly howToSkip: string;
   readonly warn: Warn;
 }
 
-const formatFinding = (trial: Trial, finding: Finding): string =>
+const formatFinding = (trial: Trial, finding: TrialFinding): string =>
   `${trial.describe(finding)}:\n${indent(finding.lines.join("\n") || "no output")}`;
 
 /** Returns the message of each finding that makes the change fail. */
-export function refusalsIn(
+export function formatBlockingFindings(
   trial: Trial,
-  findings: readonly Finding[],
+  findings: readonly TrialFinding[],
 ): string[] {
   return findings
     .filter(({ kind }) => trial.refusing.includes(kind))
@@ -45,7 +45,7 @@ export function refusalsIn(
 export function warnOfFindings(
   resource: string,
   trial: Trial,
-  byNode: ReadonlyMap<string, readonly Finding[]>,
+  byNode: ReadonlyMap<string, readonly TrialFinding[]>,
 ): void {
   const nodesByMessage = new Map<string, Set<string>>();
   for (const [node, findings] of byNode)
@@ -66,13 +66,13 @@ export function warnOfFindings(
  *
  * @returns a function that probes the service again, and throws a PacemakerError if it responds worse than before
  */
-export async function recordService(
+export async function recordServiceBaseline(
   resource: string,
   trial: Trial,
   { at, files }: NodeRollout,
 ): Promise<() => Promise<void>> {
   const probe = (...extraArgs: string[]) =>
-    probeService(at.who, at.node, {
+    probeService(at.target, at.node, {
       argv: [...trial.live, ...extraArgs],
       files,
     });
@@ -81,12 +81,12 @@ export async function recordService(
     const { findings } = before.state
       ? await probe(JSON.stringify(before.state))
       : before;
-    const refusals = refusalsIn(trial, findings);
+    const refusals = formatBlockingFindings(trial, findings);
     if (refusals.length > 0)
       throw new PacemakerError(
         "cluster",
         `${resource}: the new files do not work on ${at.node}:\n${refusals.join("\n")}\n${trial.howToSkip}`,
-        at.who.host.address,
+        at.target.host.address,
       );
     warnOfFindings(resource, trial, new Map([[at.node, findings]]));
   };

@@ -1,7 +1,7 @@
 /** Inspects the files that `healthCheck` and `reportCrashes` install on the nodes. This needs no privileges. */
 import { createHash } from "node:crypto";
 import { healthCheckAgentFiles } from "../../postfix/healthCheck/agentFiles";
-import type { Member } from "./nodeSet";
+import type { ClusterNode } from "./nodeSet";
 import type { ClusterSession } from "../../session/clusterSession";
 import { onEachNode } from "./onEach";
 
@@ -9,7 +9,7 @@ import { onEachNode } from "./onEach";
  * Returns the nodes where a file of the health check agent is missing or differs from this version's. Unreachable nodes
  * are omitted.
  */
-export async function nodesWithOtherAgent(
+export async function findNodesWithOutdatedAgent(
   session: ClusterSession,
   check: string,
 ): Promise<string[]> {
@@ -27,7 +27,7 @@ export async function nodesWithOtherAgent(
 }
 
 /** Returns the paths of the systemd drop-ins under /etc/systemd/system on a node, using one command for all units. */
-export async function dropInsOn({ host }: Member): Promise<Set<string>> {
+export async function listDropIns({ host }: ClusterNode): Promise<Set<string>> {
   const argv = [
     "/usr/bin/find",
     "/etc/systemd/system",

@@ -13,20 +13,20 @@ import {
   type ExecOptions,
   type Host,
 } from "../../ssh";
-import { refusal, refuseHidden } from "./refusal";
+import { commandError, assertCibVisible } from "./refusal";
 import { checkPacemakerVersion } from "./version";
 import type { ClusterSession } from "../../session/clusterSession";
 
 /** A cluster node that is reachable over SSH. */
-export interface Member {
+export interface ClusterNode {
   readonly host: Host;
   /** The node's name in Pacemaker. */
   readonly node: string;
 }
 
 /** The result of connecting to one host: its cluster node, or the error. */
-export type Reach =
-  | { readonly address: string; readonly member: Member }
+export type HostAttempt =
+  | { readonly address: string; readonly member: ClusterNode }
   | {
       readonly address: string;
       readonly error: PacemakerError;
@@ -45,13 +45,13 @@ export class NodeSet {
   /** Equal for all connections to the same nodes. */
   readonly key: string;
   /** Hosts that were lost during a command. They are tried last for the rest of the run. */
-  readonly setBack = new Set<string>();
+  readonly deprioritizedHosts = new Set<string>();
   /** The cluster's node names, as the first host reported them. Every other host must belong to the same cluster. */
   nodeNames?: readonly string[];
   /** The node that runs commands, once a choice has been started. */
   chosen?: Promise<ChosenNode>;
   /** The node that was chosen last. */
-  member?: Member;
+  member?: ClusterNode;
   /** Whether a login to any host has succeeded. */
   isReached = false;
 
@@ -74,7 +74,7 @@ export class NodeSet {
 
 /** The node that was chosen to run commands, and the status that was read to choose it. */
 interface ChosenNode {
-  readonly member: Member;
+  readonly member: ClusterNode;
   readonly status: ClusterStatus;
 }
 
@@ -105,7 +105,9 @@ function routeOf({ hosts, port = 22, proxy }: Connection): unknown[] {
  * Connects to all hosts in parallel and reads their node names. Returns one promise per host. The promises never
  * reject: a failure is returned in the result.
  */
-export function reachEach(session: ClusterSession): Promise<Reach>[] {
+export function connectToAllHosts(
+  session: ClusterSession,
+): Promise<HostAttempt>[] {
   return session.connection.hosts.map((address) =>
     connectToHost(session, address),
   );
@@ -115,7 +117,7 @@ export function reachEach(session: ClusterSession): Promise<Reach>[] {
 export async function connectToHost(
   session: ClusterSession,
   address: string,
-): Promise<Reach> {
+): Promise<HostAttempt> {
   let host: Host | undefined;
   try {
     host = await session.nodes.open(session.connection, address);
@@ -135,11 +137,11 @@ export async function connectToHost(
  *
  * @param attempts the result of `connectToAllHosts`, if the caller has already started connecting
  */
-export async function memberOn(
+export async function findNodeByName(
   session: ClusterSession,
   node: string,
-  attempts = reachEach(session),
-): Promise<Member | undefined> {
+  attempts = connectToAllHosts(session),
+): Promise<ClusterNode | undefined> {
   return new Promise((resolve) => {
     const pending = attempts.map(async (attempt) => {
       const result = await attempt;
@@ -156,22 +158,22 @@ export async function memberOn(
  *
  * @param work also receives the cluster status if it was just read in order to choose the node
  */
-export async function onMember<Result>(
+export async function withNodeFailover<Result>(
   session: ClusterSession,
-  work: (member: Member, freshStatus?: ClusterStatus) => Promise<Result>,
+  work: (member: ClusterNode, freshStatus?: ClusterStatus) => Promise<Result>,
   attemptsLeft = session.connection.hosts.length,
 ): Promise<Result> {
   const isNewChoice = session.nodes.chosen === undefined;
   const { member, status } = await getChosenNode(session);
   const reading = work(member, isNewChoice ? status : undefined);
   const retryOnAnotherNode = (): Promise<Result> => {
-    loseMember(session, member);
-    return onMember(session, work, attemptsLeft - 1);
+    deprioritizeNode(session, member);
+    return withNodeFailover(session, work, attemptsLeft - 1);
   };
   if (attemptsLeft <= 1) return reading;
   if (await settlesWithin(reading, slowReadMs))
     return reading.catch((error: unknown) => {
-      if (isLost(error)) return retryOnAnotherNode();
+      if (isNodeLostError(error)) return retryOnAnotherNode();
       throw error;
     });
   return Promise.any([reading, retryOnAnotherNode()]).catch(
@@ -205,7 +207,7 @@ async function settlesWithin(
  * Whether the error means that the node is unreachable or outside the quorate partition, as opposed to a failure of the
  * command itself.
  */
-export function isLost(error: unknown): boolean {
+export function isNodeLostError(error: unknown): boolean {
   return (
     error instanceof PacemakerError &&
     ["connect", "unknown-outcome", "quorum", "timeout"].includes(error.kind)
@@ -213,8 +215,11 @@ export function isLost(error: unknown): boolean {
 }
 
 /** Moves a node to the end of the order of preference, so that the next command uses another node if there is one. */
-export function loseMember(session: ClusterSession, member: Member): void {
-  session.nodes.setBack.add(member.host.address);
+export function deprioritizeNode(
+  session: ClusterSession,
+  member: ClusterNode,
+): void {
+  session.nodes.deprioritizedHosts.add(member.host.address);
   // A concurrent caller may already have replaced this node. Keep the new choice in that case.
   if (session.nodes.member === member) delete session.nodes.chosen;
 }
@@ -235,7 +240,7 @@ function getChosenNode(session: ClusterSession): Promise<ChosenNode> {
 
 /** Chooses a node of the quorate partition. Hosts are tried in order of preference, without waiting for a slow host. */
 async function chooseNode(session: ClusterSession): Promise<ChosenNode> {
-  const { setBack } = session.nodes;
+  const { deprioritizedHosts: setBack } = session.nodes;
   const allHosts = session.connection.hosts;
   const hosts = [
     ...allHosts.filter((address) => !setBack.has(address)),
@@ -260,7 +265,7 @@ async function chooseNode(session: ClusterSession): Promise<ChosenNode> {
         asPacemakerError(error.errors[index]),
       ]),
     );
-    throw noMember(allHosts, errors);
+    throw noUsableHostError(allHosts, errors);
   }
 }
 
@@ -283,7 +288,7 @@ async function probeHost(
  */
 function assertSameCluster(
   session: ClusterSession,
-  { host }: Member,
+  { host }: ClusterNode,
   { nodes }: ClusterStatus,
 ): void {
   const names = nodes.map((node) => node.name);
@@ -302,7 +307,7 @@ async function identifyNode(
   session: ClusterSession,
   address: string,
   host: Host,
-): Promise<Member> {
+): Promise<ClusterNode> {
   let name = session.nodes.names.get(address);
   if (!name) {
     name = readNodeName(host);
@@ -319,12 +324,18 @@ async function readNodeName(host: Host): Promise<string> {
   });
   const text = result.stdout.trim();
   if (result.code === 0 && text !== "") return text;
-  throw await refusal({ host, node: host.address }, "crm_node --name", result);
+  throw await commandError(
+    { host, node: host.address },
+    "crm_node --name",
+    result,
+  );
 }
 
 /** Reads the cluster status as the node sees it, even if its partition has no quorum. */
-export async function readView(member: Member): Promise<ClusterStatus> {
-  const text = await read(member, [
+export async function readPartitionStatus(
+  member: ClusterNode,
+): Promise<ClusterStatus> {
+  const text = await runClusterCommand(member, [
     crmMon,
     "--output-as=xml",
     "--inactive",
@@ -332,7 +343,7 @@ export async function readView(member: Member): Promise<ClusterStatus> {
     if (error instanceof PacemakerError && error.kind === "cluster") {
       await checkPacemakerVersion(member.host, "");
       // In Pacemaker 3.0, crm_mon crashes if an ACL hides part of the configuration.
-      await refuseHidden(member);
+      await assertCibVisible(member);
     }
     throw error;
   });
@@ -345,8 +356,8 @@ export async function readView(member: Member): Promise<ClusterStatus> {
  *
  * @throws PacemakerError (quorum) if the node is not in the quorate partition.
  */
-export async function readStatus(member: Member): Promise<ClusterStatus> {
-  const status = await readView(member);
+export async function readStatus(member: ClusterNode): Promise<ClusterStatus> {
+  const status = await readPartitionStatus(member);
   const self = status.nodes.find((node) => node.name === member.node);
   const cause =
     status.dc === undefined
@@ -372,8 +383,8 @@ export async function readStatus(member: Member): Promise<ClusterStatus> {
  * Runs a Pacemaker command on a node and returns its standard output, or throws if it fails. The command counts as
  * read-only unless `options` says otherwise.
  */
-export async function read(
-  member: Member,
+export async function runClusterCommand(
+  member: ClusterNode,
   argv: readonly string[],
   options: ExecOptions = {},
 ): Promise<string> {
@@ -383,7 +394,7 @@ export async function read(
     ...options,
   });
   if (result.code === 0) return result.stdout;
-  throw await refusal(member, argv.join(" "), result);
+  throw await commandError(member, argv.join(" "), result);
 }
 
 const quorumIgnoredNote =
@@ -394,11 +405,11 @@ const quorumIgnoredNote =
  * succeeds and shows a cluster with no nodes and no DC.
  */
 async function parseCrmMonOutput(
-  member: Member,
+  member: ClusterNode,
   text: string,
 ): Promise<ClusterStatus> {
   const hasController = /<current_dc [^>]*present="true"/.test(text);
-  if (!hasController) await refuseHidden(member);
+  if (!hasController) await assertCibVisible(member);
   const cause = findCrmMonError(text);
   if (cause !== undefined)
     throw new PacemakerError(
@@ -406,12 +417,12 @@ async function parseCrmMonOutput(
       `Pacemaker does not answer on ${member.node} (${member.host.label}): ${cause}. See "pcs status" there.`,
       member.host.address,
     );
-  return parse(member, "crm_mon", text, parseStatus);
+  return parseToolOutput(member, "crm_mon", text, parseStatus);
 }
 
 /** Parses a tool's output, and wraps a parser error in a PacemakerError that names the tool and the node. */
-export function parse<Result>(
-  member: Member,
+export function parseToolOutput<Result>(
+  member: ClusterNode,
   tool: string,
   text: string,
   parser: (text: string) => Result,
@@ -436,7 +447,7 @@ export function parse<Result>(
 }
 
 /** Builds the error for a connection in which no host is usable, listing the failure of each host. */
-export function noMember(
+export function noUsableHostError(
   hosts: readonly string[],
   errors: ReadonlyMap<string, PacemakerError>,
 ): PacemakerError {

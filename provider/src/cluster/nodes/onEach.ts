@@ -3,10 +3,10 @@ import { withTimeoutFallback } from "../../common/deferred";
 import type { ClusterSession } from "../../session/clusterSession";
 import {
   connectToHost,
-  isLost,
-  memberOn,
-  reachEach,
-  type Member,
+  isNodeLostError,
+  findNodeByName,
+  connectToAllHosts,
+  type ClusterNode,
 } from "./nodeSet";
 
 /** When to stop waiting for hosts that do not answer. */
@@ -41,7 +41,7 @@ export async function onEachHost<Result>(
 /** Runs the work on each node whose Pacemaker answers, and concatenates the results. Other hosts are skipped. */
 export async function onEachNode<Item>(
   session: ClusterSession,
-  work: (node: Member) => Promise<readonly Item[]>,
+  work: (node: ClusterNode) => Promise<readonly Item[]>,
 ): Promise<Item[]> {
   const lists = await onEachHost(session, async (address) => {
     const attempt = await connectToHost(session, address);
@@ -54,23 +54,23 @@ export async function onEachNode<Item>(
 const nodeTimeoutMs = 5000;
 
 /** Runs a query on the named nodes in parallel and returns the results by node. Unreachable nodes are omitted. */
-export async function lookedAt<Answer>(
+export async function queryNodes<Answer>(
   session: ClusterSession,
   nodes: readonly string[],
-  query: (member: Member) => Promise<Answer>,
+  query: (member: ClusterNode) => Promise<Answer>,
 ): Promise<ReadonlyMap<string, Answer>> {
-  const attempts = reachEach(session);
+  const attempts = connectToAllHosts(session);
   const queries = nodes.map(async (node) => {
     const member = await withTimeoutFallback(
       nodeTimeoutMs,
-      memberOn(session, node, attempts),
+      findNodeByName(session, node, attempts),
       () => undefined,
     );
     if (!member) return [];
     try {
       return [[node, await query(member)] as const];
     } catch (error) {
-      if (isLost(error)) return [];
+      if (isNodeLostError(error)) return [];
       throw error;
     }
   });

@@ -1,7 +1,7 @@
 /** Finds the nodes on which a systemd unit can be stopped and disabled, and reports the nodes on which it cannot. */
 import { PacemakerError } from "../../common/errors";
 import type { ClusterStatus } from "../../model/status";
-import { type Member, type Reach, connectToHost } from "./nodeSet";
+import { type ClusterNode, type HostAttempt, connectToHost } from "./nodeSet";
 import type { Warn } from "../../common/reporter";
 import type { ClusterSession } from "../../session/clusterSession";
 import { onEachHost } from "./onEach";
@@ -15,12 +15,12 @@ import { onEachHost } from "./onEach";
  *
  * @throws PacemakerError if a host is unreachable although its node may be online, or if a host is not in the cluster.
  */
-export async function onlineMembers(
+export async function findOnlineNodes(
   session: ClusterSession,
   status: ClusterStatus,
   resource: string,
   tell: Warn = session.reporter.warn,
-): Promise<{ members: Member[]; pendingNodes: string[] }> {
+): Promise<{ members: ClusterNode[]; pendingNodes: string[] }> {
   const { members, lost } = await reachNodes(session, status);
   for (const { host, node } of members)
     if (!status.nodes.some(({ name }) => name === node))
@@ -42,7 +42,9 @@ export async function onlineMembers(
         `\nThe cluster says that ${unreached.map((node) => node.name).join(", ")} is online.`,
       lost[0]!.address,
     );
-  const partitioned = members.filter(({ isStranded }) => isStranded);
+  const partitioned = members.filter(
+    ({ isPartitioned: isStranded }) => isStranded,
+  );
   const offline = [
     ...others.filter((node) => !node.online).map((node) => node.name),
     ...partitioned.map(({ node }) => node),
@@ -60,16 +62,16 @@ export async function onlineMembers(
         `not among connection.hosts. Add its address, or run "systemctl disable --now" there.`,
     );
   return {
-    members: members.filter(({ isStranded }) => !isStranded),
+    members: members.filter(({ isPartitioned: isStranded }) => !isStranded),
     // If every host answered, the other offline nodes are not in `connection.hosts`, so a later run cannot reach them.
     pendingNodes:
       lost.length > 0 ? offline : partitioned.map(({ node }) => node),
   };
 }
 
-interface ReachedNode extends Member {
+interface ReachedNode extends ClusterNode {
   /** Whether the node runs Pacemaker but is outside our partition. Its own partition then controls its services. */
-  readonly isStranded: boolean;
+  readonly isPartitioned: boolean;
 }
 
 interface LostHost {
@@ -105,7 +107,7 @@ async function reachNodes(
         "member" in result &&
         nodeStatus !== undefined &&
         (!nodeStatus.online || nodeStatus.pending);
-      members.set(address, { ...member, isStranded });
+      members.set(address, { ...member, isPartitioned: isStranded });
       lost.delete(address);
     } else if ("error" in result) {
       lost.set(address, { address, error: result.error });
@@ -130,9 +132,9 @@ const gracePeriodMs = 300;
 
 /** Identifies a host that accepts SSH but whose Pacemaker is stopped, by matching its host name to an offline node. */
 async function identifyStoppedNode(
-  result: Extract<Reach, { error: PacemakerError }>,
+  result: Extract<HostAttempt, { error: PacemakerError }>,
   nodes: ClusterStatus["nodes"],
-): Promise<Member | undefined> {
+): Promise<ClusterNode | undefined> {
   const { host, error } = result;
   if (!host || error.kind !== "quorum") return undefined;
   try {

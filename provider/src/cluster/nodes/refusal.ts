@@ -2,7 +2,7 @@
 import { PacemakerError, type ErrorKind } from "../../common/errors";
 import type { ExecResult } from "../../ssh";
 import { indent } from "../../common/reporter";
-import type { Member } from "./nodeSet";
+import type { ClusterNode } from "./nodeSet";
 
 const cibadmin = "/usr/sbin/cibadmin";
 
@@ -18,8 +18,8 @@ const notInGroupRemedy =
  * Builds the error for a failed Pacemaker command. If permission was denied, runs `id` on the node to tell whether the
  * SSH user is missing from the haclient group or is restricted by an ACL.
  */
-export async function refusal(
-  member: Member,
+export async function commandError(
+  member: ClusterNode,
   command: string,
   result: ExecResult,
 ): Promise<PacemakerError> {
@@ -44,7 +44,7 @@ export async function refusal(
 /**
  * Throws if an ACL hides all or part of the CIB from the SSH user. Hidden objects would be mistaken for missing ones.
  */
-export async function refuseHidden(member: Member): Promise<void> {
+export async function assertCibVisible(member: ClusterNode): Promise<void> {
   const argv = [cibadmin, "--query", "--no-children"];
   const header = await member.host.exec(argv, {
     rights: "cluster",
@@ -53,7 +53,7 @@ export async function refuseHidden(member: Member): Promise<void> {
   const isPartlyHidden =
     header.code === 0 && /<cib\b(?![^>]*\bepoch=)/.test(header.stdout);
   if (header.code !== exitInsufficientPrivileges && !isPartlyHidden) return;
-  throw await refusal(member, argv.join(" "), {
+  throw await commandError(member, argv.join(" "), {
     ...header,
     code: exitInsufficientPrivileges,
     ...(isPartlyHidden
@@ -64,7 +64,7 @@ export async function refuseHidden(member: Member): Promise<void> {
 
 /** Builds the error for a failed command, with the error kind and the remedy that match its exit code. */
 function failure(
-  member: Member,
+  member: ClusterNode,
   command: string,
   result: ExecResult,
   rightsRemedy = notInGroupRemedy,

@@ -20,7 +20,7 @@ export async function checkPacemakerVersion(
   host: Host,
   status: string,
 ): Promise<void> {
-  refuseOldPacemaker(host, { status });
+  assertSupportedPacemaker(host, { status });
   const root = /<pacemaker-result\b[^>]*>/.exec(status)?.[0];
   const api = / api-version="([^"]*)"/.exec(root ?? "")?.[1];
   if (root !== undefined && !isOlder(api, oldestApiVersion)) return;
@@ -28,7 +28,7 @@ export async function checkPacemakerVersion(
   const result = await host
     .exec(showVersionCommand, { reads: true })
     .catch(() => undefined);
-  refuseOldPacemaker(host, { status, version: result?.stdout });
+  assertSupportedPacemaker(host, { status, version: result?.stdout });
 }
 
 /** The output of crm_mon on a node. */
@@ -45,7 +45,7 @@ interface CrmMonOutput {
  *
  * @throws PacemakerError (configuration) if the node or the DC is too old.
  */
-export function refuseOldPacemaker(
+export function assertSupportedPacemaker(
   host: Host,
   { status, version = "" }: CrmMonOutput,
 ): void {

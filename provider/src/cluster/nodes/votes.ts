@@ -1,9 +1,11 @@
 /** Reads the quorum votes from Corosync. */
 import { parseVotes, type Votes } from "../../model/votes";
-import type { Member } from "./nodeSet";
+import type { ClusterNode } from "./nodeSet";
 
 /** Runs corosync-quorumtool on a node and returns the votes, or undefined if the output does not contain them. */
-export async function votesOf(member: Member): Promise<Votes | undefined> {
+export async function readVotes(
+  member: ClusterNode,
+): Promise<Votes | undefined> {
   const { stdout } = await member.host.exec(
     ["/usr/sbin/corosync-quorumtool", "-s"],
     { rights: "cluster", reads: true },

@@ -1,10 +1,10 @@
 /** Reads the operations that resource agents advertise in their metadata. */
 import { parseAgentActions, type AgentAction } from "../../model/metadata";
-import type { Member } from "../nodes/nodeSet";
+import type { ClusterNode } from "../nodes/nodeSet";
 
 /** Returns, by agent, the operations that its metadata advertises. The list is empty if the node lacks the agent. */
-export async function actionsOf(
-  { host }: Member,
+export async function readAgentActions(
+  { host }: ClusterNode,
   agents: Iterable<string>,
 ): Promise<Map<string, readonly AgentAction[]>> {
   const queries = [...new Set(agents)].map(async (agent) => {

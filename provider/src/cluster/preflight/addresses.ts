@@ -7,10 +7,10 @@ import {
 } from "../../model/network";
 import { runPython } from "../../common/python";
 import { readNodeScript } from "../../common/nodeScripts";
-import type { Member } from "../nodes/nodeSet";
+import type { ClusterNode } from "../nodes/nodeSet";
 import { observeShared } from "../cibReader";
 import type { ClusterSession } from "../../session/clusterSession";
-import { lookedAt } from "../nodes/onEach";
+import { queryNodes } from "../nodes/onEach";
 
 /**
  * A shell command that pings its arguments in parallel and prints those that answer, which takes one second in total.
@@ -25,7 +25,7 @@ const pingAllCommand =
  *
  * @throws PacemakerError if no node is reachable.
  */
-export async function takenElsewhere(
+export async function findAddressesInUse(
   session: ClusterSession,
   addresses: readonly string[],
 ): Promise<string[]> {
@@ -45,7 +45,7 @@ export async function takenElsewhere(
   const nodes = status.nodes.filter(
     ({ online, isRemote }) => online && !isRemote,
   );
-  const addressesByNode = await lookedAt(
+  const addressesByNode = await queryNodes(
     session,
     nodes.map(({ name }) => name),
     readNodeAddresses,
@@ -61,7 +61,7 @@ const excludeAddresses = (
 ): string[] =>
   addresses.filter((ip) => !excluded.some((other) => sameAddress(other, ip)));
 
-async function readNodeAddresses({ host }: Member): Promise<string[]> {
+async function readNodeAddresses({ host }: ClusterNode): Promise<string[]> {
   const { stdout } = await host.exec(
     [
       "/usr/bin/env",

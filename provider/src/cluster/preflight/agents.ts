@@ -7,17 +7,17 @@ import {
   parsePlacement,
   type Placement,
 } from "../../model/placement";
-import type { Member } from "../nodes/nodeSet";
+import type { ClusterNode } from "../nodes/nodeSet";
 import { bannedNodes } from "../../diagnosis/causes/location";
 import { indent } from "../../common/reporter";
 import type { Observation } from "../cibReader";
 import type { ClusterSession } from "../../session/clusterSession";
-import { lookedAt } from "../nodes/onEach";
+import { queryNodes } from "../nodes/onEach";
 
 const crmResource = "/usr/sbin/crm_resource";
 
 /** An OCF resource agent and the options to validate. */
-export interface Configured {
+export interface AgentValidationRequest {
   readonly resource: string;
   readonly group?: string | undefined;
   /** The parts of the agent's name: "ocf:heartbeat:IPaddr2" has the provider "heartbeat" and the type "IPaddr2". */
@@ -25,7 +25,7 @@ export interface Configured {
   readonly type: string;
   readonly options: Readonly<Record<string, string>>;
   /** A cache key for the options that affect the result. Each key is validated once per node, agent and session. */
-  readonly alike: string;
+  readonly cacheKey: string;
 }
 
 /**
@@ -36,15 +36,15 @@ export interface Configured {
  * @param remedy the change to the program that the error message suggests
  * @throws PacemakerError (conflict) with the agent's message for each node that rejects the options.
  */
-export async function refuseWhereInvalid(
+export async function assertAgentAcceptsOptions(
   session: ClusterSession,
   observation: Observation,
-  request: Configured,
+  request: AgentValidationRequest,
   remedy: string,
 ): Promise<void> {
   const { resource, group, provider, type } = request;
-  const { nodes, placement } = nodesInQuestion(observation, resource, group);
-  const resultsByNode = await lookedAt(session, nodes, (member) =>
+  const { nodes, placement } = findCandidateNodes(observation, resource, group);
+  const resultsByNode = await queryNodes(session, nodes, (member) =>
     validateCached(session, member, request),
   );
   const failures = [...resultsByNode].filter(
@@ -62,14 +62,14 @@ export async function refuseWhereInvalid(
           )
           .join("\n") +
         `\n${failures.some(([, validation]) => validation!.isMissing) ? "Install the agent there (the package resource-agents has it)" : remedy}, ` +
-        `or keep it from these nodes ("pcs constraint location ${placed(placement, group ?? resource)} avoids NODE"). ` +
+        `or keep it from these nodes ("pcs constraint location ${pcsResourceSelector(placement, group ?? resource)} avoids NODE"). ` +
         `Nothing was changed.`,
     );
-  warnOfUnseen(session, resource, uncheckedNodes);
+  warnOfUncheckedNodes(session, resource, uncheckedNodes);
 }
 
 /** Warns that a preflight check could not run on the given nodes, if there are any. */
-export function warnOfUnseen(
+export function warnOfUncheckedNodes(
   session: ClusterSession,
   resource: string,
   uncheckedNodes: readonly string[],
@@ -87,7 +87,7 @@ const placementOf = (cib: Cib): Placement => cib.memo(parsePlacementOf, cib);
 const parsePlacementOf = (cib: Cib): Placement => parsePlacement(cib.text);
 
 /** Returns the online nodes from which no location constraint bans the resource, and the parsed placement rules. */
-export function nodesInQuestion(
+export function findCandidateNodes(
   { cib, status }: Observation,
   resource: string,
   group: string | undefined,
@@ -113,7 +113,10 @@ export function nodesInQuestion(
  * Returns the argument that selects a resource in `pcs constraint location`. pcs accepts a resource that does not exist
  * yet only as a pattern.
  */
-export function placed({ objects }: Placement, id: string): string {
+export function pcsResourceSelector(
+  { objects }: Placement,
+  id: string,
+): string {
   return objects.has(id) ? id : `'regexp%^${id}$'`;
 }
 
@@ -127,10 +130,10 @@ function describeValidationFailure({
 
 function validateCached(
   session: ClusterSession,
-  member: Member,
-  request: Configured,
+  member: ClusterNode,
+  request: AgentValidationRequest,
 ): Promise<AgentValidation | undefined> {
-  const { provider, type, alike } = request;
+  const { provider, type, cacheKey: alike } = request;
 
   const key = JSON.stringify([member.node, provider, type, alike]);
   return session.nodeCache.agentValidations.get(key, () =>
@@ -147,8 +150,8 @@ const withoutSystemd = {
 };
 
 async function runAgentValidation(
-  { host }: Member,
-  { provider, type, options }: Configured,
+  { host }: ClusterNode,
+  { provider, type, options }: AgentValidationRequest,
 ): Promise<AgentValidation | undefined> {
   const { stdout } = await host.exec(
     [

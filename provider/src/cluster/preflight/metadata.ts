@@ -5,17 +5,21 @@ import {
   parseAgentMetadata,
   type AgentMetadata,
 } from "../../model/metadata";
-import type { Member } from "../nodes/nodeSet";
+import type { ClusterNode } from "../nodes/nodeSet";
 import { indent } from "../../common/reporter";
 import type { Observation } from "../cibReader";
-import { nodesInQuestion, placed, warnOfUnseen } from "./agents";
+import {
+  findCandidateNodes,
+  pcsResourceSelector,
+  warnOfUncheckedNodes,
+} from "./agents";
 import type { ClusterSession } from "../../session/clusterSession";
-import { lookedAt } from "../nodes/onEach";
+import { queryNodes } from "../nodes/onEach";
 
 const crmResource = "/usr/sbin/crm_resource";
 
 /** A resource agent and the options to check against its metadata. */
-export interface Described {
+export interface MetadataCheckRequest {
   readonly resource: string;
   readonly group?: string | undefined;
   /** The agent's full name, as pcs writes it, such as "ocf:heartbeat:Filesystem". */
@@ -33,16 +37,16 @@ export interface Described {
  *
  * @throws PacemakerError (conflict) that lists the problems by node.
  */
-export async function refuseUnlessDescribed(
+export async function assertOptionsMatchMetadata(
   session: ClusterSession,
   observation: Observation,
-  { resource, group, agent, options, isMadeAnew }: Described,
+  { resource, group, agent, options, isMadeAnew }: MetadataCheckRequest,
 ): Promise<void> {
-  const { nodes, placement } = nodesInQuestion(observation, resource, group);
+  const { nodes, placement } = findCandidateNodes(observation, resource, group);
   const existing = observation.cib.primitives.get(resource);
   const isKept = existing?.agent === agent && isMadeAnew !== true;
   const currentOptions = isKept ? existing.options : undefined;
-  const metadataByNode = await lookedAt(session, nodes, (member) =>
+  const metadataByNode = await queryNodes(session, nodes, (member) =>
     cachedAgentMetadata(session, member, agent),
   );
   const problems = [...metadataByNode].flatMap(([node, metadata]) => {
@@ -62,7 +66,7 @@ export async function refuseUnlessDescribed(
       "conflict",
       `${resource}: the agent ${agent} cannot be used as declared:\n` +
         problems.map((line) => indent(line)).join("\n") +
-        `\n${isMissing ? `Install the agent there, or keep the resource from these nodes ("pcs constraint location ${placed(placement, group ?? resource)} avoids NODE")` : `Correct "options" ("pcs ${describeSubcommand(agent)}" shows what the agent takes)`}. ` +
+        `\n${isMissing ? `Install the agent there, or keep the resource from these nodes ("pcs constraint location ${pcsResourceSelector(placement, group ?? resource)} avoids NODE")` : `Correct "options" ("pcs ${describeSubcommand(agent)}" shows what the agent takes)`}. ` +
         `Nothing was changed.`,
       undefined,
       // Each node without the agent adds exactly one line, so equal counts mean that a missing agent is the only
@@ -76,7 +80,7 @@ export async function refuseUnlessDescribed(
       },
     );
   }
-  warnOfUnseen(
+  warnOfUncheckedNodes(
     session,
     resource,
     nodes.filter((node) => !metadataByNode.has(node)),
@@ -97,7 +101,7 @@ function describeSubcommand(agent: string): string {
  * Returns those of the named options that the agent can reload without a restart, according to its metadata on the
  * first online node. Returns an empty list if that node is unreachable.
  */
-export async function reloadable(
+export async function findReloadableOptions(
   session: ClusterSession,
   { status }: Observation,
   agent: string,
@@ -105,7 +109,7 @@ export async function reloadable(
 ): Promise<string[]> {
   const [node] = status.nodes.filter(({ online }) => online);
   if (!node || names.length === 0) return [];
-  const metadataByNode = await lookedAt(session, [node.name], (member) =>
+  const metadataByNode = await queryNodes(session, [node.name], (member) =>
     cachedAgentMetadata(session, member, agent),
   );
   const metadata = metadataByNode.get(node.name);
@@ -117,7 +121,7 @@ type MetadataResult = Promise<AgentMetadata | undefined>;
 /** Returns the agent's metadata on a node, or undefined if the agent is not installed. The result is cached. */
 function cachedAgentMetadata(
   session: ClusterSession,
-  member: Member,
+  member: ClusterNode,
   agent: string,
 ): MetadataResult {
   return session.nodeCache.agentMetadata.get(`${member.node} ${agent}`, () =>
@@ -126,7 +130,7 @@ function cachedAgentMetadata(
 }
 
 async function readAgentMetadata(
-  { host }: Member,
+  { host }: ClusterNode,
   agent: string,
 ): MetadataResult {
   const { code, stdout, stderr } = await host.exec(

@@ -12,7 +12,7 @@ const unreachableErrorKinds: readonly ErrorKind[] = [
 ] as ErrorKind[];
 
 /** Whether the error means that the cluster could not be queried. */
-export function isUnanswered(error: unknown): boolean {
+export function isClusterUnreachableError(error: unknown): boolean {
   return (
     error instanceof PacemakerError &&
     unreachableErrorKinds.includes(error.kind)
@@ -27,12 +27,12 @@ export function isUnanswered(error: unknown): boolean {
 const timeoutsMs = { connect: 5000, check: 30_000 };
 
 /** The timeout of a preflight check once a login has succeeded. `late` builds the error for exceeding it. */
-export interface Bound {
+export interface PreflightTimeout {
   readonly milliseconds: number;
   readonly late: (seconds: number) => PacemakerError;
 }
 
-const defaultTimeout: Bound = {
+const defaultTimeout: PreflightTimeout = {
   milliseconds: timeoutsMs.check,
   late: (seconds) =>
     new PacemakerError(
@@ -42,7 +42,9 @@ const defaultTimeout: Bound = {
 };
 
 /** Returns the default timeout, or one of the given length for a check that runs programs on the nodes. */
-export const boundOf = (seconds: number | undefined): Bound =>
+export const preflightTimeoutOf = (
+  seconds: number | undefined,
+): PreflightTimeout =>
   seconds === undefined
     ? defaultTimeout
     : { ...defaultTimeout, milliseconds: seconds * 1000 };
@@ -51,7 +53,7 @@ export const boundOf = (seconds: number | undefined): Bound =>
  * Runs a preflight check and returns its error, or undefined if it passes. If the cluster cannot be queried, logs one
  * warning and returns undefined: the create or update reports the problem later.
  */
-export async function whyForbidden(
+export async function findPreflightError(
   session: ClusterSession,
   check: () => Promise<void>,
   timeout = defaultTimeout,
@@ -71,7 +73,7 @@ export async function whyForbidden(
     connectTimeoutError && !session.nodes.isReached
       ? connectTimeoutError
       : await awaitError(checkResult, timeout.milliseconds, timeout.late);
-  if (!error || !isUnanswered(error)) return error;
+  if (!error || !isClusterUnreachableError(error)) return error;
   if (session.reporter.isFirst("preflight without answer"))
     session.reporter.warn(
       "cluster",

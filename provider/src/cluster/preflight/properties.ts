@@ -7,7 +7,7 @@ import {
 } from "../../model/metadata";
 import { propertySets, unconditionalValues } from "../../model/settings";
 import { sameValue } from "../../model/values";
-import type { Member } from "../nodes/nodeSet";
+import type { ClusterNode } from "../nodes/nodeSet";
 import type { Observation } from "../cibReader";
 import type { ClusterSession } from "../../session/clusterSession";
 
@@ -25,7 +25,7 @@ const listOptionsScript = [
 
 function readClusterOptions(
   session: ClusterSession,
-  member: Member,
+  member: ClusterNode,
 ): Promise<AgentMetadata> {
   return session.nodeCache.clusterOptions.get(member.node, async () => {
     const { stdout } = await member.host.exec(
@@ -45,7 +45,7 @@ function readClusterOptions(
  *
  * @throws PacemakerError (conflict) that names each property that is unknown or has an invalid value.
  */
-export async function refuseUnknownProperties(
+export async function assertValidClusterProperties(
   session: ClusterSession,
   { member, cib }: Observation,
   what: string,

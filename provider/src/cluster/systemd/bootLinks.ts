@@ -2,11 +2,11 @@
 import { PacemakerError } from "../../common/errors";
 import { fullUnitName, wrappedInstances, type Unit } from "../../model/unit";
 import type { Warn } from "../../common/reporter";
-import { inspect } from "./inspect";
-import type { Member } from "../nodes/nodeSet";
+import { inspectUnit } from "./inspect";
+import type { ClusterNode } from "../nodes/nodeSet";
 
 /** The service's unit or one of its wrappers, with the effects that stopping and disabling it has on other units. */
-export interface Starter extends Unit {
+export interface StarterUnit extends Unit {
   /** The active units that systemd stops when this unit is stopped. */
   readonly ends: readonly string[];
   /** The units that would no longer start at boot if this unit were disabled. */
@@ -21,14 +21,14 @@ export interface Starter extends Unit {
  * @param ownUnits the names of the units that are stopped anyway: the service and its wrapper
  * @param managed the names of the units that other cluster resources start
  */
-export async function withLosses(
-  member: Member,
+export async function withAffectedUnits(
+  member: ClusterNode,
   unit: Unit,
   ownUnits: ReadonlySet<string>,
   managed: Iterable<string>,
-): Promise<Starter> {
+): Promise<StarterUnit> {
   const [ends, strands] = await Promise.all([
-    unit.isActive ? endedBy(member, unit, ownUnits) : [],
+    unit.isActive ? findUnitsStoppedWith(member, unit, ownUnits) : [],
     unit.isEnabled
       ? findOrphanedInstances(member, unit, new Set([...ownUnits, ...managed]))
       : [],
@@ -37,7 +37,7 @@ export async function withLosses(
 }
 
 /** Matches the unit types that are not reported as affected, because they run no process of their own. */
-export const uncounted = /\.(target|slice|scope|device)$/;
+export const passiveUnitPattern = /\.(target|slice|scope|device)$/;
 
 /**
  * Whether the second unit exists only for `unit` and starts again with it, as nfs-mountd does with nfs-server. An
@@ -54,8 +54,8 @@ const isHelperOf = (unit: Unit, { names, startedBy }: Unit): boolean =>
  * Returns the active units that systemd stops together with `unit`, directly or transitively. The unit's helpers and
  * the socket, timer and path units that trigger it are omitted.
  */
-export async function endedBy(
-  member: Member,
+export async function findUnitsStoppedWith(
+  member: ClusterNode,
   unit: Unit,
   ownUnits: ReadonlySet<string>,
 ): Promise<string[]> {
@@ -66,9 +66,9 @@ export async function endedBy(
     for (const name of next) visited.add(name);
     await Promise.all(
       next.map(async (name) => {
-        const dependent = await inspect(member, name);
+        const dependent = await inspectUnit(member, name);
         if (!dependent.isActive) return;
-        if (!uncounted.test(name) && !isHelperOf(unit, dependent))
+        if (!passiveUnitPattern.test(name) && !isHelperOf(unit, dependent))
           stoppedUnits.push(name);
         await visit(dependent);
       }),
@@ -80,7 +80,7 @@ export async function endedBy(
 
 /** Returns the instances that only this wrapper starts, except those in `excluded`. */
 async function findOrphanedInstances(
-  member: Member,
+  member: ClusterNode,
   wrapper: Unit,
   excluded: ReadonlySet<string>,
 ): Promise<string[]> {
@@ -88,7 +88,7 @@ async function findOrphanedInstances(
     .map(fullUnitName)
     .filter((name) => !excluded.has(name));
   const instances = await Promise.all(
-    others.map((name) => inspect(member, name)),
+    others.map((name) => inspectUnit(member, name)),
   );
   return instances
     .filter(({ loadState }) => loadState === "loaded")
@@ -100,9 +100,9 @@ async function findOrphanedInstances(
 }
 
 /** The units that start the service on one node, with their effects on other units. */
-export interface Starters {
-  readonly member: Member;
-  readonly starters: readonly Starter[];
+export interface NodeStarterUnits {
+  readonly member: ClusterNode;
+  readonly starters: readonly StarterUnit[];
 }
 
 /**
@@ -114,14 +114,14 @@ export interface Starters {
  * @throws PacemakerError (conflict) if stopping the unit itself would stop other units, or if disabling a wrapper would
  *   keep other instances from starting at boot. The message includes a remedy.
  */
-export function sparing(
+export function protectDependentUnits(
   resource: string,
   unit: string,
-  startersByNode: readonly Starters[],
+  startersByNode: readonly NodeStarterUnits[],
   stopsOn: (node: string) => boolean,
   tell: Warn,
   managerOf: (name: string) => string | undefined,
-): Map<Member, readonly Starter[]> {
+): Map<ClusterNode, readonly StarterUnit[]> {
   const bootConflict = summarizeAffected(
     startersByNode,
     (starter) => starter.name !== unit,
@@ -136,7 +136,7 @@ export function sparing(
         `Nothing was changed.`,
     );
   }
-  const isStopped = (starter: Starter, { node }: Member): boolean =>
+  const isStopped = (starter: StarterUnit, { node }: ClusterNode): boolean =>
     starter.isActive && stopsOn(node);
   const stopConflict = summarizeAffected(
     startersByNode,
@@ -165,7 +165,10 @@ export function sparing(
         `have it depend on ${unit} no more. Nothing was changed.`,
     );
   }
-  const mustKeepRunning = (starter: Starter, member: Member): boolean =>
+  const mustKeepRunning = (
+    starter: StarterUnit,
+    member: ClusterNode,
+  ): boolean =>
     starter.name !== unit &&
     starter.ends.length > 0 &&
     isStopped(starter, member);
@@ -197,8 +200,8 @@ export function sparing(
  * all of them. Returns undefined if no unit is affected.
  */
 function summarizeAffected(
-  startersByNode: readonly Starters[],
-  matches: (starter: Starter, member: Member) => boolean,
+  startersByNode: readonly NodeStarterUnits[],
+  matches: (starter: StarterUnit, member: ClusterNode) => boolean,
   effect: "ends" | "strands",
 ): { name: string; nodes: string[]; others: string[] } | undefined {
   const affected = startersByNode.flatMap(({ member, starters }) =>

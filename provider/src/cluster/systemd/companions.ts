@@ -7,13 +7,13 @@ import {
   type Unit,
 } from "../../model/unit";
 import type { Warn } from "../../common/reporter";
-import { activeAmong, inspect, systemctl } from "./inspect";
-import { uncounted } from "./bootLinks";
-import type { Member } from "../nodes/nodeSet";
+import { filterActiveUnits, inspectUnit, systemctl } from "./inspect";
+import { passiveUnitPattern } from "./bootLinks";
+import type { ClusterNode } from "../nodes/nodeSet";
 
 /** The units that can start the service on a node: its wrappers first, and its own unit last. */
-export interface Starting {
-  readonly member: Member;
+export interface NodeStarters {
+  readonly member: ClusterNode;
   readonly starters: readonly Unit[];
 }
 
@@ -27,10 +27,10 @@ type NodesByUnit = Map<string, Set<string>>;
  * `ownUnits` holds the units that are stopped and disabled anyway. `isAlreadyManaged` is true if Pacemaker already
  * manages the service, in which case conflicting units have already been stopped.
  */
-export async function tellCompanions(
+export async function warnOfUnitSideEffects(
   resource: string,
   unit: string,
-  startersByNode: readonly Starting[],
+  startersByNode: readonly NodeStarters[],
   {
     ownUnits,
     isAlreadyManaged,
@@ -50,18 +50,19 @@ export async function tellCompanions(
       const isOther = (name: string) => !ownUnits.has(name);
       const conflicting = (isAlreadyManaged ? [] : starters.at(-1)!.conflicts)
         .filter(isOther)
-        .filter((name) => !uncounted.test(name));
+        .filter((name) => !passiveUnitPattern.test(name));
       const enabled = starters.filter(({ isEnabled }) => isEnabled);
       const installs = await Promise.all(
-        enabled.map((unit) => installOf(member, unit)),
+        enabled.map((unit) => readInstallSection(member, unit)),
       );
       const also = installs.flatMap((install) => install.also);
       await Promise.all([
-        activeAmong(member, conflicting).then((names) =>
+        filterActiveUnits(member, conflicting).then((names) =>
           names.forEach((name) => record(stopped, name)),
         ),
         ...also.filter(isOther).map(async (name) => {
-          if ((await inspect(member, name)).isEnabled) record(disabled, name);
+          if ((await inspectUnit(member, name)).isEnabled)
+            record(disabled, name);
         }),
       ]);
       installs.forEach(({ aliases }, index) => {
@@ -99,8 +100,8 @@ const formatNodeNames = (nodesByUnit: NodesByUnit): string =>
     .join(", ");
 
 /** Reads the [Install] section of a unit. It is empty if the unit files cannot be read, since only warnings use it. */
-export async function installOf(
-  member: Member,
+export async function readInstallSection(
+  member: ClusterNode,
   { names: [name = ""] }: Unit,
 ): Promise<InstallSection> {
   const { stdout } = await member.host.exec([systemctl, "cat", "--", name], {

@@ -2,10 +2,10 @@
 import { posix } from "node:path";
 import { PacemakerError } from "../../common/errors";
 import { indent } from "../../common/reporter";
-import { inspect, systemctl } from "./inspect";
-import type { Starter } from "./bootLinks";
-import { isLost, type Member } from "../nodes/nodeSet";
-import type { Touched } from "./restore";
+import { inspectUnit, systemctl } from "./inspect";
+import type { StarterUnit } from "./bootLinks";
+import { isNodeLostError, type ClusterNode } from "../nodes/nodeSet";
+import type { UnitChange } from "./restore";
 import type { UnitOnNodes } from "./findUnit";
 import type { ClusterSession } from "../../session/clusterSession";
 
@@ -24,7 +24,7 @@ const withoutSysV = { SYSTEMCTL_SKIP_SYSV: "1" };
  * ordinary unit. `systemctl disable` removes that link too, after which the unit cannot be started.
  */
 async function findLinkedUnitFile(
-  { host }: Member,
+  { host }: ClusterNode,
   name: string,
 ): Promise<string | undefined> {
   const link = `/etc/systemd/system/${name.replace(/@.*$/, "@")}.service`;
@@ -41,11 +41,11 @@ async function findLinkedUnitFile(
 }
 
 /** Links a unit file into systemd's directories. It has no effect if the link exists. */
-const linkUnitFile = ({ host }: Member, file: string) =>
+const linkUnitFile = ({ host }: ClusterNode, file: string) =>
   host.exec([systemctl, "link", file], { rights: "root" });
 
 /** Returns, by unit name, the nodes on which the unit or its wrapper runs outside Pacemaker and would be stopped. */
-export function straysOf(
+export function findUnitsRunningOutsideCluster(
   { starters }: UnitOnNodes,
   runsOn: ReadonlySet<string>,
 ): Map<string, string[]> {
@@ -58,7 +58,7 @@ export function straysOf(
 }
 
 const runsOutsideCluster = (
-  { isActive }: Starter,
+  { isActive }: StarterUnit,
   node: string,
   runsOn: ReadonlySet<string>,
 ): boolean => isActive && !runsOn.has(node);
@@ -78,7 +78,7 @@ export async function disableUnit(
   { unit, starters }: UnitOnNodes,
   runsOn: ReadonlySet<string>,
   holdReason?: string,
-  changes: Touched[] = [],
+  changes: UnitChange[] = [],
 ): Promise<void> {
   const units = [...starters].flatMap(([member, nodeStarters]) =>
     nodeStarters.map((before) => ({ member, before })),
@@ -130,7 +130,7 @@ export async function disableUnit(
         })
         .catch((error: unknown) => {
           // If the connection was lost, the inspection below shows whether the command took effect.
-          if (!isLost(error)) throw error;
+          if (!isNodeLostError(error)) throw error;
           return { code: -1, stdout: "", stderr: (error as Error).message };
         });
       if (file !== undefined) {
@@ -142,7 +142,7 @@ export async function disableUnit(
               `"systemctl link ${file}" there, or Pacemaker cannot start it.`,
           );
       }
-      const after = await inspect(member, name);
+      const after = await inspectUnit(member, name);
       if (after.isEnabled || (shouldStop && after.isActive))
         throw new PacemakerError(
           "cluster",

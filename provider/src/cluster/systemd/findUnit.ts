@@ -10,15 +10,20 @@ import {
   type Unit,
 } from "../../model/unit";
 import { ignoreWarning, type Warn } from "../../common/reporter";
-import { tellCompanions } from "./companions";
-import { inspect, inspectByAnyName } from "./inspect";
-import { endedBy, sparing, withLosses, type Starter } from "./bootLinks";
-import { unitsOfOthers, type UnitNames } from "./managedUnits";
-import { refuseSecondManager, warnOfLikelyManagers } from "./managers";
-import type { Member } from "../nodes/nodeSet";
-import { onlineMembers } from "../nodes/online";
+import { warnOfUnitSideEffects } from "./companions";
+import { inspectUnit, inspectUnitOrAlias } from "./inspect";
+import {
+  findUnitsStoppedWith,
+  protectDependentUnits,
+  withAffectedUnits,
+  type StarterUnit,
+} from "./bootLinks";
+import { findUnitsOfOtherResources, type UnitNames } from "./managedUnits";
+import { assertNoSecondManager, warnOfLikelyManagers } from "./managers";
+import type { ClusterNode } from "../nodes/nodeSet";
+import { findOnlineNodes } from "../nodes/online";
 import { warnOfOutsideStarts } from "./outsideStarts";
-import { tellStoppedWith } from "./stoppedWith";
+import { warnOfPartOfUnits } from "./stoppedWith";
 import type { ClusterSession } from "../../session/clusterSession";
 
 /** A declared systemd unit, as it was resolved on the cluster's nodes. */
@@ -32,14 +37,14 @@ export interface UnitOnNodes {
   /** The offline nodes, on which the unit must still be stopped and disabled. */
   readonly pendingNodes: readonly string[];
   /** By node: the units that could start the service outside Pacemaker's control, including the unit itself. */
-  readonly starters: ReadonlyMap<Member, readonly Starter[]>;
+  readonly starters: ReadonlyMap<ClusterNode, readonly StarterUnit[]>;
 }
 
 /** The result of resolving the declared unit on one node. */
 interface NodeUnit {
-  readonly member: Member;
+  readonly member: ClusterNode;
   /** The unit that the program declares. */
-  readonly first: Unit;
+  readonly declaredUnit: Unit;
   /** The instances that the declared unit starts, if it is a wrapper and `followWrapper` is set. */
   readonly instances: readonly string[];
   /** The unit that Pacemaker will run. */
@@ -68,7 +73,7 @@ export async function findUnit(
   followWrapper: boolean,
   tell: Warn = session.reporter.warn,
 ): Promise<UnitOnNodes> {
-  const { members, pendingNodes } = await onlineMembers(
+  const { members, pendingNodes } = await findOnlineNodes(
     session,
     observation.status,
     resource,
@@ -76,15 +81,17 @@ export async function findUnit(
   );
   const nodeUnits = await Promise.all(
     members.map(async (member): Promise<NodeUnit> => {
-      const first = await inspectByAnyName(member, declared);
+      const first = await inspectUnitOrAlias(member, declared);
       const instances = followWrapper ? wrappedInstances(first) : [];
       const unit =
-        instances.length === 1 ? await inspect(member, instances[0]!) : first;
-      return { member, first, unit, instances };
+        instances.length === 1
+          ? await inspectUnit(member, instances[0]!)
+          : first;
+      return { member, declaredUnit: first, unit, instances };
     }),
   );
   assertUnitUsable(resource, declared, nodeUnits);
-  const { first, unit } = nodeUnits[0]!;
+  const { declaredUnit: first, unit } = nodeUnits[0]!;
   if (first.name !== shortUnitName(declared))
     tell(
       resource,
@@ -120,13 +127,13 @@ export async function findUnit(
     ],
   );
   const knownUnit = { unit: unit.name, names };
-  await tellStoppedWith(
+  await warnOfPartOfUnits(
     resource,
     nodeUnits,
     { ownUnits: names, managed },
     tell,
   );
-  refuseSecondManager(observation.cib, resource, knownUnit);
+  assertNoSecondManager(observation.cib, resource, knownUnit);
   warnOfLikelyManagers(observation.cib, resource, knownUnit, tell);
   await assertOldUnitStopsAlone(
     resource,
@@ -141,7 +148,7 @@ export async function findUnit(
         member,
         starters: await Promise.all(
           starters.map((starter) =>
-            withLosses(member, starter, names, managed),
+            withAffectedUnits(member, starter, names, managed),
           ),
         ),
       })),
@@ -149,7 +156,7 @@ export async function findUnit(
     // Skip these queries if the caller discards the warnings.
     tell === ignoreWarning
       ? undefined
-      : tellCompanions(
+      : warnOfUnitSideEffects(
           resource,
           unit.name,
           startersByNode,
@@ -164,7 +171,7 @@ export async function findUnit(
     ...knownUnit,
     declared: first.name,
     pendingNodes,
-    starters: sparing(
+    starters: protectDependentUnits(
       resource,
       unit.name,
       startersWithEffects,
@@ -230,14 +237,14 @@ const isWrapperOf = (wrapper: Unit, { name }: Unit): boolean =>
 /** Returns the wrappers that start the unit, followed by the unit itself. */
 async function findStarterUnits({
   member,
-  first,
+  declaredUnit: first,
   unit,
 }: NodeUnit): Promise<Unit[]> {
   const candidates = await Promise.all(
     unit.startedBy
       .filter(isService)
       .map((name) =>
-        first.names.includes(name) ? first : inspect(member, name),
+        first.names.includes(name) ? first : inspectUnit(member, name),
       ),
   );
   // A service that does its own work and also starts the unit is not a wrapper, and must not be disabled.
@@ -252,13 +259,13 @@ async function collectUnitNames(
   session: ClusterSession,
   { cib }: ObservedCluster,
   resource: string,
-  members: readonly Member[],
+  members: readonly ClusterNode[],
   units: readonly Unit[],
 ): Promise<{ names: Set<string>; managed: UnitNames }> {
   const names = new Set(units.flatMap((unit) => unit.names));
   for (const name of wrappedInstances(units.at(-1)!))
     names.add(fullUnitName(name));
-  return unitsOfOthers(session, cib, members, resource, names);
+  return findUnitsOfOtherResources(session, cib, members, resource, names);
 }
 
 /**
@@ -269,7 +276,7 @@ async function assertOldUnitStopsAlone(
   resource: string,
   unit: string,
   { cib, status }: ObservedCluster,
-  members: readonly Member[],
+  members: readonly ClusterNode[],
   names: ReadonlySet<string>,
 ): Promise<void> {
   const { agent = "" } = cib.primitives.get(resource) ?? {};
@@ -281,7 +288,11 @@ async function assertOldUnitStopsAlone(
       .filter(({ node }) => runsOn.includes(node))
       .map(async (member) => ({
         node: member.node,
-        others: await endedBy(member, await inspect(member, oldUnit), names),
+        others: await findUnitsStoppedWith(
+          member,
+          await inspectUnit(member, oldUnit),
+          names,
+        ),
       })),
   );
   const [conflict] = stoppedByNode.filter(({ others }) => others.length > 0);

@@ -11,7 +11,7 @@ import {
 } from "../../model/unit";
 import type { ExecResult } from "../../ssh";
 import { indent } from "../../common/reporter";
-import type { Member } from "../nodes/nodeSet";
+import type { ClusterNode } from "../nodes/nodeSet";
 import type { ClusterSession } from "../../session/clusterSession";
 
 export const systemctl = "/usr/bin/systemctl";
@@ -24,7 +24,10 @@ const unitFolders = [
 ];
 
 /** Reads the state and the dependencies of a unit on a node. */
-export async function inspect(member: Member, name: string): Promise<Unit> {
+export async function inspectUnit(
+  member: ClusterNode,
+  name: string,
+): Promise<Unit> {
   const unit = fullUnitName(name);
   const text = await systemctlShow(member, unitProperties, [unit]);
   const parsed = parseUnit(unit, text);
@@ -41,21 +44,21 @@ export async function inspect(member: Member, name: string): Promise<Unit> {
 }
 
 /** Like `inspectUnit`, but also resolves an alias that systemd removed when the unit was disabled. */
-export async function inspectByAnyName(
-  member: Member,
+export async function inspectUnitOrAlias(
+  member: ClusterNode,
   name: string,
 ): Promise<Unit> {
-  const unit = await inspect(member, name);
+  const unit = await inspectUnit(member, name);
   if (unit.loadState !== "not-found") return unit;
   const primaryName = findUnitWithAlias(
     fullUnitName(name),
     await readAliasLines(member),
   );
-  return primaryName === undefined ? unit : inspect(member, primaryName);
+  return primaryName === undefined ? unit : inspectUnit(member, primaryName);
 }
 
 /** Returns the `Alias=` lines of all service files and drop-ins on a node, each prefixed with its file's path. */
-async function readAliasLines(member: Member): Promise<string> {
+async function readAliasLines(member: ClusterNode): Promise<string> {
   const { stdout } = await member.host.exec(
     [
       ...["/bin/grep", "-rHsE", "--include=*.service", "--include=*.conf"],
@@ -70,9 +73,9 @@ async function readAliasLines(member: Member): Promise<string> {
  * Maps unit names to their primary names on a node, or to undefined for a unit that does not exist. The results are
  * cached, because aliases are not expected to change during a run.
  */
-export async function realNames(
+export async function resolveUnitNames(
   session: ClusterSession,
-  member: Member,
+  member: ClusterNode,
   names: readonly string[],
 ): Promise<ReadonlyMap<string, string | undefined>> {
   const key = (name: string): string => `${member.node} ${name}`;
@@ -95,8 +98,8 @@ export async function realNames(
 }
 
 /** Returns those of the named units that are active on a node. */
-export async function activeAmong(
-  member: Member,
+export async function filterActiveUnits(
+  member: ClusterNode,
   names: readonly string[],
 ): Promise<string[]> {
   if (names.length === 0) return [];
@@ -106,7 +109,7 @@ export async function activeAmong(
 }
 
 async function queryPrimaryNames(
-  member: Member,
+  member: ClusterNode,
   names: readonly string[],
 ): Promise<(string | undefined)[]> {
   const primaryNames = parseUnitIds(
@@ -129,7 +132,7 @@ async function queryPrimaryNames(
 
 /** Runs `systemctl show` for the given properties and units, and returns its output. */
 async function systemctlShow(
-  member: Member,
+  member: ClusterNode,
   properties: readonly string[],
   units: readonly string[],
 ): Promise<string> {

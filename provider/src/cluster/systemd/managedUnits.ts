@@ -1,8 +1,8 @@
 /** Finds the systemd units that the cluster's resources manage, and their primary names on the nodes. */
 import type { Cib } from "../../model/cib";
 import { listUnitManagers } from "../../model/managers";
-import { realNames } from "./inspect";
-import type { Member } from "../nodes/nodeSet";
+import { resolveUnitNames } from "./inspect";
+import type { ClusterNode } from "../nodes/nodeSet";
 import type { ClusterSession } from "../../session/clusterSession";
 
 /** A read-only view of a set of unit names, which avoids copying the set for each resource. */
@@ -26,10 +26,10 @@ interface UnitIndex {
  * @returns `managed`, the other resources' units by both their CIB names and their primary names; and `names`, which is
  *   `own` plus the names in the CIB that are aliases of those units
  */
-export async function unitsOfOthers(
+export async function findUnitsOfOtherResources(
   session: ClusterSession,
   cib: Pick<Cib, "primitives" | "memo">,
-  members: readonly Member[],
+  members: readonly ClusterNode[],
   resource: string,
   own: ReadonlySet<string>,
 ): Promise<{ names: Set<string>; managed: UnitNames }> {
@@ -81,7 +81,7 @@ function indexUnits(primitives: Cib["primitives"]): UnitIndex {
 /** Resolves the aliases among the managed units. The result is cached per CIB, unless the query fails. */
 function resolveAliases(
   session: ClusterSession,
-  members: readonly Member[],
+  members: readonly ClusterNode[],
   { managers, aliases }: UnitIndex,
 ): Promise<Alias[]> {
   const key = JSON.stringify([
@@ -91,7 +91,9 @@ function resolveAliases(
   const cached = aliases.get(key);
   if (cached) return cached;
   const query = Promise.all(
-    members.map((member) => realNames(session, member, [...managers.keys()])),
+    members.map((member) =>
+      resolveUnitNames(session, member, [...managers.keys()]),
+    ),
   ).then((namesByNode) =>
     namesByNode
       .flatMap((primaryNames) => [...primaryNames])

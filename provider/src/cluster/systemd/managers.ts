@@ -17,7 +17,7 @@ export interface KnownUnit {
  *
  * @throws PacemakerError (conflict) with the id of the other resource
  */
-export function refuseSecondManager(
+export function assertNoSecondManager(
   cib: Pick<Cib, "primitives" | "memo">,
   id: string,
   { unit, names }: KnownUnit,

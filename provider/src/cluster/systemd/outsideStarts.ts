@@ -8,9 +8,9 @@ import {
   type OutsideStart,
 } from "../../model/unitStarters";
 import type { Warn } from "../../common/reporter";
-import { installOf, type Starting } from "./companions";
-import { inspect } from "./inspect";
-import type { Member } from "../nodes/nodeSet";
+import { readInstallSection, type NodeStarters } from "./companions";
+import { inspectUnit } from "./inspect";
+import type { ClusterNode } from "../nodes/nodeSet";
 
 interface UnitStart {
   readonly start: OutsideStart;
@@ -21,7 +21,7 @@ interface UnitStart {
 /** Logs one warning for each way in which systemd can still start the service, with the nodes that it applies to. */
 export async function warnOfOutsideStarts(
   resource: string,
-  startersByNode: readonly Starting[],
+  startersByNode: readonly NodeStarters[],
   tell: Warn,
 ): Promise<void> {
   const byNode = await Promise.all(
@@ -62,13 +62,15 @@ export async function warnOfOutsideStarts(
  * @param inspected units that have already been read from the node
  */
 async function findOutsideStarts(
-  member: Member,
+  member: ClusterNode,
   unit: Unit,
   inspected: readonly Unit[],
 ): Promise<UnitStart[]> {
   const isUpheld = unit.startLinks.some(({ setting }) => setting === "Upholds");
   const upheldByInstall =
-    isUpheld && unit.isEnabled ? (await installOf(member, unit)).upheldBy : [];
+    isUpheld && unit.isEnabled
+      ? (await readInstallSection(member, unit)).upheldBy
+      : [];
   const starts = await Promise.all(
     linksAfterDisable(unit, upheldByInstall)
       // Skip targets that want a static unit: `findUnit` has a separate warning for them.
@@ -83,7 +85,7 @@ async function findOutsideStarts(
       .map(async (link) => {
         const other =
           inspected.find(({ names }) => names.includes(link.by)) ??
-          (await inspect(member, link.by));
+          (await inspectUnit(member, link.by));
         return findOutsideStart(unit, link, other);
       }),
   );

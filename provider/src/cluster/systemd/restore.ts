@@ -1,11 +1,11 @@
 /** Rolls back the stopping and disabling of systemd units, and describes those changes to the user. */
 import { quoteArgv } from "../../ssh";
-import type { Member } from "../nodes/nodeSet";
-import { inspect, systemctl } from "./inspect";
+import type { ClusterNode } from "../nodes/nodeSet";
+import { inspectUnit, systemctl } from "./inspect";
 
 /** A record of a unit that was stopped or disabled on a node. */
-export interface Touched {
-  readonly member: Member;
+export interface UnitChange {
+  readonly member: ClusterNode;
   /** The unit's name, without ".service". */
   readonly name: string;
   readonly wasEnabled: boolean;
@@ -23,8 +23,8 @@ const startTimeoutSeconds = 120;
  * @returns the changes that could not be rolled back
  */
 export async function restoreUnits(
-  changes: readonly Touched[],
-): Promise<Touched[]> {
+  changes: readonly UnitChange[],
+): Promise<UnitChange[]> {
   const failed = await Promise.all(
     changes.map(async (change) =>
       (await restoreUnit(change)) ? [] : [change],
@@ -34,7 +34,7 @@ export async function restoreUnits(
 }
 
 /** Rolls back one change, and returns whether the unit is in its previous state. */
-async function restoreUnit(change: Touched): Promise<boolean> {
+async function restoreUnit(change: UnitChange): Promise<boolean> {
   const { member, name, environment } = change;
   try {
     await member.host
@@ -45,7 +45,7 @@ async function restoreUnit(change: Touched): Promise<boolean> {
       })
       // Ignore errors: the inspection below shows whether the command took effect.
       .catch(() => undefined);
-    const unit = await inspect(member, name);
+    const unit = await inspectUnit(member, name);
     return (
       (unit.isEnabled || !change.wasEnabled) &&
       (unit.isActive || !change.wasStopped)
@@ -55,7 +55,11 @@ async function restoreUnit(change: Touched): Promise<boolean> {
   }
 }
 
-function restoreCommand({ name, wasEnabled, wasStopped }: Touched): string[] {
+function restoreCommand({
+  name,
+  wasEnabled,
+  wasStopped,
+}: UnitChange): string[] {
   return [
     systemctl,
     wasEnabled ? "enable" : "start",
@@ -68,7 +72,7 @@ function restoreCommand({ name, wasEnabled, wasStopped }: Touched): string[] {
  * Formats the commands that roll back the changes, such as `"systemctl enable --now postfix.service" on node-01,
  * node-02`.
  */
-export function wayBack(changes: readonly Touched[]): string {
+export function formatRestoreCommands(changes: readonly UnitChange[]): string {
   const nodes = new Map<string, string[]>();
   for (const change of changes) {
     const [, ...args] = restoreCommand(change);
@@ -81,7 +85,7 @@ export function wayBack(changes: readonly Touched[]): string {
 }
 
 /** Formats the changed units with their nodes, such as `postfix on node-01, node-02`. */
-export function namesOf(changes: readonly Touched[]): string {
+export function formatChangedUnits(changes: readonly UnitChange[]): string {
   const nodes = new Map<string, string[]>();
   for (const { name, member } of changes)
     nodes.set(name, [...(nodes.get(name) ?? []), member.node]);

@@ -1,9 +1,9 @@
 /** Warns of units whose stop also stops the service, through `PartOf=`. */
 import { fullUnitName, type Unit } from "../../model/unit";
 import type { Warn } from "../../common/reporter";
-import { inspect } from "./inspect";
+import { inspectUnit } from "./inspect";
 import type { UnitNames } from "./managedUnits";
-import type { Member } from "../nodes/nodeSet";
+import type { ClusterNode } from "../nodes/nodeSet";
 
 /**
  * Warns of services whose stop also stops this unit, as `postfix` stops `postfix@mx` on Debian 13. Pacemaker notices
@@ -12,9 +12,9 @@ import type { Member } from "../nodes/nodeSet";
  * `ownUnits` holds the units that start and stop together with this unit. `managed` holds the units that other cluster
  * resources manage.
  */
-export async function tellStoppedWith(
+export async function warnOfPartOfUnits(
   resource: string,
-  nodeUnits: readonly { readonly member: Member; readonly unit: Unit }[],
+  nodeUnits: readonly { readonly member: ClusterNode; readonly unit: Unit }[],
   { ownUnits, managed }: Record<"ownUnits" | "managed", UnitNames>,
   tell: Warn,
 ): Promise<void> {
@@ -24,7 +24,7 @@ export async function tellStoppedWith(
       unit.partOf
         .filter((name) => name.endsWith(".service") && !ownUnits.has(name))
         .map(async (name) => {
-          const other = await inspect(member, name);
+          const other = await inspectUnit(member, name);
           const isUsed =
             other.isActive ||
             other.isEnabled ||

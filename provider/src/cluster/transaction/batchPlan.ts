@@ -1,34 +1,34 @@
 /** Decides which pending changes go into one transaction, and collects the pcs commands of each. */
 import type { Cib } from "../../model/cib";
 import type { PcsCommand } from "../../pcs/commands";
-import { noteMade } from "./replay";
-import { confirm, refuse, type Change } from "./changes";
+import { recordCreatedObject } from "./replay";
+import { resolveChange, rejectChange, type Change } from "./changes";
 import type { Observation } from "../cibReader";
 import type { ClusterSession } from "../../session/clusterSession";
 
 /** A change with the pcs commands that its plan returned. */
-export interface Planned {
+export interface PlannedChange {
   readonly change: Change;
   readonly commands: readonly PcsCommand[];
 }
 
 /** Blocks a change until the objects that it needs exist. It joins the transaction that creates them. */
-export function holdBack(change: Change): void {
+export function blockChange(change: Change): void {
   change.session.transactions.blocked.add(change);
 }
 
 /** Returns the changes that are waiting for objects that they need. */
-export function heldBack(session: ClusterSession): Change[] {
+export function blockedChanges(session: ClusterSession): Change[] {
   return [...session.transactions.blocked];
 }
 
 /** Whether the change is waiting for objects that it needs, and is therefore not part of a transaction. */
-export function isHeldBack(change: Change): boolean {
+export function isChangeBlocked(change: Change): boolean {
   return change.session.transactions.blocked.has(change);
 }
 
 /** Removes a change from the blocked set. Returns whether it was blocked. */
-export function letGo(change: Change): boolean {
+export function unblockChange(change: Change): boolean {
   return change.session.transactions.blocked.delete(change);
 }
 
@@ -38,10 +38,10 @@ export function letGo(change: Change): boolean {
  * A change is blocked if it needs an object that is neither in the CIB nor created by this batch. A change with no
  * commands is resolved here, and a change whose plan throws is rejected here.
  */
-export function planTogether(
+export function planBatch(
   changes: readonly Change[],
   observation: Observation,
-): Planned[] {
+): PlannedChange[] {
   const unsettled = new Set(changes);
   for (;;) {
     const runnable = findRunnableChanges([...unsettled], observation.cib);
@@ -55,15 +55,15 @@ export function planTogether(
     const settled = runnable.filter((change) => !withCommands.has(change));
     for (const change of settled) {
       unsettled.delete(change);
-      letGo(change);
+      unblockChange(change);
     }
     const isCreateDropped = settled.some(
       ({ makes }) => makes !== undefined && !observation.cib.ids.has(makes),
     );
     // An object that was expected from this batch will not be created. Plan again, as other changes may depend on it.
     if (isCreateDropped) continue;
-    for (const change of unsettled) holdBack(change);
-    for (const { change } of planned) letGo(change);
+    for (const change of unsettled) blockChange(change);
+    for (const { change } of planned) unblockChange(change);
     return planned;
   }
 }
@@ -73,7 +73,7 @@ function findRunnableChanges(changes: readonly Change[], cib: Cib): Change[] {
   const needs = new Map(
     changes.map((change) => [
       change,
-      change.isDue ? [] : (change.needs?.(cib) ?? []),
+      change.needsAreMet ? [] : (change.needs?.(cib) ?? []),
     ]),
   );
   const runnable = new Set<Change>();
@@ -97,7 +97,7 @@ function planChange(
   change: Change,
   observation: Observation,
   createdInBatch: ReadonlySet<string>,
-): Planned[] {
+): PlannedChange[] {
   try {
     const commands = change.plan(observation, createdInBatch);
     // If an earlier push had an unknown outcome and nothing is left to do, that push was applied.
@@ -105,17 +105,17 @@ function planChange(
     // Keep `sentAfter` while commands remain, because the earlier push may still be applied.
     if (commands.length > 0) return [{ change, commands }];
     delete change.sentAfter;
-    if (before !== observation) noteMade(change, before.cib);
-    confirm(change, before);
+    if (before !== observation) recordCreatedObject(change, before.cib);
+    resolveChange(change, before);
   } catch (error) {
-    void refuse(change, error);
+    void rejectChange(change, error);
   }
   return [];
 }
 
 /** Returns the change that contributed the command at the given index of the batch. */
-export function ownerOf(
-  planned: readonly Planned[],
+export function changeOfCommand(
+  planned: readonly PlannedChange[],
   commandIndex: number,
 ): Change {
   let end = 0;

@@ -1,23 +1,23 @@
 /** Lets a change that is still being prepared reserve a slot in the next transaction. */
 import { deferred, withTimeoutFallback } from "../../common/deferred";
-import { warmUp } from "../cibReader";
+import { warmUpPcsRunner } from "../cibReader";
 import type { ClusterSession } from "../../session/clusterSession";
 
 /** A reservation for a change that will be submitted once its preparatory work is done. */
-export interface Announcement {
+export interface BatchSlot {
   /** Releases the slot, because the change has been submitted or will not be. */
   end(): void;
   readonly ended: Promise<void>;
 }
 
 /** How long a transaction waits for further changes. This is roughly the cost of running another transaction. */
-export const patience = 500;
+export const batchWindowMs = 500;
 
 /** Reserves a slot, so that changes that are ready wait briefly for the caller's change and share a transaction. */
-export function announce({ queue }: ClusterSession): Announcement {
+export function reserveBatchSlot({ queue }: ClusterSession): BatchSlot {
   const slots = queue.reservedSlots;
   const { promise, resolve } = deferred();
-  const slot: Announcement = {
+  const slot: BatchSlot = {
     ended: promise,
     end() {
       slots.delete(slot);
@@ -29,16 +29,18 @@ export function announce({ queue }: ClusterSession): Announcement {
 }
 
 /** Waits up to `batchWindowMs` for the reserved slots to be released. Each slot is waited for only once. */
-export async function gather(session: ClusterSession): Promise<void> {
+export async function awaitReservedSlots(
+  session: ClusterSession,
+): Promise<void> {
   const slots = session.queue.reservedSlots;
   if (slots.size === 0) return;
   // Use the wait to start the pcs runner. A failure is ignored, because staging runs into it again and reports it.
-  await warmUp(session).catch(() => undefined);
+  await warmUpPcsRunner(session).catch(() => undefined);
   const reserved = [...slots];
   // Drop the reservations, so that a slow change delays only this transaction and not every later one.
   slots.clear();
   await withTimeoutFallback(
-    patience,
+    batchWindowMs,
     Promise.all(reserved.map(({ ended }) => ended)),
     () => undefined,
   );

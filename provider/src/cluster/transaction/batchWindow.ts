@@ -3,7 +3,7 @@
  * and sends a program's resources in quick succession, so a short wait lets them share one transaction.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { patience } from "./batchSlots";
+import { batchWindowMs } from "./batchSlots";
 import type { ClusterSession } from "../../session/clusterSession";
 import type { BatchWindow } from "./queue";
 
@@ -19,7 +19,7 @@ const longRunLength = 5;
  */
 const callIntervalMs = 50;
 
-const isRecent = (timestamp: number, maxAgeMs = patience): boolean =>
+const isRecent = (timestamp: number, maxAgeMs = batchWindowMs): boolean =>
   Date.now() - timestamp < maxAgeMs;
 
 /** Records that Pulumi has checked a resource, so its create or update is expected soon. */
@@ -30,7 +30,10 @@ export function expectChange(session: ClusterSession, changeKey: string): void {
 }
 
 /** Records that an expected change has started. A change that was not expected is ignored. */
-export function changeBegins(session: ClusterSession, changeKey: string): void {
+export function recordChangeStart(
+  session: ClusterSession,
+  changeKey: string,
+): void {
   const window = session.queue.window;
   if (!window.expected.delete(changeKey)) return;
   // While a transaction is waiting, count this change as consecutive even after a gap: the gap may have been caused by
@@ -56,7 +59,7 @@ function areMoreChangesExpected(window: BatchWindow): boolean {
   if (inFlight >= maxInFlight) return false;
   // An expected change may never start, for example if another resource failed, so the expectation expires quickly.
   // During a run of consecutive changes it lasts longer, because Pulumi may have checked the next resource long ago.
-  const maxAgeMs = consecutive > 1 ? maxBatchWaitMs : patience;
+  const maxAgeMs = consecutive > 1 ? maxBatchWaitMs : batchWindowMs;
   return (
     isRecent(Math.max(lastExpectedAt, lastStartedAt), callIntervalMs) ||
     [...expected.values()].some((checkedAt) => isRecent(checkedAt, maxAgeMs)) ||
@@ -70,7 +73,7 @@ function areMoreChangesExpected(window: BatchWindow): boolean {
  * If Pulumi has reached its `--parallel` limit, no change starts until another finishes. The first such stall is waited
  * out and recorded as `maxInFlight`. Later waits end as soon as that many changes have started.
  */
-export async function untilBegun(session: ClusterSession): Promise<void> {
+export async function awaitBatchWindow(session: ClusterSession): Promise<void> {
   const deadline = Date.now() + maxBatchWaitMs;
   const window = session.queue.window;
   // Count idle time in sleep intervals and not by the clock. Otherwise a blocked event loop would end the wait before
@@ -80,7 +83,7 @@ export async function untilBegun(session: ClusterSession): Promise<void> {
   window.waiting += 1;
   while (
     areMoreChangesExpected(window) &&
-    idleMs < patience &&
+    idleMs < batchWindowMs &&
     Date.now() < deadline
   ) {
     await sleep(callIntervalMs / 2);
@@ -90,7 +93,7 @@ export async function untilBegun(session: ClusterSession): Promise<void> {
   }
   window.waiting -= 1;
   if (
-    idleMs >= patience &&
+    idleMs >= batchWindowMs &&
     window.expected.size > 0 &&
     window.inFlight >= longRunLength
   )

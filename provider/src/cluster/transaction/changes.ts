@@ -3,9 +3,14 @@ import { withTimeoutFallback } from "../../common/deferred";
 import { PacemakerError } from "../../common/errors";
 import type { Cib } from "../../model/cib";
 import type { PcsCommand } from "../../pcs/commands";
-import { patience, type Announcement } from "./batchSlots";
+import { batchWindowMs, type BatchSlot } from "./batchSlots";
 import type { Observation } from "../cibReader";
-import { begin, takenBack, type Preparation, type Prepared } from "./preCommit";
+import {
+  runPreCommitHook,
+  rollBackPreCommitHook,
+  type PreCommitHook,
+  type PreCommitResult,
+} from "./preCommit";
 import type { ClusterSession } from "../../session/clusterSession";
 
 /**
@@ -23,9 +28,9 @@ export type Plan = (
 /** The optional settings of a change that is passed to `transact`. */
 export interface ChangeOptions {
   /** The batch slot that was reserved for this change, if any. It is released when the change is submitted. */
-  readonly announcement?: Announcement;
+  readonly announcement?: BatchSlot;
   /** A hook that runs before the change is pushed. It is skipped if the plan returns no commands. */
-  readonly preparation?: Preparation | undefined;
+  readonly preparation?: PreCommitHook | undefined;
   /** The group of the resource. A member's pre-commit hook is not run if another member of the group was rejected. */
   readonly group?: string | undefined;
   /** The id of the CIB object that the change creates. */
@@ -43,10 +48,10 @@ export interface Change extends ChangeOptions {
   readonly resolve: (observation: Observation) => void;
   readonly reject: (error: unknown) => void;
   /** The promise of the pre-commit hook, once it has started. `hookResult` is set when it has finished. */
-  preparing?: Promise<Prepared>;
-  prepared?: Prepared;
+  hookRun?: Promise<PreCommitResult>;
+  hookResult?: PreCommitResult;
   /** Set once the change no longer waits for the objects in `needs`. */
-  isDue?: true;
+  needsAreMet?: true;
   /** The observation that preceded a push of this change whose outcome is unknown. */
   sentAfter?: Observation;
 }
@@ -91,30 +96,35 @@ function rejectedMembersOf({
 }
 
 /** Resolves a change that was applied or had nothing to do. */
-export function confirm(change: Change, before: Observation): void {
+export function resolveChange(change: Change, before: Observation): void {
   rejectedMembersOf(change).delete(change.what);
   change.resolve(before);
 }
 
 /** Rejects a change. If its pre-commit hook has started, waits for the hook and rolls it back first. */
-export async function refuse(change: Change, error: unknown): Promise<void> {
-  const { preparation, preparing } = change;
+export async function rejectChange(
+  change: Change,
+  error: unknown,
+): Promise<void> {
+  const { preparation, hookRun: preparing } = change;
   rejectedMembersOf(change).add(change.what);
   await preparing;
   change.reject(
-    preparation && preparing ? await takenBack(preparation, error) : error,
+    preparation && preparing
+      ? await rollBackPreCommitHook(preparation, error)
+      : error,
   );
 }
 
-export async function refuseAll(
+export async function rejectChanges(
   changes: readonly Change[],
   error: unknown,
 ): Promise<void> {
-  await Promise.all(changes.map((change) => refuse(change, error)));
+  await Promise.all(changes.map((change) => rejectChange(change, error)));
 }
 
 /** Whether `change` has a pre-commit hook that must not run if `other`, a change in the same group, is rejected. */
-export function dependsOn(change: Change, other: Change): boolean {
+export function hookDependsOn(change: Change, other: Change): boolean {
   return change.preparation !== undefined && isSameGroup(change, other);
 }
 
@@ -123,14 +133,14 @@ function isSameGroup(a: Change, b: Change): boolean {
 }
 
 /** A comparator that sorts changes with a pre-commit hook last. */
-export function preparedLast(a: Change, b: Change): number {
+export function compareHooksLast(a: Change, b: Change): number {
   return (
     Number(a.preparation !== undefined) - Number(b.preparation !== undefined)
   );
 }
 
 /** Access to the queue of changes that are submitted while a transaction is running. */
-export interface Arrivals {
+export interface ChangeQueue {
   /** Resolves as soon as the queue holds a change. */
   readonly next: () => Promise<void>;
   readonly add: (change: Change) => void;
@@ -142,12 +152,12 @@ export interface Arrivals {
  *
  * @returns the changes that are ready to be pushed
  */
-export async function prepareAll(
+export async function runPreCommitHooks(
   changes: readonly Change[],
-  queue: Arrivals,
+  queue: ChangeQueue,
 ): Promise<Change[]> {
   const unprepared = changes.filter(
-    ({ preparation, prepared }) => preparation && !prepared?.isDone,
+    ({ preparation, hookResult: prepared }) => preparation && !prepared?.isDone,
   );
   const excluded = new Set<Change>();
   await Promise.all(unprepared.map(awaitMemberChecks));
@@ -155,14 +165,14 @@ export async function prepareAll(
     const rejectedMember = [...rejectedMembersOf(change)].find(
       (description) => description !== change.what,
     );
-    if (rejectedMember === undefined || change.preparing) continue;
+    if (rejectedMember === undefined || change.hookRun) continue;
     excluded.add(change);
     change.reject(groupMemberRejectedError(change, rejectedMember));
   }
   const started = unprepared.filter((change) => !excluded.has(change));
   for (const change of started)
-    change.preparing ??= begin(change.preparation!).then(
-      (outcome) => (change.prepared = outcome),
+    change.hookRun ??= runPreCommitHook(change.preparation!).then(
+      (outcome) => (change.hookResult = outcome),
     );
   const delaysOthers = changes.some(
     (change) =>
@@ -171,10 +181,10 @@ export async function prepareAll(
   );
   await awaitHooks(started, delaysOthers, queue);
   for (const change of started) {
-    const { prepared, preparing } = change;
+    const { hookResult: prepared, hookRun: preparing } = change;
     if (prepared?.isDone) continue;
     excluded.add(change);
-    if (prepared) await refuse(change, prepared.error);
+    if (prepared) await rejectChange(change, prepared.error);
     else void preparing!.then(() => queue.add(change));
   }
   return changes.filter((change) => !excluded.has(change));
@@ -202,12 +212,14 @@ function groupMemberRejectedError(
 async function awaitHooks(
   changes: readonly Change[],
   delaysOthers: boolean,
-  queue: Arrivals,
+  queue: ChangeQueue,
 ): Promise<void> {
   if (changes.length === 0) return;
-  const allFinished = Promise.all(changes.map(({ preparing }) => preparing));
+  const allFinished = Promise.all(
+    changes.map(({ hookRun: preparing }) => preparing),
+  );
   const nextArrival = queue.next();
-  await withTimeoutFallback(patience, allFinished, () =>
+  await withTimeoutFallback(batchWindowMs, allFinished, () =>
     delaysOthers ? undefined : nextArrival,
   );
 }

@@ -5,7 +5,7 @@ import { PacemakerError } from "../../common/errors";
  * Work outside the CIB that a change requires, such as stopping a systemd unit. It runs after the change has been
  * staged and verified, and before it is pushed.
  */
-export interface Preparation {
+export interface PreCommitHook {
   readonly run: () => Promise<void>;
   /**
    * Rolls back the hook's work if the change is not applied.
@@ -18,12 +18,14 @@ export interface Preparation {
 }
 
 /** The result of running a pre-commit hook. */
-export type Prepared =
+export type PreCommitResult =
   | { readonly isDone: true }
   | { readonly isDone: false; readonly error: unknown };
 
 /** Runs a pre-commit hook. The promise never rejects: a failure is returned in the result. */
-export function begin({ run }: Preparation): Promise<Prepared> {
+export function runPreCommitHook({
+  run,
+}: PreCommitHook): Promise<PreCommitResult> {
   return run().then(
     () => ({ isDone: true }),
     (error: unknown) => ({ isDone: false, error }),
@@ -34,8 +36,8 @@ export function begin({ run }: Preparation): Promise<Prepared> {
  * Rolls back a hook after its change failed, and returns the error with a report of the rollback appended. If the
  * outcome of the change is unknown, the hook's work is only described and not rolled back.
  */
-export async function takenBack(
-  hook: Preparation,
+export async function rollBackPreCommitHook(
+  hook: PreCommitHook,
   error: unknown,
 ): Promise<unknown> {
   const kind = error instanceof PacemakerError ? error.kind : "cluster";

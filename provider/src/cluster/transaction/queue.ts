@@ -1,6 +1,6 @@
 /** The state of `transact`: the pending changes and the conditions that they wait for. */
 import { KeyedMutex } from "../../common/keyedMutex";
-import type { Announcement } from "./batchSlots";
+import type { BatchSlot } from "./batchSlots";
 import type { Change } from "./changes";
 
 /** The changes that wait for one cluster. All sessions to the same nodes share a queue, so their pushes do not collide. */
@@ -10,7 +10,7 @@ export class TransactionQueue {
   /** Callbacks for the next change that joins `pending`. */
   readonly arrivalWaiters: (() => void)[] = [];
   /** Changes that are still being prepared, and for which the next transaction waits briefly. */
-  readonly reservedSlots = new Set<Announcement>();
+  readonly reservedSlots = new Set<BatchSlot>();
   readonly window = new BatchWindow();
   /** Serializes work that spans several transactions, such as file rollouts. */
   readonly locks = new KeyedMutex();

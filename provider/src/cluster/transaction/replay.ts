@@ -7,12 +7,12 @@ import type { Change } from "./changes";
 import type { ClusterSession } from "../../session/clusterSession";
 
 /** A change that creates a CIB object. */
-export interface Maker extends Change {
+export interface CreatingChange extends Change {
   readonly makes: string;
 }
 
 /** Records in the journal that the change created its object, unless the object was already in the earlier CIB. */
-export function noteMade(change: Change, before: Cib): void {
+export function recordCreatedObject(change: Change, before: Cib): void {
   const { session, makes } = change;
   if (makes === undefined || before.ids.has(makes)) return;
   session.journal.created.set(makes, { ...change, makes });
@@ -22,10 +22,10 @@ export function noteMade(change: Change, before: Cib): void {
  * Returns the changes that created the missing objects, and removes them from the journal so that only one caller
  * replays them.
  */
-export function takenAway(
+export function claimLostCreates(
   session: ClusterSession,
   missingIds: readonly string[],
-): Maker[] {
+): CreatingChange[] {
   const created = session.journal.created;
   const changes = missingIds.flatMap((id) => created.get(id) ?? []);
   for (const { makes } of changes) created.delete(makes);
@@ -33,7 +33,10 @@ export function takenAway(
 }
 
 /** Warns that another writer removed an object, and that it was created again. */
-export function tellTakenAway(session: ClusterSession, id: string): void {
+export function warnOfReplayedCreate(
+  session: ClusterSession,
+  id: string,
+): void {
   session.reporter.warn(
     id,
     `was taken away by somebody else's change right after it had been made, as by older pcs commands, which write the whole ` +

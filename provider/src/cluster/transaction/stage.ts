@@ -6,7 +6,7 @@ import {
   formatCommand,
   type PcsCommand,
 } from "../../pcs/commands";
-import type { Foresight } from "../../preview/transitionDiff";
+import type { TransitionDiff } from "../../preview/transitionDiff";
 import { propertyNames } from "../../model/propertyNames";
 import {
   parseSimulatedActions,
@@ -15,8 +15,13 @@ import {
 import { quoteArgv } from "../../ssh";
 import { indent } from "../../common/reporter";
 import { readNodeScript } from "../../common/nodeScripts";
-import { file, ownFolder, sectionsOf, unable } from "./script";
-import { addedErrors, referenceCib } from "./verifyCib";
+import {
+  writeFileLines,
+  workDirPrologue,
+  parseScriptSections,
+  exitNoSpace,
+} from "./script";
+import { findAddedErrors, referenceCib } from "./verifyCib";
 import { simulateCommand } from "../simulate";
 
 /** The first and the last lines of every staging script. */
@@ -27,7 +32,7 @@ const scriptFooter = "exit 0\n}\n";
  * Appends lines to a staging script, or returns undefined if `script` is not a staging script. The lines run only if no
  * command was rejected. At that point `$work/out` holds the CIB diff, and `$code` is 1 if the diff is not empty.
  */
-export function continued(
+export function extendStagingScript(
   script: string,
   lines: readonly string[],
 ): string | undefined {
@@ -37,9 +42,9 @@ export function continued(
 }
 
 /** The outcome of staging. */
-export type Staged =
+export type StagingResult =
   /** Success: the output of crm_diff against the observed CIB, and the simulated actions if they were requested. */
-  | { readonly diff: string; readonly foresight?: Foresight }
+  | { readonly diff: string; readonly foresight?: TransitionDiff }
   /** The command at this index was rejected. The other commands may succeed without it. */
   | { readonly refusedCommand: number; readonly error: PacemakerError }
   /** Every command succeeded, but the resulting configuration is invalid. */
@@ -56,7 +61,7 @@ export type Staged =
  * @param runnerId identifies the pcs runner (runner.py). Scripts with the same id share it. It must be hard to guess.
  * @param shouldSimulate whether to also run crm_simulate on the old and the new CIB
  */
-export function stagingScript(
+export function buildStagingScript(
   cib: string,
   commands: readonly PcsCommand[],
   boundary: string,
@@ -66,19 +71,19 @@ export function stagingScript(
   // The braces in `scriptHeader` and `scriptFooter` make the shell read the whole script before it runs any of it, so
   // no command can consume the rest of the script from standard input.
   const lines = [
-    ...ownFolder,
+    ...workDirPrologue,
     `section() { printf '%s %s %s\\n' ${boundary} "$1" "$2"; cat "$work/out" "$work/err"; }`,
     `: >"$work/in"`,
     `run() { "$@" >"$work/out" 2>"$work/err" <"$work/in"; code=$?; }`,
     // `roomy` exits unless there is disk space for the CIB copies and the tools' output. On a full disk, a tool's
     // failure would be mistaken for a rejection of the command.
-    `roomy() { head -c ${spareBytes + 6 * Buffer.byteLength(cib)} /dev/zero >"$work/room" && rm "$work/room" || exit ${unable}; }`,
+    `roomy() { head -c ${spareBytes + 6 * Buffer.byteLength(cib)} /dev/zero >"$work/room" && rm "$work/room" || exit ${exitNoSpace}; }`,
     "roomy",
-    ...file("old.xml", cib, boundary),
+    ...writeFileLines("old.xml", cib, boundary),
     ...runnerLines(commands, boundary, runnerId),
-    ...file("reference.xml", referenceCib(cib), boundary),
+    ...writeFileLines("reference.xml", referenceCib(cib), boundary),
     `verify() { run crm_verify --xml-file "$work/$1.xml" -V; }`,
-    `check() { verify new; [ "$code" -eq 0 ] || roomy; section verify "$code" >"$work/verdict" || exit ${unable}; }`,
+    `check() { verify new; [ "$code" -eq 0 ] || roomy; section verify "$code" >"$work/verdict" || exit ${exitNoSpace}; }`,
     // `compare` runs right after the old CIB was verified. verifyCib.ts compares the three results.
     `compare() { cat "$work/verdict"; section verify-old "$code"; verify reference; section verify-reference "$code"; }`,
     "verified=",
@@ -134,10 +139,10 @@ function simulationLines(copy: "old" | "new"): string[] {
 /**
  * Returns a shell script that starts the pcs runner with this id, unless it is running, and waits until it is ready.
  */
-export function warmingScript(boundary: string, runnerId: string): string {
+export function buildWarmUpScript(boundary: string, runnerId: string): string {
   const lines = [
     "{",
-    ...ownFolder,
+    ...workDirPrologue,
     `: >"$work/old.xml"`,
     ...runnerLines([], boundary, runnerId),
     "exit 0",
@@ -180,8 +185,8 @@ function runnerLines(
 ): string[] {
   const timeoutSeconds = 20 + 4 * commands.length;
   return [
-    ...file("commands.json", JSON.stringify(commands), boundary),
-    ...file(
+    ...writeFileLines("commands.json", JSON.stringify(commands), boundary),
+    ...writeFileLines(
       "runner.py",
       ["alike.py", "runner.py"]
         .map((name) => readNodeScript(__dirname, name))
@@ -220,19 +225,22 @@ function runnerLines(
 }
 
 /** Parses the output of a staging script. */
-export function readStaged(
+export function parseStagingOutput(
   output: string,
   commands: readonly PcsCommand[],
   boundary: string,
   node: string,
-): Staged {
+): StagingResult {
   const refuse = (text: string) =>
     new PacemakerError(
       "cluster",
       `${text}\nNothing was changed in the cluster.`,
     );
   const sections = new Map(
-    sectionsOf(output, boundary).map((section) => [section.name, section]),
+    parseScriptSections(output, boundary).map((section) => [
+      section.name,
+      section,
+    ]),
   );
   for (const [index, command] of commands.entries()) {
     if (sections.has(`bare-${index}`))
@@ -288,7 +296,7 @@ export function readStaged(
   const errors =
     old &&
     reference &&
-    addedErrors({ old, changed: verified, reference }, !setsFencing);
+    findAddedErrors({ old, changed: verified, reference }, !setsFencing);
   if (errors !== undefined)
     return {
       error: refuse(
@@ -384,7 +392,7 @@ function commandLines(
           ...command.slice(xmlOptionIndex + 2),
         ];
   return [
-    ...(xmlText === undefined ? [] : file("in", xmlText, boundary)),
+    ...(xmlText === undefined ? [] : writeFileLines("in", xmlText, boundary)),
     `run env CIB_file="$work/new.xml" ${quoteArgv(argv)}`,
     `: >"$work/in"`,
   ];

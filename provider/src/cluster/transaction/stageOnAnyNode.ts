@@ -1,15 +1,15 @@
 /** Stages a change, and fails over to another node if the chosen node cannot do it. */
 import { PacemakerError } from "../../common/errors";
 import type { PcsCommand } from "../../pcs/commands";
-import { isLost, loseMember } from "../nodes/nodeSet";
+import { isNodeLostError, deprioritizeNode } from "../nodes/nodeSet";
 import { observe, stage, type Observation } from "../cibReader";
-import type { Staged } from "./stage";
+import type { StagingResult } from "./stage";
 import type { ClusterSession } from "../../session/clusterSession";
 
 /** A staging result, with the observation that it is based on. */
-export interface StagedOn {
+export interface StagingAttempt {
   readonly observation: Observation;
-  readonly staged: Staged;
+  readonly staged: StagingResult;
 }
 
 /**
@@ -21,11 +21,11 @@ export interface StagedOn {
  * @returns undefined if there are no commands
  * @throws PacemakerError if no node can stage the change. Nothing was changed in that case.
  */
-export async function stageAnywhere(
+export async function stageOnAnyNode(
   session: ClusterSession,
   observeFirst: (session: ClusterSession) => Promise<Observation>,
   planCommands: (observation: Observation) => readonly PcsCommand[],
-): Promise<StagedOn | undefined> {
+): Promise<StagingAttempt | undefined> {
   const failures: PacemakerError[] = [];
   let observation = await observeFirst(session);
   for (;;) {
@@ -36,13 +36,13 @@ export async function stageAnywhere(
       if (!("isUnable" in staged)) return { observation, staged };
       failures.push(staged.error);
     } catch (error) {
-      if (!isLost(error)) throw error;
+      if (!isNodeLostError(error)) throw error;
       failures.push(error as PacemakerError);
     }
     if (failures.length >= session.connection.hosts.length)
       throw combineFailures(failures);
     // Staging only changes a copy of the CIB, so it is safe to start again on another node.
-    loseMember(session, observation.member);
+    deprioritizeNode(session, observation.member);
     observation = await observe(session);
   }
 }

@@ -6,34 +6,38 @@ import {
   observe,
   observeRecent,
   push,
-  sameConfiguration,
+  refreshCibVersion,
 } from "../cibReader";
-import { loseMember } from "../nodes/nodeSet";
+import { deprioritizeNode } from "../nodes/nodeSet";
 import { sectionsRelevantToDiff } from "../../model/cib";
-import { keptOn } from "../await/activeNode";
-import { noteMade, takenAway, tellTakenAway } from "./replay";
-import { gather } from "./batchSlots";
-import { stageAnywhere, type StagedOn } from "./stageOnAnyNode";
+import { findResourcesRecordedOn } from "../await/activeNode";
 import {
-  confirm,
-  dependsOn,
-  prepareAll,
-  preparedLast,
-  refuseAll,
-  type Arrivals,
+  recordCreatedObject,
+  claimLostCreates,
+  warnOfReplayedCreate,
+} from "./replay";
+import { awaitReservedSlots } from "./batchSlots";
+import { stageOnAnyNode, type StagingAttempt } from "./stageOnAnyNode";
+import {
+  resolveChange,
+  hookDependsOn,
+  runPreCommitHooks,
+  compareHooksLast,
+  rejectChanges,
+  type ChangeQueue,
   type Change,
   type ChangeOptions,
   type Plan,
 } from "./changes";
-import { untilBegun } from "./batchWindow";
+import { awaitBatchWindow } from "./batchWindow";
 import {
-  heldBack,
-  holdBack,
-  isHeldBack,
-  letGo,
-  ownerOf,
-  planTogether,
-  type Planned,
+  blockedChanges,
+  blockChange,
+  isChangeBlocked,
+  unblockChange,
+  changeOfCommand,
+  planBatch,
+  type PlannedChange,
 } from "./batchPlan";
 import type { ClusterSession } from "../../session/clusterSession";
 import type { TransactionQueue } from "./queue";
@@ -81,11 +85,11 @@ function createChange(
 }
 
 /** A handle to a change that is blocked until the objects that it needs exist. */
-export interface Waiting {
+export interface BlockedChange {
   /** Resolves once the change is applied, to the observation from before the change. */
-  readonly made: Promise<Observation>;
+  readonly applied: Promise<Observation>;
   /** Whether the change is still blocked, and is therefore not part of a transaction. */
-  readonly isHeldBack: () => boolean;
+  readonly isBlocked: () => boolean;
   /** Queues the change. Call this once the objects that it needs exist. */
   readonly begin: () => void;
   /** Rejects the change with the given error if it is still blocked. */
@@ -96,23 +100,23 @@ export interface Waiting {
  * Like `transact`, for a change that depends on objects that do not exist yet. If this session creates them, the change
  * joins the same transaction. Otherwise the caller starts or abandons it through the returned handle.
  */
-export function transactWith(
+export function transactBlocked(
   session: ClusterSession,
   what: string,
   plan: Plan,
   options: ChangeOptions & Required<Pick<ChangeOptions, "needs">>,
-): Waiting {
+): BlockedChange {
   const { change, made: applied } = createChange(session, what, plan, options);
-  holdBack(change);
+  blockChange(change);
   return {
-    made: applied,
-    isHeldBack: () => isHeldBack(change),
+    applied,
+    isBlocked: () => isChangeBlocked(change),
     begin() {
-      change.isDue = true;
-      if (letGo(change)) enqueue(change);
+      change.needsAreMet = true;
+      if (unblockChange(change)) enqueue(change);
     },
     giveUp(error) {
-      if (letGo(change)) change.reject(error);
+      if (unblockChange(change)) change.reject(error);
     },
   };
 }
@@ -124,12 +128,12 @@ export function transactWith(
  *   first and make it valid. Then only a rejected command is an error.
  * @throws PacemakerError if the plan or the tools reject the change, or if no node can stage it.
  */
-export async function rehearse(
+export async function validateOnCopy(
   session: ClusterSession,
   plan: Plan,
   mustVerify = true,
 ): Promise<void> {
-  const staging = await stageAnywhere(session, observeRecent, (observation) =>
+  const staging = await stageOnAnyNode(session, observeRecent, (observation) =>
     plan(observation, new Set()),
   );
   if (!staging || !("error" in staging.staged)) return;
@@ -142,11 +146,11 @@ export async function rehearse(
  *
  * @returns whether this run had created any of the missing objects
  */
-export async function madeAgain(
+export async function replayLostCreates(
   session: ClusterSession,
   missingIds: readonly string[],
 ): Promise<boolean> {
-  const changes = takenAway(session, missingIds);
+  const changes = claimLostCreates(session, missingIds);
   await Promise.all(
     changes.map(async ({ what, plan, group, makes }) => {
       // Another writer may have restored the object in the meantime.
@@ -154,7 +158,7 @@ export async function madeAgain(
         observation.cib.ids.has(makes) ? [] : plan(observation, createdInBatch);
       const options = { group, makes };
       const { cib } = await transact(session, what, ifMissing, options);
-      if (!cib.ids.has(makes)) tellTakenAway(session, makes);
+      if (!cib.ids.has(makes)) warnOfReplayedCreate(session, makes);
     }),
   );
   return changes.length > 0;
@@ -172,7 +176,7 @@ function enqueue(change: Change): void {
   }
 }
 
-function changeQueueOf(queue: TransactionQueue): Arrivals {
+function changeQueueOf(queue: TransactionQueue): ChangeQueue {
   return {
     add: enqueue,
     next: () =>
@@ -190,7 +194,7 @@ async function drainQueue(
 ): Promise<void> {
   while (pending.length > 0) {
     const { session } = pending[0]!;
-    await Promise.all([untilBegun(session), gather(session)]);
+    await Promise.all([awaitBatchWindow(session), awaitReservedSlots(session)]);
     const batch = pending.filter((change) => change.session === session);
     pending.splice(
       0,
@@ -217,7 +221,7 @@ async function commit(
     await runTransaction(session, changes, inTransaction, skipBlocked);
   } catch (error) {
     // Rejecting a change that is already settled has no effect on its result.
-    await refuseAll([...inTransaction], error);
+    await rejectChanges([...inTransaction], error);
   }
 }
 
@@ -240,14 +244,14 @@ async function runTransaction(
   let remaining = [...changes];
   let observeCluster = observeRecent;
   for (let tries = 0; tries < maxPlanAttempts;) {
-    let planned: Planned[] = [];
-    let staging: StagedOn | undefined;
+    let planned: PlannedChange[] = [];
+    let staging: StagingAttempt | undefined;
     try {
-      staging = await stageAnywhere(session, observeCluster, (observation) => {
-        planned = planTogether(
+      staging = await stageOnAnyNode(session, observeCluster, (observation) => {
+        planned = planBatch(
           skipBlocked
             ? remaining
-            : [...new Set([...remaining, ...heldBack(session)])],
+            : [...new Set([...remaining, ...blockedChanges(session)])],
           observation,
         );
         if (planned.length > 0) warnOfOfflineNodes(session, observation);
@@ -263,15 +267,15 @@ async function runTransaction(
     if (!staging) return;
     const { observation, staged } = staging;
     if ("error" in staged) {
-      if (remaining.length === 1) return refuseAll(remaining, staged.error);
+      if (remaining.length === 1) return rejectChanges(remaining, staged.error);
       if ("refusedCommand" in staged) {
         // The command may fail only because of another change in the batch, such as one that deletes a group along with
         // its last member. Commit the others first, then plan the rejected change again. Changes of the same group with
         // a pre-commit hook go last, so that their hooks are skipped if it fails again.
-        const refused = ownerOf(planned, staged.refusedCommand);
+        const refused = changeOfCommand(planned, staged.refusedCommand);
         const others = remaining.filter((change) => change !== refused);
         const dependents = others.filter((change) =>
-          dependsOn(change, refused),
+          hookDependsOn(change, refused),
         );
         for (const batch of [
           others.filter((change) => !dependents.includes(change)),
@@ -281,12 +285,15 @@ async function runTransaction(
           await commit(session, batch, true);
       } else {
         // crm_verify does not show which change is at fault, so commit each change separately.
-        for (const change of [...remaining].sort(preparedLast))
+        for (const change of [...remaining].sort(compareHooksLast))
           await commit(session, [change], true);
       }
       return;
     }
-    const ready = await prepareAll(remaining, changeQueueOf(session.queue));
+    const ready = await runPreCommitHooks(
+      remaining,
+      changeQueueOf(session.queue),
+    );
     if (ready.length < remaining.length)
       return commit(session, ready, skipBlocked);
     tries += 1;
@@ -294,8 +301,8 @@ async function runTransaction(
       const pushed = await pushWithRetry(session, observation, staged.diff);
       if (pushed) {
         for (const change of remaining) {
-          noteMade(change, observation.cib);
-          confirm(change, observation);
+          recordCreatedObject(change, observation.cib);
+          resolveChange(change, observation);
         }
         return;
       }
@@ -307,7 +314,7 @@ async function runTransaction(
         error.kind === "connect" &&
         (connectFailures += 1) < session.connection.hosts.length
       ) {
-        loseMember(session, observation.member);
+        deprioritizeNode(session, observation.member);
         continue;
       }
       // A patch applies to one CIB version only, so a retry cannot apply the change twice. After an unknown outcome,
@@ -318,7 +325,7 @@ async function runTransaction(
         for (const change of remaining) change.sentAfter = observation;
       if (!isOutcomeUnknown || unknownOutcome) throw error;
       unknownOutcome = error;
-      loseMember(session, observation.member);
+      deprioritizeNode(session, observation.member);
     }
   }
   throw new PacemakerError(
@@ -356,7 +363,7 @@ async function pushWithRetry(
   for (let attempt = 0; attempt < maxPushAttempts; attempt += 1) {
     if (await push(session, observation, diff)) return observation;
     observation =
-      (await sameConfiguration(observation).catch(() => undefined)) ??
+      (await refreshCibVersion(observation).catch(() => undefined)) ??
       // `observe` fails over to another node if this one was lost.
       (await observe(session));
     const [currentCib, plannedCib] = [observation.cib, planned.cib];
@@ -384,7 +391,7 @@ function warnOfOfflineNodes(
     .map((node) => node.name);
   const offline = nodes.join(", ");
   if (offline !== "" && session.transactions.offlineNodes !== offline) {
-    const staleResourceIds = keptOn(session, nodes);
+    const staleResourceIds = findResourcesRecordedOn(session, nodes);
     session.reporter.warn(
       "cluster",
       `offline: ${offline}. The others do the work.` +

@@ -7,17 +7,17 @@
  */
 
 /** The exit code and the output of one run of crm_verify. */
-export interface Verdict {
+export interface CrmVerifyResult {
   readonly code: number;
   readonly output: string;
 }
 
 /** The results of crm_verify for the CIB before the change, the CIB after it, and the reference CIB. */
-export interface Verdicts {
-  readonly old: Verdict;
-  readonly changed: Verdict;
+export interface CrmVerifyResults {
+  readonly old: CrmVerifyResult;
+  readonly changed: CrmVerifyResult;
   /** The result for the CIB that `referenceCib` returns. */
-  readonly reference: Verdict;
+  readonly reference: CrmVerifyResult;
 }
 
 /** CRM_EX_CONFIG: crm_verify has checked the CIB, and found errors or warnings. */
@@ -40,8 +40,8 @@ export function referenceCib(cib: string): string {
  *
  * @param mayLackDevice whether the change may leave fencing enabled without a device
  */
-export function addedErrors(
-  { old, changed, reference }: Verdicts,
+export function findAddedErrors(
+  { old, changed, reference }: CrmVerifyResults,
   mayLackDevice: boolean,
 ): string | undefined {
   if (changed.code === 0) return undefined;
@@ -64,7 +64,7 @@ export function addedErrors(
   return added.every(isAllowed) ? undefined : added.join("\n");
 }
 
-function linesOf({ output }: Verdict): string[] {
+function linesOf({ output }: CrmVerifyResult): string[] {
   return output.split("\n").filter((line) => line.trim() !== "");
 }
 

@@ -8,11 +8,16 @@ import {
   type DrillKind,
 } from "./report";
 import { formatDrillSvg } from "./svg";
-import { command, wholeNumber, type Output, type Cli } from "../command";
+import {
+  defineCommand,
+  parseIntegerOption,
+  type Output,
+  type Cli,
+} from "../command";
 import { connectionOptions, withConnection } from "../connection";
 import { writeText } from "../files";
-import { untilInterrupted } from "../interrupt";
-import { WrongUsage } from "../usage";
+import { withInterruptSignal } from "../interrupt";
+import { UsageError } from "../usage";
 
 interface DrillArguments extends Omit<DrillOptions, "tell" | "signal"> {
   readonly json: boolean;
@@ -20,7 +25,7 @@ interface DrillArguments extends Omit<DrillOptions, "tell" | "signal"> {
   readonly svg?: string | undefined;
 }
 
-export const drillCommand = command({
+export const drillCommand = defineCommand({
   usage: "[--kind KIND] [--group ID] [--svg FILE] [CONNECTION]",
   help: `drill makes one fault on the node that runs the stack, has a client connect to its
 address every 20 ms, and reports how long nobody was served, and why. The fault is
@@ -60,33 +65,38 @@ It is refused where Pacemaker's simulation says that the stack would not survive
   run: ({ values, output, cli }) => {
     const { kind = "standby", json = false, group, svg } = values;
     if (!(drillKinds as readonly string[]).includes(kind))
-      throw new WrongUsage(
+      throw new UsageError(
         `--kind ${kind}: must be one of ${drillKinds.join(", ")}`,
       );
     const greets = values["no-greeting"] !== true;
     if (kind === "hang" && !greets)
-      throw new WrongUsage(
+      throw new UsageError(
         "--kind hang does not work with --no-greeting: a hung service still accepts connections",
       );
     const to = values["mail-to"];
     const from = values["mail-from"] ?? to;
     for (const address of [to, from])
       if (address !== undefined && !/^[^\s<>]+@[^\s<>]+$/.test(address))
-        throw new WrongUsage(`${address}: must be a mail address`);
+        throw new UsageError(`${address}: must be a mail address`);
     const mail =
       to === undefined || from === undefined
         ? undefined
         : {
             ...{ to, from, every: 250 },
-            count: wholeNumber("mails", values.mails ?? "20", 1, 1000),
+            count: parseIntegerOption("mails", values.mails ?? "20", 1, 1000),
           };
-    const port = wholeNumber(
+    const port = parseIntegerOption(
       "client-port",
       values["client-port"] ?? "25",
       1,
       65_535,
     );
-    const seconds = wholeNumber("seconds", values.seconds ?? "120", 10, 3600);
+    const seconds = parseIntegerOption(
+      "seconds",
+      values.seconds ?? "120",
+      10,
+      3600,
+    );
     return withConnection(cli, values, (connection) =>
       runDrill(
         cli,
@@ -109,7 +119,7 @@ async function runDrill(
   { json, svg, ...options }: DrillArguments,
   { out, err }: Output,
 ): Promise<number> {
-  const { report, probes } = await untilInterrupted(err, (signal) =>
+  const { report, probes } = await withInterruptSignal(err, (signal) =>
     performDrill(cli.deployment.session(connection), {
       ...options,
       tell: (text) => err(`${text}\n`),

@@ -5,7 +5,7 @@ import { wrappedInstances, parseUnit, unitProperties } from "../../model/unit";
 import { instanceShellFunctions } from "../../postfix/instance";
 import { quoteArgv } from "../../ssh/quote";
 import { dropInPath } from "../../cluster/crashReport/dropIn";
-import type { Member } from "../../cluster/nodes/nodeSet";
+import type { ClusterNode } from "../../cluster/nodes/nodeSet";
 import { findNode } from "../../postfix/remote/queues";
 import { indent } from "../../common/reporter";
 import type { DrillClient } from "./client";
@@ -19,7 +19,7 @@ import type { ClusterSession } from "../../session/clusterSession";
  * @param action What the script does, worded to follow "the drill could not".
  */
 export async function runDrillScript(
-  node: Member,
+  node: ClusterNode,
   action: string,
   script: string,
 ): Promise<{ stdout: string }> {
@@ -44,7 +44,7 @@ export async function runDrillScript(
  */
 export async function assertUnitIsNotWrapper(
   kind: DrillKind,
-  node: Member,
+  node: ClusterNode,
   { id, service, unit }: DrillTarget,
 ): Promise<void> {
   if (unit === undefined) return;
@@ -77,7 +77,7 @@ export async function assertUnitIsNotWrapper(
  * Returns whether systemd knows the main process of the target's unit, or undefined if the target has no systemd unit.
  */
 export async function hasMainProcess(
-  node: Member,
+  node: ClusterNode,
   { unit }: DrillTarget,
 ): Promise<boolean | undefined> {
   if (unit === undefined) return undefined;

@@ -8,8 +8,11 @@ import { parseSimulatedOutcome } from "../../model/simulatedStatus";
 import type { ClusterStatus } from "../../model/status";
 import { explainQuorumLoss, type Votes } from "../../model/votes";
 import { child, children } from "../../model/xml";
-import { parse, read } from "../../cluster/nodes/nodeSet";
-import { votesOf } from "../../cluster/nodes/votes";
+import {
+  parseToolOutput,
+  runClusterCommand,
+} from "../../cluster/nodes/nodeSet";
+import { readVotes } from "../../cluster/nodes/votes";
 import { findOperatorHold } from "../../diagnosis/explain";
 import type { Observation } from "../../cluster/cibReader";
 import type { DrillTarget } from "./target";
@@ -138,7 +141,7 @@ export async function assertDrillIsSafe(
       `shutdown-lock is true: what runs on ${target.node} waits for that node, and starts nowhere else`,
     );
   if (kind === "stop-node" || kind === "cut") {
-    const votes = await votesOf(member);
+    const votes = await readVotes(member);
     const reason = explainQuorumLoss(votes, [target.node]);
     if (reason !== undefined) refuse(reason);
     if (kind === "cut" && keepsRunningWhenIsolated(status, votes, target.node))
@@ -152,8 +155,8 @@ export async function assertDrillIsSafe(
   const script = `file=$(mktemp) && trap 'rm -f "$file"' EXIT && /usr/sbin/cibadmin --query >"$file" &&
 CIB_file="$file" /usr/sbin/crm_attribute --node ${target.node} --name standby --update on &&
 ${simulateCommand('"$file"', { program: crmSimulatePath, execute: true })}`;
-  const simulated = await read(member, ["/bin/sh", "-c", script]);
-  const outcome = parse(
+  const simulated = await runClusterCommand(member, ["/bin/sh", "-c", script]);
+  const outcome = parseToolOutput(
     member,
     "crm_simulate",
     simulated,

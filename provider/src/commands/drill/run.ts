@@ -8,9 +8,9 @@ import {
 } from "./phases";
 import { isServiceFault, type DrillReport, type DrillKind } from "./report";
 import { PacemakerError } from "../../common/errors";
-import { loseMember } from "../../cluster/nodes/nodeSet";
+import { deprioritizeNode } from "../../cluster/nodes/nodeSet";
 import { findNode } from "../../postfix/remote/queues";
-import { cleanUp } from "../../cluster/cibReader";
+import { cleanUpResource } from "../../cluster/cibReader";
 import { startDrillClient, type DrillClientOptions } from "./client";
 import { endFaultScript, injectFaultScript } from "./fault";
 import {
@@ -139,7 +139,7 @@ export async function performDrill(
         faultAt = reportedFaultAt;
       // The faulty node may be leaving the cluster, so send further queries to another node.
       if (session.nodes.member?.node === target.node)
-        loseMember(session, session.nodes.member);
+        deprioritizeNode(session, session.nodes.member);
       servingNode = await waitForFailover(
         session,
         target,
@@ -163,13 +163,15 @@ export async function performDrill(
     // unreachable.
     if (killedService === undefined) await revertFault();
     else
-      await cleanUp(session, killedService, target.node).catch(() => undefined);
+      await cleanUpResource(session, killedService, target.node).catch(
+        () => undefined,
+      );
     try {
       await waitForDrillRecovery(session, target, client, seconds);
     } finally {
       // If the wait for the failover ended early, Pacemaker or the health check may only now have recorded the failure.
       if (killedService !== undefined)
-        await cleanUp(session, killedService, target.node);
+        await cleanUpResource(session, killedService, target.node);
       if (isServiceFault(kind)) await revertFault();
     }
     if (drillError) throw drillError;

@@ -8,7 +8,7 @@ import { isFalse } from "../../model/placement";
 import { findHotStandby } from "../../model/hotStandby";
 import { findOperation } from "../../plan/operations";
 import { postfixInstanceOfUnit } from "../../postfix/instance";
-import { unitIn } from "../../postfix/remote/strandedMail";
+import { findSystemdUnitName } from "../../postfix/remote/strandedMail";
 import { observe, type Observation } from "../../cluster/cibReader";
 import type { ClusterSession } from "../../session/clusterSession";
 import { findMonitor } from "../../plan/monitors";
@@ -100,13 +100,14 @@ export async function findDrillTarget(
         `status" says what is wrong). Nothing was done.`,
     );
   const services = members.filter(
-    (memberId) => unitIn(cib, memberId) !== undefined,
+    (memberId) => findSystemdUnitName(cib, memberId) !== undefined,
   );
   const service =
     // Prefer Postfix to the group's last service, which may be a milter.
     services.find(
       (serviceId) =>
-        postfixInstanceOfUnit(unitIn(cib, serviceId)!) !== undefined,
+        postfixInstanceOfUnit(findSystemdUnitName(cib, serviceId)!) !==
+        undefined,
     ) ??
     services.at(-1) ??
     findHotStandbyService(observation, members, node);
@@ -135,7 +136,7 @@ function findHotStandbyService(
   if (others.length > 0) return undefined;
   const postfixIds = [...cib.primitives.keys()].filter(
     (id) =>
-      postfixInstanceOfUnit(unitIn(cib, id) ?? "") !== undefined &&
+      postfixInstanceOfUnit(findSystemdUnitName(cib, id) ?? "") !== undefined &&
       (status.resources.get(id)?.nodes ?? []).includes(node),
   );
   // The node may also run another instance for another address, so prefer the one that this address follows.
@@ -152,7 +153,7 @@ function readServiceDetails(
   node: string,
 ): Partial<DrillTarget> {
   const { cib } = observation;
-  const unit = unitIn(cib, service)!;
+  const unit = findSystemdUnitName(cib, service)!;
   const instance = postfixInstanceOfUnit(unit);
   const primitive = cib.primitives.get(service)!;
   const monitorIntervalMs = monitorIntervalOf(primitive);

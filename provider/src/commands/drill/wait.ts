@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { isServiceFault, type DrillKind } from "./report";
 import { PacemakerError } from "../../common/errors";
 import type { ClusterStatus } from "../../model/status";
-import { observe, observePlans } from "../../cluster/cibReader";
+import { observe, observeScheduledActions } from "../../cluster/cibReader";
 import type { DrillClient } from "./client";
 import type { DrillTarget } from "./target";
 import type { ClusterSession } from "../../session/clusterSession";
@@ -135,7 +135,7 @@ export async function waitForDrillRecovery(
     });
     if (!areNodesOnline || !areMembersStarted) return false;
     // The scheduler may be about to move the target back to its original node.
-    const transition = await observePlans(session, status).catch(
+    const transition = await observeScheduledActions(session, status).catch(
       () => undefined,
     );
     const hasScheduledActions = transition?.actions.some(

@@ -1,5 +1,5 @@
 /** `pulumi-pacemaker explain`: reports why a resource is not running, or why it runs on its node. */
-import { probeSmtp, smtpTargetsIn } from "../../postfix/remote/greetings";
+import { probeSmtp, findSmtpTargets } from "../../postfix/remote/greetings";
 import { inspectCluster } from "../../diagnosis/inspectCluster";
 import type { Connection } from "../../common/connection";
 import {
@@ -8,11 +8,11 @@ import {
   requestedPrimitives,
 } from "./answer";
 import { formatExplanation } from "./text";
-import { command, type Output, type Cli } from "../command";
+import { defineCommand, type Output, type Cli } from "../command";
 import { connectionOptions, withConnection } from "../connection";
-import { WrongUsage } from "../usage";
+import { UsageError } from "../usage";
 
-export const explainCommand = command({
+export const explainCommand = defineCommand({
   usage: "[RESOURCE...] [--json] [CONNECTION]",
   help: `explain says why something does not run: the cause, what else there is to see, and
 the commands that end it. Of what runs, it says why it is on that node. It
@@ -41,11 +41,11 @@ async function explain(
   const known = listExplainableIds(inspection);
   const unknown = ids.find((id) => !known.includes(id));
   if (unknown !== undefined)
-    throw new WrongUsage(
+    throw new UsageError(
       `the cluster has no resource "${unknown}"; it has ${known.join(", ") || "none"}`,
     );
   const requested = requestedPrimitives(inspection, ids);
-  const targets = smtpTargetsIn(inspection).filter(
+  const targets = findSmtpTargets(inspection).filter(
     ({ service, addressId }) =>
       requested.has(service) || requested.has(addressId),
   );
@@ -55,7 +55,7 @@ async function explain(
     await probeSmtp(session, inspection, targets),
   );
   if (ids.length > 0 && explanation.answers.length === 0)
-    throw new WrongUsage(
+    throw new UsageError(
       `${ids.join(", ")} holds no resource: there is nothing that could run`,
     );
   out(

@@ -2,11 +2,11 @@
 import { inspectCluster } from "../../diagnosis/inspectCluster";
 import type { Connection } from "../../common/connection";
 import { renderClusterGraph } from "./svg";
-import { command, type Output, type Cli } from "../command";
+import { defineCommand, type Output, type Cli } from "../command";
 import { connectionOptions, withConnection } from "../connection";
 import { writeText } from "../files";
 
-export const graphCommand = command({
+export const graphCommand = defineCommand({
   usage: "[--svg FILE] [CONNECTION]",
   help: `graph draws the cluster: nodes as columns, what runs there, and the constraints that
 order it and keep it together or apart.

@@ -1,29 +1,38 @@
 /** `pulumi-pacemaker preview`: shows the combined effect on the cluster of all changes that Pulumi plans. */
 import type { Connection } from "../../common/connection";
-import { disruptions, isBeyond, type Disruption } from "../../preview/effects";
 import {
-  declaredToSurvive,
-  effectsIn,
-  effectsOfProgram,
-  effectsToTell,
-  isElsewhere,
-  rehearseProgram,
-  survivalOf,
-  type Rehearsed,
+  disruptions,
+  exceedsLimit,
+  type Disruption,
+} from "../../preview/effects";
+import {
+  maxDeclaredNodeLosses,
+  shadowEffects,
+  dryRunEffects,
+  effectsForDisplay,
+  belongsToOtherCluster,
+  dryRun,
+  simulateSurvival,
+  type OperationResult,
 } from "../../preview/dryRun";
-import { beyondGate } from "../../preview/disruption/error";
-import { excessesOf } from "../../preview/disruption/violations";
+import { disruptionError } from "../../preview/disruption/error";
+import { findViolations } from "../../preview/disruption/violations";
 import { formatPreviewMarkdown, formatFailureMarkdown } from "./markdown";
 import { formatPreviewTable } from "./table";
 import { formatPreviewSvg } from "./svg";
 import { harmfulLosses, buildPreviewReport } from "./report";
-import { command, wholeNumber, type Output, type Cli } from "../command";
+import {
+  defineCommand,
+  parseIntegerOption,
+  type Output,
+  type Cli,
+} from "../command";
 import { connectionOptions, withConnection } from "../connection";
 import { readText, writeText } from "../files";
-import { readPreview, type ResourceState } from "./steps";
-import { pulumi, type StackChoice } from "../pulumiCli";
-import { statesOf } from "../stackState";
-import { WrongUsage } from "../usage";
+import { parsePulumiPreview, type ResourceState } from "./steps";
+import { runPulumiCli, type StackChoice } from "../pulumiCli";
+import { exportResourceStates } from "../stackState";
+import { UsageError } from "../usage";
 import { cliPreviewVariable } from "../../pulumi/host";
 
 interface PreviewOptions extends StackChoice {
@@ -42,7 +51,7 @@ interface PreviewOptions extends StackChoice {
   readonly survives: number;
 }
 
-export const previewCommand = command({
+export const previewCommand = defineCommand({
   usage: "[--json | --markdown] [--svg FILE] [CONNECTION]",
   help: `preview runs "pulumi preview" and shows the whole of what the cluster would do: the
 handlers of this package make the changes on a copy of the cluster's
@@ -72,9 +81,14 @@ not touched.
   run: ({ values, output, cli }) => {
     const { json, markdown, plan, svg, stack, cwd } = values;
     if (json && markdown)
-      throw new WrongUsage("give one of --json and --markdown");
+      throw new UsageError("give one of --json and --markdown");
     const maxDisruption = parseDisruption(values["max-disruption"] ?? "stop");
-    const survives = wholeNumber("survives", values.survives ?? "0", 0, 2);
+    const survives = parseIntegerOption(
+      "survives",
+      values.survives ?? "0",
+      0,
+      2,
+    );
     const format = json ? "json" : markdown ? "markdown" : "table";
     let isPrinted = false;
     const out = (text: string): void => {
@@ -133,31 +147,33 @@ async function runPreview(
     ? parsePlan(text, options.plan, await readStackStates(options, output))
     : preview;
   cli.pool.readInSessions();
-  const dryRun = await rehearseProgram(
+  const simulation = await dryRun(
     cli.deployment.session(connection),
     operations,
   );
   const maxLostNodes = Math.max(
     options.survives,
-    declaredToSurvive(connection, operations),
+    maxDeclaredNodeLosses(connection, operations),
   );
   const report = buildPreviewReport(
     connection.hosts,
-    dryRun,
-    await effectsToTell(dryRun.paper),
+    simulation,
+    await effectsForDisplay(simulation.shadow),
     maxLostNodes > 0
-      ? await survivalOf(dryRun, maxLostNodes).catch((error: unknown) => {
-          // A failed simulation is an error only with `--survives`. Otherwise continue, as `pulumi preview` does.
-          if (options.survives > 0) throw error;
-          output.err(
-            `what the loss of a node would stop cannot be foreseen: ${(error as Error).message}\n`,
-          );
-          return undefined;
-        })
+      ? await simulateSurvival(simulation, maxLostNodes).catch(
+          (error: unknown) => {
+            // A failed simulation is an error only with `--survives`. Otherwise continue, as `pulumi preview` does.
+            if (options.survives > 0) throw error;
+            output.err(
+              `what the loss of a node would stop cannot be foreseen: ${(error as Error).message}\n`,
+            );
+            return undefined;
+          },
+        )
       : undefined,
   );
   const excessiveEffects = report.effects.filter((effect) =>
-    isBeyond(effect, options.maxDisruption),
+    exceedsLimit(effect, options.maxDisruption),
   );
   output.out(
     options.format === "json"
@@ -168,8 +184,8 @@ async function runPreview(
   );
   if (options.svg !== undefined)
     writeText(options.svg, formatPreviewSvg(report));
-  warnAboutOtherClusters(dryRun.results, output);
-  const unchecked = dryRun.results.filter(
+  warnAboutOtherClusters(simulation.results, output);
+  const unchecked = simulation.results.filter(
     ({ unseen = "none" }) =>
       disruptions.indexOf(unseen) > disruptions.indexOf(options.maxDisruption),
   );
@@ -187,13 +203,15 @@ async function runPreview(
     return limitExceededExitCode;
   }
   if (unchecked.length > 0) return limitExceededExitCode;
-  const violations = await excessesOf(
-    operations.filter(({ inputs }) => !isElsewhere(connection, inputs)),
-    effectsIn(dryRun.paper),
-    (subset) => effectsOfProgram(cli.deployment.session(connection), subset),
+  const violations = await findViolations(
+    operations.filter(
+      ({ inputs }) => !belongsToOtherCluster(connection, inputs),
+    ),
+    shadowEffects(simulation.shadow),
+    (subset) => dryRunEffects(cli.deployment.session(connection), subset),
   );
   if (violations.length > 0) {
-    output.err(`${beyondGate(violations).message}\n`);
+    output.err(`${disruptionError(violations).message}\n`);
     return limitExceededExitCode;
   }
   // Ignore resources that were not running before, for example because an operator disabled them. The plan did not stop
@@ -225,7 +243,7 @@ async function runPreview(
  * Warns about each other cluster that the program changes, because one run of the command previews only one cluster.
  */
 function warnAboutOtherClusters(
-  results: readonly Rehearsed[],
+  results: readonly OperationResult[],
   output: Output,
 ): void {
   const hosts = new Set(
@@ -240,7 +258,7 @@ function warnAboutOtherClusters(
 function parseDisruption(value: string): Disruption {
   const disruption = disruptions.find((candidate) => candidate === value);
   if (disruption) return disruption;
-  throw new WrongUsage(
+  throw new UsageError(
     `--max-disruption ${value}: must be one of ${disruptions.join(", ")}`,
   );
 }
@@ -250,7 +268,7 @@ async function readStackStates(
   choice: StackChoice,
   output: Output,
 ): Promise<ResourceState[]> {
-  const { found: states, problem } = await statesOf(choice);
+  const { found: states, problem } = await exportResourceStates(choice);
   if (problem !== undefined)
     output.err(`"pulumi stack export" failed:\n${problem}\n`);
   return states;
@@ -263,9 +281,9 @@ function parsePlan(
   known?: readonly ResourceState[],
 ) {
   try {
-    return readPreview(text, known);
+    return parsePulumiPreview(text, known);
   } catch (error) {
-    throw new WrongUsage(
+    throw new UsageError(
       `what ${source ?? "pulumi preview --json"} holds cannot be read: ${(error as Error).message}`,
     );
   }
@@ -276,7 +294,7 @@ async function readPlanText(options: PreviewOptions): Promise<string> {
   if (options.plan !== undefined) return readText(options.plan);
   const argv = ["preview", "--json", "--show-sames"];
   // Lift the program's own disruption limits, so that the plan is complete. This command enforces them afterwards.
-  const { text, problem } = await pulumi(options, argv, 0, {
+  const { text, problem } = await runPulumiCli(options, argv, 0, {
     PACEMAKER_MAX_DISRUPTION: "stop",
     // If streaming is enabled, Pulumi prints engine events, which lack the dependencies.
     PULUMI_ENABLE_STREAMING_JSON_PREVIEW: "false",
@@ -284,5 +302,5 @@ async function readPlanText(options: PreviewOptions): Promise<string> {
   });
   // A preview that finds errors exits with a failure, but still prints JSON that contains them.
   if (problem === undefined || text.trim().startsWith("{")) return text;
-  throw new WrongUsage(`"pulumi ${argv.join(" ")}" failed:\n${problem}`);
+  throw new UsageError(`"pulumi ${argv.join(" ")}" failed:\n${problem}`);
 }

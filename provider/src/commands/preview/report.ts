@@ -1,20 +1,20 @@
 /** Turns the result of a dry run into the report of the `preview` command. Every output format is built from it. */
 import {
-  counted,
+  formatEffectCounts,
   disruptionOf,
-  wordsOf,
+  formatEffect,
   type Disruption,
   type Effect,
 } from "../../preview/effects";
-import { asidesInWords } from "../../preview/shadow/systemd";
+import { formatSkippedCommands } from "../../preview/shadow/systemd";
 import {
-  isElsewhere,
+  belongsToOtherCluster,
   type Operation,
   type Outcome,
-  type Rehearsal,
-  type Survival,
+  type DryRunResult,
+  type SurvivalResult,
 } from "../../preview/dryRun";
-import { describeForesight } from "../../preview/transitionDiff";
+import { describeTransitionDiff } from "../../preview/transitionDiff";
 
 /** The outcome of the dry run for one Pulumi resource. */
 export interface ResourceResult {
@@ -72,19 +72,19 @@ export interface DryRunReport {
  */
 export function buildPreviewReport(
   hosts: readonly string[],
-  { paper: shadow, results, stopped }: Rehearsal,
+  { shadow, results, stopped }: DryRunResult,
   clusterEffects: readonly Effect[],
-  survival?: readonly Survival[],
+  survival?: readonly SurvivalResult[],
 ): DryRunReport {
   const {
-    first: initialState,
+    initial: initialState,
     pending,
-    turns: transitions,
-    asides: skippedCommands,
+    transitions,
+    skippedCommands,
   } = shadow;
   const finalState = shadow.now();
   const isInOtherCluster = ({ inputs }: Operation): boolean =>
-    isElsewhere(shadow.session.connection, inputs);
+    belongsToOtherCluster(shadow.session.connection, inputs);
   const declaredIds = new Set(
     results
       .filter(({ operation }) => !isInOtherCluster(operation))
@@ -93,10 +93,10 @@ export function buildPreviewReport(
   const effects = clusterEffects.map((effect) => ({
     ...effect,
     disruption: disruptionOf(effect),
-    words: wordsOf(effect),
+    words: formatEffect(effect),
     declared: declaredIds.has(effect.resource),
   }));
-  const pendingText = describeForesight({ before: [], after: pending });
+  const pendingText = describeTransitionDiff({ before: [], after: pending });
   const after = nodesByResource(finalState);
   return {
     hosts,
@@ -119,7 +119,7 @@ export function buildPreviewReport(
     ),
     effects,
     ...(pendingText === undefined ? {} : { pending: pendingText }),
-    units: asidesInWords(skippedCommands),
+    units: formatSkippedCommands(skippedCommands),
     transitions: transitions.filter((turn) => turn.length > 0).length,
     before: nodesByResource(initialState),
     after,
@@ -197,7 +197,7 @@ export function survivalMessage({
 function nodesByResource({
   status,
 }: {
-  status: Rehearsal["paper"]["first"]["status"];
+  status: DryRunResult["shadow"]["initial"]["status"];
 }): Record<string, readonly string[]> {
   return Object.fromEntries(
     [...status.resources]
@@ -208,7 +208,7 @@ function nodesByResource({
 
 /** Returns a one-line summary, such as "2 start, 1 restarts, 3 move" or "nothing stops, moves or starts". */
 export function summarizeReport({ effects, results }: DryRunReport): string {
-  const counts = counted(effects.filter(({ isUnit }) => !isUnit));
+  const counts = formatEffectCounts(effects.filter(({ isUnit }) => !isUnit));
   // Units that stop on the same nodes are reported together.
   const unitsByNodes = new Map<string, string[]>();
   for (const { resource, from } of effects.filter(({ isUnit }) => isUnit)) {

@@ -1,6 +1,10 @@
 /** Converts the output of `pulumi preview --json` into the operations on this package's resources. */
 import { z } from "zod";
-import { changedIn, isHiding, withChanged } from "../../preview/secrets";
+import {
+  parseChangedInputs,
+  hasSecretInputs,
+  markChangedSecrets,
+} from "../../preview/secrets";
 import type { Operation } from "../../preview/dryRun";
 import { withMonitorsInOperations } from "../../lifecycle/storedMonitors";
 import { resourceTypes } from "../../resources/registry";
@@ -8,7 +12,7 @@ import { resourceTypes } from "../../resources/registry";
 const propertiesSchema = z.record(z.string(), z.unknown()).default({});
 
 /** The schema of a resource's state in Pulumi's JSON preview and in an exported stack. */
-export const resourceState = z.object({
+export const resourceStateSchema = z.object({
   urn: z.string(),
   type: z.string(),
   inputs: propertiesSchema,
@@ -22,7 +26,7 @@ export const resourceState = z.object({
   delete: z.boolean().optional(),
 });
 
-export type ResourceState = z.output<typeof resourceState>;
+export type ResourceState = z.output<typeof resourceStateSchema>;
 
 const previewSchema = z.object({
   steps: z
@@ -30,8 +34,8 @@ const previewSchema = z.object({
       z.object({
         op: z.string(),
         urn: z.string(),
-        oldState: resourceState.optional(),
-        newState: resourceState.optional(),
+        oldState: resourceStateSchema.optional(),
+        newState: resourceStateSchema.optional(),
       }),
     )
     .default([]),
@@ -78,7 +82,7 @@ const verbByStepOp: Readonly<Record<string, Operation["verb"]>> = {
  * @param stackStates the resources in the stack's state, which supply the unchanged resources if the preview omits them
  * @throws Error if the text is not such a preview, or if the state belongs to another stack.
  */
-export function readPreview(
+export function parsePulumiPreview(
   text: string,
   stackStates?: readonly ResourceState[],
 ): PulumiPreview {
@@ -108,7 +112,7 @@ export function readPreview(
     steps.flatMap(({ op, urn }) => (op === "create-replacement" ? [urn] : [])),
   );
   const ownSteps = steps.flatMap(({ op, urn, oldState, newState }) => {
-    const kind = kindOf((newState ?? oldState)?.type ?? "");
+    const kind = typeNameFromToken((newState ?? oldState)?.type ?? "");
     if (kind === undefined) return [];
     const ops =
       op !== "replace"
@@ -144,10 +148,13 @@ export function readPreview(
         ]);
   const changedSecrets = new Map<
     string | undefined,
-    ReturnType<typeof changedIn>
+    ReturnType<typeof parseChangedInputs>
   >();
   for (const { urn, message = "" } of diagnostics ?? [])
-    changedSecrets.set(urn, changedIn(message) ?? changedSecrets.get(urn));
+    changedSecrets.set(
+      urn,
+      parseChangedInputs(message) ?? changedSecrets.get(urn),
+    );
   const inputsOf = ({
     urn,
     verb,
@@ -155,7 +162,7 @@ export function readPreview(
     newState,
   }: (typeof ownSteps)[number]) =>
     verb === "update"
-      ? withChanged(
+      ? markChangedSecrets(
           newState?.inputs ?? {},
           oldState?.inputs ?? {},
           changedSecrets.get(urn),
@@ -172,7 +179,7 @@ export function readPreview(
           (verb === "update"
             ? !changedSecrets.get(urn)
             : verb === "create" && inputs.adopt === "update") &&
-          isHiding(inputs),
+          hasSecretInputs(inputs),
       )
       .map(({ urn }) => urn.split("::").at(-1)!),
     operations: stepsWithInputs.map(
@@ -254,7 +261,7 @@ const typeTokenPattern =
  * Returns the name of the resource type for a type token. Returns undefined for other packages, and for the SmtpStack
  * component, which has no object in the cluster.
  */
-export function kindOf(type: string): string | undefined {
+export function typeNameFromToken(type: string): string | undefined {
   const [, name] = typeTokenPattern.exec(type) ?? [];
   if (name === undefined || name === "SmtpStack") return undefined;
   return `${name.charAt(0).toLowerCase()}${name.slice(1)}`;

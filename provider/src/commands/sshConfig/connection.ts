@@ -3,7 +3,7 @@ import type { KeySource } from "../../adopt/header";
 import type { Connection } from "../../common/connection";
 import { connectionSchema } from "../../common/connectionSchema";
 import { endpointOf } from "../../ssh/endpoint";
-import { WrongUsage } from "../usage";
+import { UsageError } from "../usage";
 import {
   chooseLogin,
   findLoginCandidates,
@@ -136,7 +136,7 @@ function requireSame(
 ): void {
   if (new Set(hosts.map(valueOf)).size === 1) return;
   const values = hosts.map((host) => `${host.alias} has ${valueOf(host)}`);
-  throw new WrongUsage(
+  throw new UsageError(
     `--ssh-config: a connection has one ${setting} for all nodes, but ${values.join(", ")}. ${advice}`,
   );
 }
@@ -150,7 +150,7 @@ function validateConnection(
 ): Connection {
   const { error } = connectionSchema.safeParse(connection);
   if (!error) return connection;
-  throw new WrongUsage(
+  throw new UsageError(
     error.issues
       .map(({ path: [field, index = 0], message }) => {
         const { alias, host, user } = hosts[Number(index)]!;

@@ -10,7 +10,7 @@ import { DEFAULT_SSH_TIMEOUTS } from "../../ssh/timeouts";
 import { keyFingerprint } from "../../ssh/hostKey";
 import { parseLoginKey } from "../../ssh/identity";
 import { detectUnsupportedKey } from "../../ssh/unsupportedKeys";
-import { WrongUsage } from "../usage";
+import { UsageError } from "../usage";
 import { runOpenSsh } from "./openSsh";
 import type { ResolvedHost } from "./resolve";
 import type { Cli } from "../command";
@@ -42,7 +42,7 @@ export async function findLoginCandidates(
     ({ hasCertificate }) => hasCertificate,
   );
   if (hostWithCertificate)
-    throw new WrongUsage(
+    throw new UsageError(
       `--ssh-config: ${hostWithCertificate.alias} has CertificateFile, which a connection does not support. Log in with a plain key`,
     );
   const agentKeys = await loadAgentKeys(agentSocket);
@@ -71,7 +71,7 @@ export async function findLoginCandidates(
   const needsFile = (keys: readonly IdentityFileKey[]): boolean =>
     keys.length > 0 && !keys.some(({ isInAgent }) => isInAgent);
   if (keysByHost.some(needsFile))
-    throw new WrongUsage(
+    throw new UsageError(
       `--ssh-config: ${hosts.map(({ alias }) => alias).join(", ")} have no IdentityFile in common, but a connection ` +
         `has one key for all nodes. Load the keys into the ssh agent with ssh-add, or give --identity`,
     );
@@ -240,7 +240,7 @@ async function loadAgentKeys(socket: string | undefined): Promise<AgentKeys> {
 async function noKeyError(
   { alias, identityFiles }: ResolvedHost,
   agentSocket: string | undefined,
-): Promise<WrongUsage> {
+): Promise<UsageError> {
   const reasons = await Promise.all(identityFiles.map(describeUnsupportedFile));
   const unsupported = reasons.filter((reason) => reason !== undefined);
   if ((await listAgentKeyLines(agentSocket)).some(detectUnsupportedKey))
@@ -256,7 +256,7 @@ async function noKeyError(
       : unsupported.length > 0
         ? "Set IdentityFile to an Ed25519, EC or RSA key in OpenSSH's format"
         : `None of its identity files exists (${identityFiles.join(", ") || "none"}). Set IdentityFile, or load a key with ssh-add`;
-  return new WrongUsage(
+  return new UsageError(
     [
       `--ssh-config: there is no key for ${alias}.`,
       ...unsupported,

@@ -6,7 +6,7 @@ import {
   parseKnownHosts,
 } from "../../ssh/knownHosts";
 import { readKnownHosts, defaultKnownHostsFiles } from "../../ssh/trust";
-import { WrongUsage } from "../usage";
+import { UsageError } from "../usage";
 import type { ResolvedHost } from "./resolve";
 
 /**
@@ -46,7 +46,7 @@ function readKnownHostsFiles({ alias, knownHostsFiles }: ResolvedHost): string {
     .map((file) => {
       const result = readKnownHosts(file);
       if ("text" in result) return result.text;
-      throw new WrongUsage(
+      throw new UsageError(
         `--ssh-config: the host keys of ${alias} are in ${file}, which cannot be read (${result.code})`,
       );
     })

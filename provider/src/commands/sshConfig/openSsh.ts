@@ -1,6 +1,6 @@
 /** Runs the programs of the OpenSSH client. */
 import { execFile } from "node:child_process";
-import { WrongUsage } from "../usage";
+import { UsageError } from "../usage";
 
 const timeoutSeconds = 30;
 
@@ -29,7 +29,7 @@ export function runOpenSsh(
       if (!error) return resolve({ stdout });
       if (error.code === "ENOENT")
         return reject(
-          new WrongUsage(
+          new UsageError(
             `--ssh-config needs the OpenSSH client, but there is no "${program}" on the PATH`,
           ),
         );

@@ -5,7 +5,7 @@
 import { statSync } from "node:fs";
 import { devNull } from "node:os";
 import { resolve } from "node:path";
-import { WrongUsage } from "../usage";
+import { UsageError } from "../usage";
 
 export const sshConfigOption = { "ssh-config": { type: "string" } } as const;
 
@@ -44,7 +44,7 @@ export function sshConfigFile(value: string): string | undefined {
   if (value === noFilePlaceholder) return undefined;
   // ssh would read a directory as an empty configuration, and a pipe could be read only for the first host.
   if (value !== devNull && !isRegularFile(value))
-    throw new WrongUsage(`--ssh-config: there is no file "${value}"`);
+    throw new UsageError(`--ssh-config: there is no file "${value}"`);
   return resolve(value);
 }
 

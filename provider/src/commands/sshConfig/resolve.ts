@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { userInfo } from "node:os";
 import { maxJumpHosts } from "../../common/jumpHostLimit";
-import { WrongUsage } from "../usage";
+import { UsageError } from "../usage";
 import { runOpenSsh } from "./openSsh";
 
 /** The ssh settings for one host name, as `ssh -G` reports them. */
@@ -59,19 +59,19 @@ export async function resolveHost(
   hostsBehind: readonly string[] = [],
 ): Promise<ResolvedHost> {
   if (alias === "" || alias.startsWith("-"))
-    throw new WrongUsage(`--ssh-config: "${alias}" is not a host name`);
+    throw new UsageError(`--ssh-config: "${alias}" is not a host name`);
   if (hostsBehind.length > maxJumpHosts) throw jumpChainError(hostsBehind);
   const settings = await querySsh(alias, options);
   const getSetting = (keyword: string): string | undefined =>
     settings.get(keyword)?.find((value) => value !== "none");
   for (const [keyword, advice] of Object.entries(unsupportedKeywords))
     if (getSetting(keyword.toLowerCase()) !== undefined)
-      throw new WrongUsage(
+      throw new UsageError(
         `--ssh-config: ${alias} has ${keyword}, which a connection does not support. ${advice}`,
       );
   const [host, port, user] = ["hostname", "port", "user"].map(getSetting);
   if (host === undefined || port === undefined || user === undefined)
-    throw new WrongUsage(
+    throw new UsageError(
       `--ssh-config: "ssh -G ${alias}" printed no host name, port or user. Is that ssh from OpenSSH?`,
     );
   const tokens = { h: host, n: getSetting("host") ?? alias, p: port, r: user };
@@ -103,9 +103,9 @@ export async function resolveHost(
 /**
  * Builds the error for a chain of jump hosts that exceeds the limit. A repeated name means that the chain is a loop.
  */
-function jumpChainError(chain: readonly string[]): WrongUsage {
+function jumpChainError(chain: readonly string[]): UsageError {
   const names = [...new Set(chain)];
-  return new WrongUsage(
+  return new UsageError(
     names.length < chain.length
       ? `--ssh-config: the jump hosts of ${chain[0]} form a loop (${names.join(", ")}). ` +
           `Set "ProxyJump none" for the one that is reached directly`
@@ -159,7 +159,7 @@ async function querySsh(
   ];
   const { stdout, problem } = await runOpenSsh("ssh", args);
   if (problem !== undefined)
-    throw new WrongUsage(`--ssh-config: "ssh -G ${alias}" failed: ${problem}`);
+    throw new UsageError(`--ssh-config: "ssh -G ${alias}" failed: ${problem}`);
   const settings = new Map<string, string[]>();
   for (const [, keyword = "", value = ""] of stdout.matchAll(/^(\S+) (.*)$/gm))
     settings.set(keyword, [...(settings.get(keyword) ?? []), value]);

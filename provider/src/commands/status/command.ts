@@ -1,10 +1,10 @@
 /** `pulumi-pacemaker status`: prints the status of the cluster once, or every two seconds. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { isSameHost, readQueues } from "../../postfix/remote/queues";
-import { unitIn } from "../../postfix/remote/strandedMail";
+import { findSystemdUnitName } from "../../postfix/remote/strandedMail";
 import {
   probeSmtp,
-  smtpTargetsIn,
+  findSmtpTargets,
   type SmtpProbe,
 } from "../../postfix/remote/greetings";
 import {
@@ -21,16 +21,16 @@ import {
   defaultPostfixInstance,
 } from "../../postfix/instance";
 import { toQueueCounts } from "../../postfix/queues";
-import { driftOf } from "./drift";
-import { command, type Output, type Cli } from "../command";
+import { detectDrift } from "./drift";
+import { defineCommand, type Output, type Cli } from "../command";
 import { connectionOptions, withConnection } from "../connection";
 import type { StackChoice } from "../pulumiCli";
-import { declaredIn } from "../stackState";
-import { WrongUsage } from "../usage";
+import { exportClusterResources } from "../stackState";
+import { UsageError } from "../usage";
 import type { ClusterSession } from "../../session/clusterSession";
 import type { Deployment } from "../../session/deployment";
 
-export const statusCommand = command({
+export const statusCommand = defineCommand({
   usage: "[--watch | --json] [CONNECTION]",
   help: `status shows the nodes, what runs where, the addresses, the last failovers as far as
 Pacemaker remembers them, failures, and Postfix's queues; in the folder of a
@@ -88,8 +88,11 @@ async function printStatus(
   { watch, json, stack }: StatusOptions,
   { out }: Output,
 ): Promise<number> {
-  if (watch && json) throw new WrongUsage("--watch cannot be used with --json");
-  const readReport = looker(cli.deployment.session(connection), stack);
+  if (watch && json) throw new UsageError("--watch cannot be used with --json");
+  const readReport = createStatusReader(
+    cli.deployment.session(connection),
+    stack,
+  );
   if (watch) return watchStatus(readReport, out);
   const report = await readReport();
   out(
@@ -104,11 +107,12 @@ async function printStatus(
  * Returns a function that reads a status report. Each call runs three commands on one node. The more expensive parts
  * (drift, mail queues and SMTP probes) are cached between calls.
  */
-export function looker(
+export function createStatusReader(
   session: ClusterSession,
   stack: StackChoice | undefined,
 ): () => Promise<StatusReport> {
-  const exportStack = () => stack && declaredIn(stack, session.connection);
+  const exportStack = () =>
+    stack && exportClusterResources(stack, session.connection);
   // Start the first stack export now, so that it runs while the cluster is queried.
   let firstExport = exportStack();
   let drift:
@@ -118,7 +122,7 @@ export function looker(
     { at: number; of: string; found: Promise<SmtpProbe[]> } | undefined;
   return async () => {
     const inspection = await inspectCluster(session);
-    const targets = smtpTargetsIn(inspection);
+    const targets = findSmtpTargets(inspection);
     const targetsKey = JSON.stringify(targets);
     // The probes are awaited last, so that they run while the state and the queues are read.
     if (probes?.of !== targetsKey || Date.now() - probes.at > probeCacheMs)
@@ -157,11 +161,11 @@ export function looker(
 /** Returns the drift of the stack's resources, or undefined if the stack has no resources in this cluster. */
 async function findStackDrift(
   deployment: Deployment,
-  { found, problem }: Awaited<ReturnType<typeof declaredIn>>,
+  { found, problem }: Awaited<ReturnType<typeof exportClusterResources>>,
 ): Promise<StatusReport["drift"]> {
   if (problem !== undefined)
     return [{ name: "", resourceId: "the stack's state", problem, inputs: [] }];
-  return found.length > 0 ? driftOf(deployment, found) : undefined;
+  return found.length > 0 ? detectDrift(deployment, found) : undefined;
 }
 
 /**
@@ -175,7 +179,7 @@ async function readQueueCounts(
   const [instance] = [...cib.primitives.values()].flatMap(({ id, agent }) =>
     agent === "ocf:heartbeat:postfix"
       ? defaultPostfixInstance
-      : (postfixInstanceOfUnit(unitIn(cib, id) ?? "") ?? []),
+      : (postfixInstanceOfUnit(findSystemdUnitName(cib, id) ?? "") ?? []),
   );
   if (instance === undefined) return undefined;
   const online = nodes.filter((node) => node.online).map(({ name }) => name);

@@ -8,7 +8,7 @@ import { resourceTypes } from "../../resources/registry";
 import { asInputs } from "../../lifecycle/context";
 
 /** A resource from the stack's state, with its secrets in plaintext. */
-export interface Declared {
+export interface StackResource {
   readonly name: string;
   /** The name of its resource type. */
   readonly kind: string;
@@ -41,9 +41,9 @@ export interface Drift {
  * Returns the drift of each resource that differs from the cluster. All are compared concurrently, so they share one
  * CIB read.
  */
-export async function driftOf(
+export async function detectDrift(
   { transport }: Deployment,
-  declared: readonly Declared[],
+  declared: readonly StackResource[],
 ): Promise<Drift[]> {
   // Discard the messages that the `read` handlers log during a refresh. They do not belong in the report.
   const muted = new Deployment({
@@ -59,7 +59,7 @@ export async function driftOf(
 
 async function compareResource(
   deployment: Deployment,
-  { name, kind, state, secrets }: Declared,
+  { name, kind, state, secrets }: StackResource,
 ): Promise<Drift[]> {
   const resourceType = resourceTypes.get(kind);
   if (!resourceType) return [];

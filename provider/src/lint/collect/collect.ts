@@ -11,10 +11,10 @@ import { parseQuorumFlags } from "../../model/votes";
 import { pythonCommand } from "../../common/python";
 import {
   asPacemakerError,
-  memberOn,
-  parse,
+  findNodeByName,
+  parseToolOutput,
   readStatus,
-  type Member,
+  type ClusterNode,
 } from "../../cluster/nodes/nodeSet";
 import { indent } from "../../common/reporter";
 import { observe } from "../../cluster/cibReader";
@@ -28,7 +28,7 @@ import {
 import type { ClusterSession } from "../../session/clusterSession";
 
 /** A node that could not be inspected, with the error that prevented it. */
-export interface Unseen {
+export interface UninspectedNode {
   readonly node: string;
   readonly error: PacemakerError;
 }
@@ -42,17 +42,17 @@ const inspectionTimeoutSeconds = 45;
  *
  * @throws PacemakerError if no node of the cluster's partition can be queried.
  */
-export async function lookAtCluster(
+export async function collectLintEvidence(
   session: ClusterSession,
-): Promise<{ evidence: LintEvidence; unseen: readonly Unseen[] }> {
-  const { member, status, whole } = await observe(session);
+): Promise<{ evidence: LintEvidence; unseen: readonly UninspectedNode[] }> {
+  const { member, status, fullXml: whole } = await observe(session);
   const quorumFlags = await readQuorumFlags(member);
-  const clusterEvidence = parse(member, "cibadmin", whole, (text) =>
+  const clusterEvidence = parseToolOutput(member, "cibadmin", whole, (text) =>
     createLintEvidence(text, status, quorumFlags ? { quorumFlags } : {}),
   );
   const targets = findInspectionTargets(clusterEvidence);
   const nodes = new Map<string, NodeSnapshot>();
-  const unseen: Unseen[] = [];
+  const unseen: UninspectedNode[] = [];
   await Promise.all(
     votingNodeNames(clusterEvidence).map(async (node) => {
       try {
@@ -97,7 +97,7 @@ function withoutChangedResources(
 /** Returns the quorum flags that corosync-quorumtool prints, or undefined if the login user may not run it. */
 async function readQuorumFlags({
   host,
-}: Member): Promise<string[] | undefined> {
+}: ClusterNode): Promise<string[] | undefined> {
   const { stdout } = await host.exec(["/usr/sbin/corosync-quorumtool", "-s"], {
     rights: "cluster",
     reads: true,
@@ -111,7 +111,7 @@ async function inspectNode(
   node: string,
   targets: InspectionTargets,
 ) {
-  const member = await memberOn(session, node);
+  const member = await findNodeByName(session, node);
   if (!member)
     throw new PacemakerError(
       "connect",
@@ -128,7 +128,7 @@ async function inspectNode(
       `${node} could not be asked about its units, addresses and files, exit code ${code}:\n${indent(stderr)}`,
       member.host.address,
     );
-  return parse(member, "the look at the node", stdout, (text) =>
+  return parseToolOutput(member, "the look at the node", stdout, (text) =>
     parseNodeSnapshot(targets, JSON.parse(text) as JobResults),
   );
 }

@@ -8,7 +8,11 @@ import {
 } from "../sync";
 import { pythonCommand } from "../../common/python";
 import { indent } from "../../common/reporter";
-import { asPacemakerError, memberOn, parse } from "../../cluster/nodes/nodeSet";
+import {
+  asPacemakerError,
+  findNodeByName,
+  parseToolOutput,
+} from "../../cluster/nodes/nodeSet";
 import type { ClusterSession } from "../../session/clusterSession";
 
 /** The timeout of the script that reads the Postfix configuration of one node. */
@@ -18,7 +22,7 @@ const readTimeoutSeconds = 30;
  * Compares the effective Postfix configuration of the online nodes, with one command per node, and warns about
  * differences. Never throws: a node that cannot be read causes a warning too.
  */
-export async function warnOfDifferences(
+export async function warnOfPostfixDifferences(
   session: ClusterSession,
   { nodes }: ClusterStatus,
   resource: string,
@@ -55,7 +59,7 @@ async function readPostfixSetup(
   node: string,
   instance: string,
 ): Promise<PostfixSetup> {
-  const member = await memberOn(session, node);
+  const member = await findNodeByName(session, node);
   if (!member)
     throw new PacemakerError("connect", `it cannot be reached by ssh`);
   const { code, stdout, stderr } = await member.host.exec(pythonCommand("-"), {
@@ -64,7 +68,7 @@ async function readPostfixSetup(
     timeoutSeconds: readTimeoutSeconds,
   });
   if (code === 0)
-    return parse(
+    return parseToolOutput(
       member,
       "postconf",
       stdout,

@@ -24,7 +24,7 @@ type DialogueRecord = { -readonly [Name in keyof Dialogue]: Dialogue[Name] } & {
  * Runs an SMTP session with the service from this machine, and returns its record. Never throws: a failure is stored in
  * the `error` field.
  */
-export async function talkFromHere(
+export async function runLocalSmtpDialogue(
   address: string,
   expected: SmtpExpectations,
 ): Promise<Dialogue> {

@@ -11,12 +11,12 @@ import {
 import { formatPostfixCommand } from "../instance";
 import { toQueueCounts, type Queue, type QueueStatus } from "../queues";
 import { indent } from "../../common/reporter";
-import type { Member } from "../../cluster/nodes/nodeSet";
+import type { ClusterNode } from "../../cluster/nodes/nodeSet";
 import { findNode, readQueue } from "./queues";
 import type { ClusterSession } from "../../session/clusterSession";
 import { poll } from "../../common/poll";
 
-export interface Drained extends DrainCount {
+export interface DrainResult extends DrainCount {
   readonly node: string;
   /** The configuration directory of the Postfix instance. */
   readonly folder: string;
@@ -50,11 +50,11 @@ const systemdGraceSeconds = 30;
  * @throws PacemakerError (conflict) if Postfix or another drain is running on the node, or an SSH error if the node
  *   cannot be reached.
  */
-export async function drain(
+export async function drainQueue(
   session: ClusterSession,
   node: string,
   { instance, seconds, tell, signal }: DrainOptions,
-): Promise<Drained> {
+): Promise<DrainResult> {
   const member = await findNode(session, node);
   const before = await readQueue(session, member, instance);
   const alreadyRunningError = postfixRunningError(node, instance, before);
@@ -73,7 +73,7 @@ export async function drain(
       `${node}: another drain is under way there. It ends by itself; "systemctl status ${drainUnit(instance)}" there shows it.`,
       member.host.address,
     );
-  let endedBy: Drained["endedBy"];
+  let endedBy: DrainResult["endedBy"];
   let waitError: unknown;
   try {
     endedBy = await waitForDeliveryAttempts(session, member, {
@@ -109,9 +109,9 @@ export async function drain(
  */
 async function waitForDeliveryAttempts(
   session: ClusterSession,
-  member: Member,
+  member: ClusterNode,
   { instance, seconds, tell, signal }: DrainOptions,
-): Promise<Drained["endedBy"]> {
+): Promise<DrainResult["endedBy"]> {
   let emptyPolls = 0;
   let isFirstRound = true;
   for await (const round of poll({ intervalMs: 1000, signal })) {
@@ -148,7 +148,7 @@ function postfixRunningError(
  * @param step the verb for the error message: "start" or "end"
  */
 async function runDrainScript(
-  member: Member,
+  member: ClusterNode,
   step: string,
   stdin: string,
 ): Promise<string> {

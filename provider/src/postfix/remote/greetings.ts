@@ -14,9 +14,9 @@ import {
 import { findPostfixStacks } from "../stacks";
 import {
   asPacemakerError,
-  memberOn,
-  parse,
-  type Member,
+  findNodeByName,
+  parseToolOutput,
+  type ClusterNode,
 } from "../../cluster/nodes/nodeSet";
 import type { ClusterInspection } from "../../diagnosis/inspectCluster";
 import type { ClusterSession } from "../../session/clusterSession";
@@ -45,7 +45,7 @@ const loginTimeoutMs = 5000;
  * Returns the addresses to test. Stacks that have failed or are moving are left out, because the cluster status already
  * reports them.
  */
-export function smtpTargetsIn({
+export function findSmtpTargets({
   cib,
   status,
 }: ClusterInspection): SmtpTarget[] {
@@ -101,12 +101,12 @@ export function probeSmtp(
   inspection: ClusterInspection,
   targets: readonly SmtpTarget[],
 ): Promise<SmtpProbe[]> {
-  const connectTo = (node: string): Promise<Member | undefined> =>
+  const connectTo = (node: string): Promise<ClusterNode | undefined> =>
     session.nodes.member?.node === node
       ? Promise.resolve(session.nodes.member)
       : withTimeoutFallback(
           loginTimeoutMs,
-          memberOn(session, node),
+          findNodeByName(session, node),
           () => undefined,
         );
   return Promise.all(
@@ -125,7 +125,7 @@ export function probeSmtp(
 }
 
 async function readGreeting(
-  member: Member,
+  member: ClusterNode,
   request: GreetingRequest,
 ): Promise<Greeting> {
   const { argv, stdin } = greetingCommand(request);
@@ -136,7 +136,7 @@ async function readGreeting(
       timeoutSeconds: greetingTimeoutSeconds,
     });
     if (code === 0)
-      return parse(
+      return parseToolOutput(
         member,
         "the test of the greeting",
         stdout,

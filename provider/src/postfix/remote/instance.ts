@@ -25,10 +25,10 @@ import { expansionArguments } from "../references";
 import { ignoreWarning } from "../../common/reporter";
 import {
   asPacemakerError,
-  memberOn,
-  type Member,
+  findNodeByName,
+  type ClusterNode,
 } from "../../cluster/nodes/nodeSet";
-import { onlineMembers } from "../../cluster/nodes/online";
+import { findOnlineNodes } from "../../cluster/nodes/online";
 import type { ClusterSession } from "../../session/clusterSession";
 
 /**
@@ -37,7 +37,7 @@ import type { ClusterSession } from "../../session/clusterSession";
  *
  * @throws PacemakerError (conflict) that names the nodes without the instance.
  */
-export async function refuseMissingInstance(
+export async function assertPostfixInstanceExists(
   session: ClusterSession,
   status: ClusterStatus,
   resource: string,
@@ -45,7 +45,7 @@ export async function refuseMissingInstance(
 ): Promise<void> {
   const instance = postfixInstanceOfUnit(unit);
   if (instance === undefined || instance === defaultPostfixInstance) return;
-  const { members } = await onlineMembers(
+  const { members } = await findOnlineNodes(
     session,
     status,
     resource,
@@ -58,11 +58,12 @@ export async function refuseMissingInstance(
     }),
   );
   const nodes = missing.flat().sort();
-  if (nodes.length > 0) throw noInstance(resource, instance, nodes);
+  if (nodes.length > 0)
+    throw missingPostfixInstanceError(resource, instance, nodes);
 }
 
 /** Returns the error for a resource that needs a Postfix instance that does not exist on some nodes. */
-export function noInstance(
+export function missingPostfixInstanceError(
   resource: string,
   instance: string,
   nodes: readonly string[],
@@ -81,7 +82,7 @@ export function noInstance(
  *
  * @throws PacemakerError (conflict) that says which settings to change on which nodes.
  */
-export async function checkStandsHot(
+export async function assertPostfixSupportsHotStandby(
   session: ClusterSession,
   status: ClusterStatus,
   resource: string,
@@ -90,7 +91,7 @@ export async function checkStandsHot(
 ): Promise<void> {
   const instance = postfixInstanceOfUnit(unit);
   if (instance === undefined || addresses.length === 0) return;
-  const { members } = await onlineMembers(
+  const { members } = await findOnlineNodes(
     session,
     status,
     resource,
@@ -98,7 +99,11 @@ export async function checkStandsHot(
   );
   const problemsByNode = await Promise.all(
     members.map(async (member) => {
-      const settings = await settingsOn(member, instance, hotStandbyParameters);
+      const settings = await readPostfixSettings(
+        member,
+        instance,
+        hotStandbyParameters,
+      );
       return {
         node: member.node,
         reasons: addresses.flatMap((ip) =>
@@ -120,7 +125,7 @@ export async function checkStandsHot(
  *
  * @throws PacemakerError (conflict) that lists the settings that contain the IP, and says how to change the address.
  */
-export async function refuseNamedAddress(
+export async function assertPostfixNotBoundTo(
   session: ClusterSession,
   { cib, status }: { readonly cib: Cib; readonly status: ClusterStatus },
   resource: string,
@@ -131,9 +136,9 @@ export async function refuseNamedAddress(
     const instance = postfixInstanceOfUnit(agent.replace(/^systemd:/, ""));
     const [node] = status.resources.get(id)?.nodes ?? [];
     if (instance === undefined || node === undefined) continue;
-    const member = await memberOn(session, node);
+    const member = await findNodeByName(session, node);
     if (!member) continue;
-    const settings = await settingsOn(member, instance, [
+    const settings = await readPostfixSettings(member, instance, [
       "inet_interfaces",
     ]).catch((error: unknown) => {
       // The login user may not be allowed to read main.cf.
@@ -167,8 +172,8 @@ config=$(configOf "$1") && shift && exec postconf -c "$config" "$@"`;
  *
  * @throws PacemakerError (cluster) if postconf fails.
  */
-export async function settingsOn(
-  member: Member,
+export async function readPostfixSettings(
+  member: ClusterNode,
   instance: string,
   names: readonly string[],
 ): Promise<PostfixSettings> {

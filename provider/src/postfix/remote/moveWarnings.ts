@@ -7,14 +7,14 @@ import {
   findListeningProblems,
 } from "../hotStandby";
 import { postfixInstanceOfUnit } from "../instance";
-import { asPacemakerError, memberOn } from "../../cluster/nodes/nodeSet";
-import { settingsOn } from "./instance";
-import { unitIn } from "./strandedMail";
-import type { Foresight } from "../../preview/transitionDiff";
+import { asPacemakerError, findNodeByName } from "../../cluster/nodes/nodeSet";
+import { readPostfixSettings } from "./instance";
+import { findSystemdUnitName } from "./strandedMail";
+import type { TransitionDiff } from "../../preview/transitionDiff";
 import type { ClusterSession } from "../../session/clusterSession";
 
 /** A move of Postfix, or of its address, to another node. */
-export interface Move {
+export interface PostfixMove {
   readonly service: string;
   readonly instance: string;
   /** The IP addresses at which the service accepts connections. */
@@ -26,9 +26,12 @@ export interface Move {
 /**
  * Returns the moves of Postfix that a change causes. Moves that the cluster would make without the change are left out.
  */
-export function movesOf(cib: Cib, { before, after }: Foresight): Move[] {
+export function findPostfixMoves(
+  cib: Cib,
+  { before, after }: TransitionDiff,
+): PostfixMove[] {
   return [...cib.primitives.values()].flatMap(({ id, group }) => {
-    const instance = postfixInstanceOfUnit(unitIn(cib, id) ?? "");
+    const instance = postfixInstanceOfUnit(findSystemdUnitName(cib, id) ?? "");
     if (instance === undefined) return [];
     const members = cib.groups.get(group ?? "")?.members ??
       findHotStandby(cib, id)?.addresses ?? [id];
@@ -52,13 +55,13 @@ export function movesOf(cib: Cib, { before, after }: Foresight): Move[] {
  * Compares the Postfix settings of the source and target node of each move that the change causes. Reports if Postfix
  * would not listen at its address on the target, or would send another SMTP banner. Never throws.
  */
-export async function tellOfMoves(
+export async function warnOfPostfixMoves(
   session: ClusterSession,
   cib: Cib,
-  transitionDiff: Foresight,
+  transitionDiff: TransitionDiff,
 ): Promise<void> {
   await Promise.all(
-    movesOf(cib, transitionDiff).map(async (move) => {
+    findPostfixMoves(cib, transitionDiff).map(async (move) => {
       try {
         await warnOfMove(session, move);
       } catch (error) {
@@ -68,11 +71,14 @@ export async function tellOfMoves(
   );
 }
 
-async function warnOfMove(session: ClusterSession, move: Move): Promise<void> {
+async function warnOfMove(
+  session: ClusterSession,
+  move: PostfixMove,
+): Promise<void> {
   const { service, instance, addresses, from, to } = move;
   const readSettings = async (node: string) => {
-    const member = await memberOn(session, node);
-    return member && settingsOn(member, instance, greetingParameters);
+    const member = await findNodeByName(session, node);
+    return member && readPostfixSettings(member, instance, greetingParameters);
   };
   const [sourceSettings, targetSettings] = await Promise.all([
     readSettings(from),
@@ -102,7 +108,7 @@ async function warnOfMove(session: ClusterSession, move: Move): Promise<void> {
 
 function warnMoveUnchecked(
   session: ClusterSession,
-  { service, from, to }: Move,
+  { service, from, to }: PostfixMove,
   reason: string,
 ): void {
   session.reporter.warn(

@@ -9,9 +9,9 @@ import {
   type SmtpExpectations,
 } from "../dialogue";
 import { pythonCommand } from "../../common/python";
-import { memberOn, type Member } from "../../cluster/nodes/nodeSet";
+import { findNodeByName, type ClusterNode } from "../../cluster/nodes/nodeSet";
 import { indent } from "../../common/reporter";
-import { talkFromHere } from "./dialogue";
+import { runLocalSmtpDialogue } from "./dialogue";
 import type { ClusterSession } from "../../session/clusterSession";
 
 /** Where an SMTP check connects from: a node that does not run the service, or the machine that runs Pulumi. */
@@ -23,7 +23,7 @@ export interface Verification extends SmtpExpectations {
 }
 
 /** The running mail service to check. */
-export interface Service {
+export interface MailService {
   readonly resource: string;
   /** The node that runs the service. */
   readonly node: string;
@@ -48,7 +48,7 @@ interface CheckResult {
 export async function checkFromOutside(
   session: ClusterSession,
   status: ClusterStatus,
-  service: Service,
+  service: MailService,
   verification: Verification,
 ): Promise<void> {
   const failedChecks = await findFailedChecks(
@@ -70,10 +70,10 @@ export async function checkFromOutside(
  *
  * @returns whether the service responds as expected
  */
-export async function isStillSeen(
+export async function recheckFromOutside(
   session: ClusterSession,
   status: ClusterStatus,
-  service: Service,
+  service: MailService,
   verification: Verification,
 ): Promise<boolean> {
   const failedChecks = await findFailedChecks(
@@ -108,7 +108,7 @@ function formatFailedChecks(
 async function findFailedChecks(
   session: ClusterSession,
   status: ClusterStatus,
-  { resource, node, addresses }: Service,
+  { resource, node, addresses }: MailService,
   verification: Verification,
 ): Promise<CheckResult[]> {
   const from = verification.from ?? ["passive", "pulumi"];
@@ -141,7 +141,7 @@ async function findFailedChecks(
         ? [
             evaluateDialogue(
               "the machine that runs Pulumi",
-              talkFromHere(address, verification),
+              runLocalSmtpDialogue(address, verification),
               // This machine may have no route to the address. That is an error only if `from` explicitly lists
               // "pulumi".
               verification.from === undefined,
@@ -164,14 +164,14 @@ async function chooseClientNode(
   { nodes }: ClusterStatus,
   resource: string,
   active: string,
-): Promise<Member | undefined> {
+): Promise<ClusterNode | undefined> {
   const passive = nodes
     .filter(
       ({ name, online, pending }) => online && !pending && name !== active,
     )
     .map(({ name }) => name);
   for (const name of [...passive, active]) {
-    const member = await memberOn(session, name);
+    const member = await findNodeByName(session, name);
     if (member) return member;
   }
   session.reporter.warn(
@@ -186,7 +186,7 @@ const dialogueTimeoutSeconds = 100;
 
 /** Runs the SMTP session from a node, with a Python script, and returns its record. */
 async function runSmtpDialogueOnNode(
-  { host, node }: Member,
+  { host, node }: ClusterNode,
   address: string,
   expected: SmtpExpectations,
 ): Promise<Dialogue> {

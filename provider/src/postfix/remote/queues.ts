@@ -11,9 +11,9 @@ import {
 import { indent } from "../../common/reporter";
 import {
   asPacemakerError,
-  parse,
-  type Member,
-  type Reach,
+  parseToolOutput,
+  type ClusterNode,
+  type HostAttempt,
   connectToHost,
 } from "../../cluster/nodes/nodeSet";
 import type { ClusterSession } from "../../session/clusterSession";
@@ -88,7 +88,7 @@ export async function readQueues(
 /** Reads the mail queues of nodes that are already connected. Like `readQueues`, it never throws. */
 export async function readQueuesOf(
   session: ClusterSession,
-  members: readonly Member[],
+  members: readonly ClusterNode[],
   instance: string,
 ): Promise<Queues> {
   const found = new Map<string, QueueStatus>();
@@ -117,7 +117,9 @@ export const isSameHost = (left: string, right: string): boolean =>
  * Returns the node behind a connection attempt, or undefined if it failed. A host that answers but has no working
  * Pacemaker is returned under its host name, because it may have queued mail too.
  */
-async function toQueueNode(reach: Reach): Promise<Member | undefined> {
+async function toQueueNode(
+  reach: HostAttempt,
+): Promise<ClusterNode | undefined> {
   if ("member" in reach) return reach.member;
   if (!reach.host || reach.error.kind !== "quorum") return undefined;
   try {
@@ -139,7 +141,7 @@ async function toQueueNode(reach: Reach): Promise<Member | undefined> {
 export async function findNode(
   session: ClusterSession,
   name: string,
-): Promise<Member> {
+): Promise<ClusterNode> {
   const attempts = await onEachHost(session, async (address) => {
     const reach = await connectToHost(session, address);
     return { reach, member: await toQueueNode(reach) };
@@ -179,7 +181,7 @@ function hostTimeoutError(address: string): PacemakerError {
  */
 export async function readQueue(
   session: ClusterSession,
-  member: Member,
+  member: ClusterNode,
   instance: string,
 ): Promise<QueueStatus> {
   const { sudo, user } = session.connection;
@@ -202,5 +204,10 @@ export async function readQueue(
         `${indent(result.stderr || result.stdout || "no output")}\n"postconf queue_directory" there says where it is.`,
       member.host.address,
     );
-  return parse(member, "the count of the queue", result.stdout, parseQueue);
+  return parseToolOutput(
+    member,
+    "the count of the queue",
+    result.stdout,
+    parseQueue,
+  );
 }

@@ -27,7 +27,7 @@ export type StrandedMail = "leave";
  * Warns about each node that has queued mail while its Postfix is stopped. Each node and instance is reported only
  * once.
  */
-export function warnOfStranded(
+export function warnOfStrandedMail(
   session: ClusterSession,
   resource: string,
   { instance, found }: Queues,
@@ -47,7 +47,7 @@ export function warnOfStranded(
  * Reads the queues after a resource has stopped running Postfix, and warns about each node where mail is left
  * undelivered.
  */
-export async function warnOfLeft(
+export async function warnOfMailLeftBehind(
   session: ClusterSession,
   resource: string,
   unit: string,
@@ -72,7 +72,7 @@ export async function warnOfLeft(
  * @throws PacemakerError (conflict) with the nodes, their queues and the remedy, or (rights) if the login user may not
  *   read a queue.
  */
-export async function refuseToStrand(
+export async function assertNoMailStranded(
   session: ClusterSession,
   resource: string,
   unit: string,
@@ -140,7 +140,7 @@ function formatDeliveryRemedy(
 }
 
 /** Returns the short name of a resource's systemd unit, or undefined if it is not a systemd resource in the CIB. */
-export function unitIn(cib: Cib, id: string): string | undefined {
+export function findSystemdUnitName(cib: Cib, id: string): string | undefined {
   const [, unit] =
     /^systemd:(.+)$/.exec(cib.primitives.get(id)?.agent ?? "") ?? [];
   return unit === undefined ? undefined : shortUnitName(unit);

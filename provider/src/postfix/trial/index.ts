@@ -1,5 +1,5 @@
 /** Defines the trial that tests a new Postfix configuration with SMTP sessions, before and after it goes live. */
-import type { Finding, Trial } from "../../cluster/files/trial";
+import type { TrialFinding, Trial } from "../../cluster/files/trial";
 import type { Warn } from "../../common/reporter";
 import { pythonCommand } from "../../common/python";
 import { readNodeScript } from "../../common/nodeScripts";
@@ -35,7 +35,7 @@ const serverDescriptions: Readonly<Record<string, string>> = {
   database: "a database",
 };
 
-function describeFinding({ kind, subject }: Finding): string {
+function describeFinding({ kind, subject }: TrialFinding): string {
   switch (kind) {
     case "fails":
       return `${subject} fails in a trial of the new configuration`;
@@ -74,7 +74,7 @@ export function postfixTrial({
   pathsOfOthers,
   warn,
 }: TrialOptions): Trial {
-  const mentionsFileOfOtherResource = ({ lines }: Finding): boolean =>
+  const mentionsFileOfOtherResource = ({ lines }: TrialFinding): boolean =>
     lines.some((line) => pathsOfOthers.some((path) => line.includes(path)));
   return {
     staged: [

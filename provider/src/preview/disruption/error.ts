@@ -2,8 +2,8 @@
 import {
   disruptionOf,
   disruptions,
-  isBeyond,
-  wordsOf,
+  exceedsLimit,
+  formatEffect,
   type Disruption,
   type Effect,
 } from "../effects";
@@ -17,7 +17,9 @@ const overrideVariable = "PACEMAKER_MAX_DISRUPTION";
  *
  * @throws PacemakerError (validation) if the environment variable is not a disruption level.
  */
-export function mostFor(declared: unknown): Disruption | undefined {
+export function effectiveDisruptionLimit(
+  declared: unknown,
+): Disruption | undefined {
   if (declared === undefined) return undefined;
   const overrideValue = process.env[overrideVariable];
   if (!overrideValue) return declared as Disruption;
@@ -30,9 +32,9 @@ export function mostFor(declared: unknown): Disruption | undefined {
 }
 
 /** Resources whose `maxDisruption` a change would exceed. */
-export interface Excess {
+export interface DisruptionViolation {
   readonly ids: readonly string[];
-  readonly most: Disruption;
+  readonly limit: Disruption;
   /** All effects to report, including those within the limit. */
   readonly effects: readonly Effect[];
 }
@@ -41,17 +43,19 @@ export interface Excess {
  * Returns the error for these violations. It lists the effects of each, the most disruptive first, and says how to
  * allow the change.
  */
-export function beyondGate(violations: readonly Excess[]): PacemakerError {
+export function disruptionError(
+  violations: readonly DisruptionViolation[],
+): PacemakerError {
   const rank = (effect: Effect) => disruptions.indexOf(disruptionOf(effect));
   const worstRank = Math.max(
     ...violations.flatMap(({ effects }) => effects.map(rank)),
   );
-  const plans = violations.map(({ ids, most: limit, effects }) => {
+  const plans = violations.map(({ ids, limit, effects }) => {
     const lines = [...effects]
       .sort((a, b) => rank(b) - rank(a))
       .map(
         (effect) =>
-          `    ${effect.resource} ${wordsOf(effect)}${isBeyond(effect, limit) ? "" : " (allowed)"}`,
+          `    ${effect.resource} ${formatEffect(effect)}${exceedsLimit(effect, limit) ? "" : " (allowed)"}`,
       );
     return `${ids.join(", ")} (maxDisruption "${limit}"):\n${lines.join("\n")}`;
   });

@@ -1,26 +1,26 @@
 /** Applies the `maxDisruption` of each resource to changes of other resources in the program. */
 import {
   disruptions,
-  isBeyond,
+  exceedsLimit,
   type Disruption,
   type Effect,
 } from "../effects";
 import type { Cib } from "../../model/cib";
-import { mostFor, type Excess } from "./error";
+import { effectiveDisruptionLimit, type DisruptionViolation } from "./error";
 import type { ClusterSession } from "../../session/clusterSession";
 
 /**
  * Returns the limits of all resources except the changed ones. A destroy has no limits, because it also deletes the
  * resources that declare them.
  */
-export function limitsBeside(
+export function limitsOfOtherResources(
   session: ClusterSession,
   changed: readonly string[],
 ): (readonly [id: string, most: Disruption])[] {
   const declaredLimits = Object.entries(session.program.limits);
   if (declaredLimits.length === 0 || session.pulumi.isDestroy()) return [];
   return declaredLimits.flatMap(([id, declared]) => {
-    const limit = mostFor(declared)!;
+    const limit = effectiveDisruptionLimit(declared)!;
     return changed.includes(id) || limit === disruptions.at(-1)
       ? []
       : [[id, limit] as const];
@@ -32,13 +32,13 @@ export function limitsBeside(
  *
  * @param deletedIds the resources that the change deletes. Stopping these does not violate the limit of their group.
  */
-export function excessesBeside(
+export function findViolationsOfOthers(
   cib: Cib,
-  limits: ReturnType<typeof limitsBeside>,
+  limits: ReturnType<typeof limitsOfOtherResources>,
   effects: readonly Effect[],
   deletedIds: readonly string[],
-): Excess[] {
-  return limits.flatMap(([id, limit]): Excess[] => {
+): DisruptionViolation[] {
+  return limits.flatMap(([id, limit]): DisruptionViolation[] => {
     const contentId = cib.clones.get(id)?.content ?? id;
     const coveredIds = [
       id,
@@ -49,8 +49,8 @@ export function excessesBeside(
       (effect) =>
         coveredIds.includes(effect.resource) &&
         !deletedIds.includes(effect.resource) &&
-        isBeyond(effect, limit),
+        exceedsLimit(effect, limit),
     );
-    return isDisturbed ? [{ ids: [id], most: limit, effects }] : [];
+    return isDisturbed ? [{ ids: [id], limit, effects }] : [];
   });
 }

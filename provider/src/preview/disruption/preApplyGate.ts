@@ -3,13 +3,13 @@
  * date.
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { untilBegun } from "../../cluster/transaction/batchWindow";
+import { awaitBatchWindow } from "../../cluster/transaction/batchWindow";
 import { observeShared } from "../../cluster/cibReader";
-import { isBeyond, type Effect } from "../effects";
-import { beyondGate, type Excess } from "./error";
-import { excessesOf, isGated } from "./violations";
-import { excessesBeside, limitsBeside } from "./limits";
-import { effectsOfProgram, type Operation } from "../dryRun";
+import { exceedsLimit, type Effect } from "../effects";
+import { disruptionError, type DisruptionViolation } from "./error";
+import { findViolations, hasDisruptionLimit } from "./violations";
+import { findViolationsOfOthers, limitsOfOtherResources } from "./limits";
+import { dryRunEffects, type Operation } from "../dryRun";
 import type { ClusterSession } from "../../session/clusterSession";
 import type {
   Properties,
@@ -21,18 +21,18 @@ import { isDeclared } from "../../manifest/queries";
 /** Changes that arrive together and are checked in one dry run. */
 export interface GateBatch {
   readonly changes: BatchedChange[];
-  readonly found: Promise<BatchViolations>;
+  readonly violations: Promise<BatchViolations>;
 }
 
 interface BatchViolations {
   /** The violations of the changed resources' own limits. */
-  readonly excesses: readonly Excess[];
+  readonly ofOwnLimits: readonly DisruptionViolation[];
   /** By change: its violations of the limits of other resources. */
-  readonly beside: ReadonlyMap<BatchedChange, readonly Excess[]>;
+  readonly beside: ReadonlyMap<BatchedChange, readonly DisruptionViolation[]>;
 }
 
 interface BatchedChange {
-  readonly coming: ResourceChange;
+  readonly resourceChange: ResourceChange;
   readonly operations: readonly Operation[];
 }
 
@@ -60,24 +60,25 @@ export async function enforceMaxDisruption(
   const operations = toOperations(type, resourceChange);
   const { resourceId } = resourceChange.inputs;
   const isLimited =
-    isGated(operations) || limitsBeside(session, [resourceId]).length > 0;
+    hasDisruptionLimit(operations) ||
+    limitsOfOtherResources(session, [resourceId]).length > 0;
   if (!isLimited || type.traits.managesFiles) return;
   const batch = session.preview.gateBatch ?? openBatch(session);
-  const change: BatchedChange = { coming: resourceChange, operations };
+  const change: BatchedChange = { resourceChange, operations };
   batch.changes.push(change);
-  const { excesses: ofOwnLimits, beside } = await batch.found;
+  const { ofOwnLimits, beside } = await batch.violations;
   const [otherViolation] = beside.get(change) ?? [];
-  if (otherViolation) throw beyondGate([otherViolation]);
+  if (otherViolation) throw disruptionError([otherViolation]);
   const violation = ofOwnLimits.find(({ ids }) => ids.includes(resourceId));
   if (!violation) return;
   const isAllowed = violation.effects.every(
     (effect) =>
-      !isBeyond(
+      !exceedsLimit(
         { what: expectedFinalEffect(effect, resourceChange, session) },
-        violation.most,
+        violation.limit,
       ),
   );
-  if (!isAllowed) throw beyondGate([violation]);
+  if (!isAllowed) throw disruptionError([violation]);
 }
 
 /**
@@ -133,20 +134,20 @@ function toOperations(
 function openBatch(session: ClusterSession): GateBatch {
   const changes: BatchedChange[] = [];
   const violations = nextTurn().then(async (): Promise<BatchViolations> => {
-    await untilBegun(session);
+    await awaitBatchWindow(session);
     delete session.preview.gateBatch;
     session.cibCache.invalidate();
     const operations = changes.flatMap((change) => change.operations);
     const simulate = (subset: readonly Operation[]) =>
-      effectsOfProgram(session, subset);
+      dryRunEffects(session, subset);
 
     const effects = await simulate(operations);
     return {
-      excesses: await excessesOf(operations, effects, simulate),
+      ofOwnLimits: await findViolations(operations, effects, simulate),
       beside: await checkLimitsOfOthers(session, changes, effects, simulate),
     };
   });
-  const batch: GateBatch = { changes, found: violations };
+  const batch: GateBatch = { changes, violations };
   session.preview.gateBatch = batch;
   return batch;
 }
@@ -161,9 +162,10 @@ async function checkLimitsOfOthers(
   effects: readonly Effect[],
   simulate: (operations: readonly Operation[]) => Promise<readonly Effect[]>,
 ): Promise<BatchViolations["beside"]> {
-  const byChange = new Map<BatchedChange, readonly Excess[]>();
-  const idOf = ({ coming }: BatchedChange) => coming.inputs.resourceId;
-  const allLimits = limitsBeside(session, []);
+  const byChange = new Map<BatchedChange, readonly DisruptionViolation[]>();
+  const idOf = ({ resourceChange: coming }: BatchedChange) =>
+    coming.inputs.resourceId;
+  const allLimits = limitsOfOtherResources(session, []);
   if (allLimits.length === 0) return byChange;
   const { cib } = await observeShared(session);
   const violationsFor = (
@@ -171,14 +173,21 @@ async function checkLimitsOfOthers(
     candidateEffects: readonly Effect[],
     causes: readonly BatchedChange[],
   ) => {
-    const deletes = causes.filter(({ coming }) => coming.isGone);
+    const deletes = causes.filter(
+      ({ resourceChange: coming }) => coming.isGone,
+    );
     // Unless all changes are deletes, a later step may start a stopped resource again, so a stop counts as a restart.
     const expectedEffects = candidateEffects.map((effect) =>
       effect.what === "stops" && deletes.length < causes.length
         ? { ...effect, what: "restarts" as const }
         : effect,
     );
-    return excessesBeside(cib, limits, expectedEffects, deletes.map(idOf));
+    return findViolationsOfOthers(
+      cib,
+      limits,
+      expectedEffects,
+      deletes.map(idOf),
+    );
   };
   if (violationsFor(allLimits, effects, changes).length === 0) return byChange;
   for (const change of changes)
@@ -186,7 +195,7 @@ async function checkLimitsOfOthers(
       change,
       violationsFor(
         // The resource's own limit is checked separately, by `findViolations`.
-        limitsBeside(session, [idOf(change)]),
+        limitsOfOtherResources(session, [idOf(change)]),
         changes.length === 1 ? effects : await simulate(change.operations),
         [change],
       ),

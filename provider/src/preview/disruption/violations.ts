@@ -1,23 +1,23 @@
 /** Finds the operations that exceed the `maxDisruption` of their resource. */
 import {
   disruptions,
-  isBeyond,
+  exceedsLimit,
   type Disruption,
   type Effect,
 } from "../effects";
-import { mostFor, type Excess } from "./error";
+import { effectiveDisruptionLimit, type DisruptionViolation } from "./error";
 import type { Operation } from "../dryRun";
 
 /** An operation whose resource has a `maxDisruption` below "stop". */
 interface LimitedOperation {
   readonly operation: Operation;
-  readonly most: Disruption;
+  readonly limit: Disruption;
   /** The ids of the resource and of the resources that it contains. */
   readonly own: readonly string[];
 }
 
 /** Whether any of the operations has a `maxDisruption` that forbids some effect. */
-export function isGated(operations: readonly Operation[]): boolean {
+export function hasDisruptionLimit(operations: readonly Operation[]): boolean {
   return limitedOperations(operations).length > 0;
 }
 
@@ -28,7 +28,9 @@ function limitedOperations(
     const { verb, inputs, type } = operation;
     // A rollout of files is checked separately, once the nodes have reported what would change.
     const isChecked = verb !== "delete" && !type.traits.managesFiles;
-    const limit = isChecked ? mostFor(inputs.maxDisruption) : undefined;
+    const limit = isChecked
+      ? effectiveDisruptionLimit(inputs.maxDisruption)
+      : undefined;
     // The highest level allows every effect, so it needs no check.
     if (limit === undefined || limit === disruptions.at(-1)) return [];
     const { resourceId, members, resource } = inputs;
@@ -42,7 +44,7 @@ function limitedOperations(
     return [
       {
         operation,
-        most: limit,
+        limit,
         own: own.filter((id): id is string => typeof id === "string"),
       },
     ];
@@ -57,25 +59,25 @@ function limitedOperations(
  * @param effects the effects of all operations together
  * @param simulate returns the effects of a subset of the operations
  */
-export async function excessesOf(
+export async function findViolations(
   operations: readonly Operation[],
   effects: readonly Effect[],
   simulate: (operations: readonly Operation[]) => Promise<readonly Effect[]>,
-): Promise<Excess[]> {
-  const violations = new Map<string, Excess>();
+): Promise<DisruptionViolation[]> {
+  const violations = new Map<string, DisruptionViolation>();
   const addViolation = (
-    { operation, most: limit }: LimitedOperation,
+    { operation, limit }: LimitedOperation,
     effects: readonly Effect[],
   ): void => {
     const key = JSON.stringify([limit, effects]);
     const ids = violations.get(key)?.ids ?? [];
     const id = String(operation.inputs.resourceId);
-    violations.set(key, { ids: [...ids, id], most: limit, effects });
+    violations.set(key, { ids: [...ids, id], limit, effects });
   };
   const changes = operations.filter(({ verb }) => verb !== "same");
   for (const limited of limitedOperations(operations)) {
     const excessive = effects.filter((effect) =>
-      isBeyond(effect, limited.most),
+      exceedsLimit(effect, limited.limit),
     );
     if (excessive.length === 0) continue;
     const { operation, own } = limited;
@@ -84,13 +86,13 @@ export async function excessesOf(
     // If nothing else changes, this operation and its dependencies cause all effects.
     const isAlone = needed.length === changes.length;
     const ownEffects = effects.filter(({ resource }) => own.includes(resource));
-    if (ownEffects.some((effect) => isBeyond(effect, limited.most))) {
+    if (ownEffects.some((effect) => exceedsLimit(effect, limited.limit))) {
       addViolation(limited, isAlone ? effects : ownEffects);
       continue;
     }
     if (isSame) continue;
     const isolatedEffects = isAlone ? effects : await simulate(needed);
-    if (isolatedEffects.some((effect) => isBeyond(effect, limited.most)))
+    if (isolatedEffects.some((effect) => exceedsLimit(effect, limited.limit)))
       addViolation(limited, isolatedEffects);
   }
   return [...violations.values()];

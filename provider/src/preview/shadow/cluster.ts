@@ -16,49 +16,57 @@ import {
 } from "../../model/simulatedActions";
 import { parseStatus, type ClusterStatus } from "../../model/status";
 import type { ExecOptions, ExecResult, Host } from "../../ssh";
-import { parse, type Member, type OpenHost } from "../../cluster/nodes/nodeSet";
+import {
+  parseToolOutput,
+  type ClusterNode,
+  type OpenHost,
+} from "../../cluster/nodes/nodeSet";
 import { indent } from "../../common/reporter";
 import { observeShared } from "../../cluster/cibReader";
-import { continued } from "../../cluster/transaction/stage";
+import { extendStagingScript } from "../../cluster/transaction/stage";
 import {
-  advanceScript,
-  advanceStaged,
-  readAdvanced,
-  withLost,
+  buildSchedulerScript,
+  stagedSchedulerLines,
+  parseSchedulerOutput,
+  markNodesLost,
   withoutFailures,
 } from "./scheduler";
 import { withAssumedScores } from "./promotion";
-import { endedOn, rewriteShown, type Aside } from "./systemd";
+import {
+  stopCommandsForEndedUnits,
+  rewriteSystemctlShow,
+  type SkippedCommand,
+} from "./systemd";
 import type { ClusterSession } from "../../session/clusterSession";
 import { crmSimulatePath } from "../../cluster/simulate";
 
 /** The CIB and the status of a shadow cluster at one point in time. */
-export interface Moment {
+export interface ShadowState {
   /** The XML of the whole CIB, including its status section. */
   readonly text: string;
   readonly status: ClusterStatus;
   /** The XML output of crm_mon from which `status` was parsed. */
-  readonly printed: string;
+  readonly crmMonXml: string;
 }
 
-export interface Paper {
+export interface ShadowCluster {
   /** Handlers that receive this session change only the copy of the CIB. */
   readonly session: ClusterSession;
   /** The actions that the scheduler had planned before any simulated change. */
   readonly pending: readonly SimulatedAction[];
   /** The state after the pending actions, and before any simulated change. */
-  readonly first: Moment;
+  readonly initial: ShadowState;
   /** Returns the current state. */
-  readonly now: () => Moment;
+  readonly now: () => ShadowState;
   /** For each simulated change, in order: the actions that it caused. */
-  readonly turns: readonly (readonly SimulatedAction[])[];
+  readonly transitions: readonly (readonly SimulatedAction[])[];
   /** The commands that would have changed a node. They were recorded and not run. */
-  readonly asides: readonly Aside[];
+  readonly skippedCommands: readonly SkippedCommand[];
   /** Returns a new shadow cluster in which these nodes are lost. This one is unchanged. */
-  readonly lose: (
+  readonly withLostNodes: (
     nodes: readonly string[],
     isQuorate: boolean,
-  ) => Promise<Paper>;
+  ) => Promise<ShadowCluster>;
 }
 
 /** The time limit for the simulation of one change. */
@@ -69,22 +77,25 @@ const simulationTimeoutSeconds = 120;
  *
  * @throws PacemakerError if no node of the quorate partition responds.
  */
-export async function paperOf(
+export async function createShadowCluster(
   real: ClusterSession,
   isMuted: boolean,
-): Promise<Paper> {
-  const { member, baseline } = await begin(real);
+): Promise<ShadowCluster> {
+  const { member, baseline } = await startBaselineSimulation(real);
   return shadowClusterFrom(real, isMuted, member, await baseline);
 }
 
 /** Starts simulating the actions that the cluster has pending. The result is cached for each read of the CIB. */
-export async function begin(
+export async function startBaselineSimulation(
   session: ClusterSession,
-): Promise<{ readonly member: Member; readonly baseline: Promise<Advance> }> {
+): Promise<{
+  readonly member: ClusterNode;
+  readonly baseline: Promise<SchedulerResult>;
+}> {
   const observation = await observeShared(session);
   const baseline =
     session.preview.baselines.get(observation) ??
-    runScheduler(observation.member, observation.whole);
+    runScheduler(observation.member, observation.fullXml);
   session.preview.baselines.set(observation, baseline);
   baseline.catch(() => session.preview.baselines.delete(observation));
   return { member: observation.member, baseline };
@@ -94,24 +105,24 @@ export async function begin(
 function shadowClusterFrom(
   real: ClusterSession,
   isMuted: boolean,
-  clusterNode: Member,
-  baseline: Advance,
-): Paper {
-  let now = baseline.moment;
+  clusterNode: ClusterNode,
+  baseline: SchedulerResult,
+): ShadowCluster {
+  let now = baseline.state;
   const transitions: (readonly SimulatedAction[])[] = [];
-  const skippedCommands: Aside[] = [];
+  const skippedCommands: SkippedCommand[] = [];
   let queueTail: Promise<unknown> = Promise.resolve();
   let staged: StagedSimulation | undefined;
 
   const memo = createMemo();
-  const indexEndedUnits = ({ status }: Moment) => {
+  const indexEndedUnits = ({ status }: ShadowState) => {
     const byNode = new Map(
       status.nodes.map(({ name }) => [
         name,
-        endedOn(baseline.moment.status, status, name),
+        stopCommandsForEndedUnits(baseline.state.status, status, name),
       ]),
     );
-    return (node: string): Aside[] => byNode.get(node) ?? [];
+    return (node: string): SkippedCommand[] => byNode.get(node) ?? [];
   };
 
   /** Queues a change of the shadow CIB and the scheduler run that follows it. Changes are applied one at a time. */
@@ -120,19 +131,16 @@ function shadowClusterFrom(
     patch?: string,
   ): Promise<ExecResult> => {
     const result = queueTail.then(async () => {
-      const {
-        moment: state,
-        actions,
-        refused,
-      } = reuseStagedSimulation(staged, now, patch) ??
-      (await runScheduler(clusterNode, change(now.text), patch));
+      const { state, actions, refused } =
+        reuseStagedSimulation(staged, now, patch) ??
+        (await runScheduler(clusterNode, change(now.text), patch));
       if (refused) return refused;
-      const scored = withAssumedScores(baseline.moment, state);
+      const scored = withAssumedScores(baseline.state, state);
       const promoted =
         scored === undefined
           ? undefined
           : await runScheduler(clusterNode, scored);
-      now = promoted?.moment ?? state;
+      now = promoted?.state ?? state;
       transitions.push([...actions, ...(promoted?.actions ?? [])]);
       return ok();
     });
@@ -167,7 +175,7 @@ function shadowClusterFrom(
   ): Promise<ExecResult> => {
     const [program = "", firstArgument] = argv;
     const tool = program.split("/").at(-1);
-    if (tool === "crm_mon") return ok(now.printed);
+    if (tool === "crm_mon") return ok(now.crmMonXml);
     if (tool === "cibadmin" && firstArgument === "--query") return ok(now.text);
     if (tool === "cibadmin" && firstArgument === "--patch")
       return enqueueChange((text) => text, options.stdin ?? "");
@@ -188,7 +196,10 @@ function shadowClusterFrom(
     const boundary = newBoundary();
     const script =
       program === "/bin/sh" && usesConfigurationOf(options.stdin, now)
-        ? continued(options.stdin ?? "", advanceStaged(now.text, boundary))
+        ? extendStagingScript(
+            options.stdin ?? "",
+            stagedSchedulerLines(now.text, boundary),
+          )
         : undefined;
     if (script !== undefined) {
       const from = now;
@@ -206,14 +217,18 @@ function shadowClusterFrom(
         result.stdout.slice(boundaryIndex),
       ];
       const simulation = parseSchedulerResult(clusterNode, rest, boundary);
-      staged = simulation && { from, said: stdout, coming: simulation };
+      staged = simulation && {
+        from,
+        stagingOutput: stdout,
+        result: simulation,
+      };
       return { ...result, stdout };
     }
     const result = await host.exec(argv, options);
     return tool === "systemctl" && firstArgument === "show"
       ? {
           ...result,
-          stdout: rewriteShown(result.stdout, node, [
+          stdout: rewriteSystemctlShow(result.stdout, node, [
             ...memo(indexEndedUnits, now)(node),
             ...skippedCommands,
           ]),
@@ -238,16 +253,19 @@ function shadowClusterFrom(
   return {
     session,
     pending: baseline.actions,
-    first: baseline.moment,
+    initial: baseline.state,
     now: () => now,
-    turns: transitions,
-    asides: skippedCommands,
-    lose: async (nodes, isQuorate) =>
+    transitions,
+    skippedCommands,
+    withLostNodes: async (nodes, isQuorate) =>
       shadowClusterFrom(
         real,
         isMuted,
         clusterNode,
-        await runScheduler(clusterNode, withLost(now.text, nodes, isQuorate)),
+        await runScheduler(
+          clusterNode,
+          markNodesLost(now.text, nodes, isQuorate),
+        ),
       ),
   };
 }
@@ -255,8 +273,8 @@ function shadowClusterFrom(
 const ok = (stdout = ""): ExecResult => ({ code: 0, stdout, stderr: "" });
 
 /** The state after the scheduler has run until idle, and the actions that led to it. */
-export interface Advance {
-  readonly moment: Moment;
+export interface SchedulerResult {
+  readonly state: ShadowState;
   readonly actions: readonly SimulatedAction[];
   /** The output of cibadmin if it rejected the patch. */
   readonly refused?: ExecResult;
@@ -264,10 +282,10 @@ export interface Advance {
 
 /** The simulation of the most recently staged change, which the staging script computed in advance. */
 interface StagedSimulation {
-  readonly from: Moment;
+  readonly from: ShadowState;
   /** The output of the staging script, including the CIB diff. */
-  readonly said: string;
-  readonly coming: Advance;
+  readonly stagingOutput: string;
+  readonly result: SchedulerResult;
 }
 
 /**
@@ -276,32 +294,34 @@ interface StagedSimulation {
  */
 function reuseStagedSimulation(
   staged: StagedSimulation | undefined,
-  now: Moment,
+  now: ShadowState,
   patch: string | undefined,
-): Advance | undefined {
+): SchedulerResult | undefined {
   if (!staged || staged.from !== now || patch === undefined) return undefined;
   const changes = /<\/version>([^]*)<\/diff>/.exec(patch)?.[1];
-  const stagedChanges = /<diff\b[^>]*>([^]*)<\/diff>/.exec(staged.said)?.[1];
+  const stagedChanges = /<diff\b[^>]*>([^]*)<\/diff>/.exec(
+    staged.stagingOutput,
+  )?.[1];
   return changes !== undefined && changes === stagedChanges
-    ? staged.coming
+    ? staged.result
     : undefined;
 }
 
 /** Whether a staging script contains the configuration of this state. */
-const usesConfigurationOf = (script = "", { text }: Moment): boolean =>
+const usesConfigurationOf = (script = "", { text }: ShadowState): boolean =>
   script !== "" && script.includes(`${splitStatusSection(text)[0]}<status/>`);
 
 const newBoundary = (): string => `paper-${randomBytes(12).toString("hex")}`;
 
 /** Applies an optional patch to a copy of the CIB on a node, and simulates transitions until the scheduler is idle. */
 async function runScheduler(
-  clusterNode: Member,
+  clusterNode: ClusterNode,
   text: string,
   patch?: string,
-): Promise<Advance> {
+): Promise<SchedulerResult> {
   const boundary = newBoundary();
   const { stdout, stderr } = await clusterNode.host.exec(["/bin/sh", "-s"], {
-    stdin: advanceScript(text, patch, boundary),
+    stdin: buildSchedulerScript(text, patch, boundary),
     timeoutSeconds: simulationTimeoutSeconds,
     reads: true,
   });
@@ -318,21 +338,21 @@ async function runScheduler(
 
 /** Parses the output of a scheduler script. Returns undefined if the script ended early. */
 function parseSchedulerResult(
-  clusterNode: Member,
+  clusterNode: ClusterNode,
   stdout: string,
   boundary: string,
-): Advance | undefined {
-  const output = readAdvanced(stdout, boundary);
+): SchedulerResult | undefined {
+  const output = parseSchedulerOutput(stdout, boundary);
   if (!output) return undefined;
-  const state: Moment = {
+  const state: ShadowState = {
     text: dropOrphanHistory(output.cib),
-    status: parse(clusterNode, "crm_mon", output.mon, parseStatus),
-    printed: output.mon,
+    status: parseToolOutput(clusterNode, "crm_mon", output.mon, parseStatus),
+    crmMonXml: output.mon,
   };
   return {
-    moment: state,
+    state,
     actions: output.simulations.flatMap((xml) =>
-      parse(clusterNode, "crm_simulate", xml, parseSimulatedActions),
+      parseToolOutput(clusterNode, "crm_simulate", xml, parseSimulatedActions),
     ),
     ...(output.refused ? { refused: output.refused } : {}),
   };

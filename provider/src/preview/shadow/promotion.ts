@@ -22,7 +22,7 @@ import {
   listMandatoryOrders,
 } from "../../diagnosis/causes/dependencies";
 import type { Effect } from "../effects";
-import type { Moment } from "./cluster";
+import type { ShadowState } from "./cluster";
 
 /** A promotable clone that the dry run has started, and for which the real cluster has no promotion score. */
 interface AssumedPromotion {
@@ -48,8 +48,8 @@ const assumedSets = new RegExp(
  * `maxDisruption` see the move that the agent's choice can cause.
  */
 export function withAssumedScores(
-  initial: Moment,
-  now: Moment,
+  initial: ShadowState,
+  now: ShadowState,
 ): string | undefined {
   const promotions = assumedPromotions(initial, now);
   if (promotions.length === 0) return undefined;
@@ -110,8 +110,8 @@ function withTransientAttributes(
 
 /** Marks the starts, restarts and moves that wait for an assumed promotion. */
 export function withAwaitedPromotions(
-  initial: Moment,
-  now: Moment,
+  initial: ShadowState,
+  now: ShadowState,
   effects: readonly Effect[],
 ): readonly Effect[] {
   const promotions = assumedPromotions(initial, now);
@@ -127,7 +127,10 @@ export function withAwaitedPromotions(
 }
 
 /** Returns the promotable clones that started between the two states and have no real promotion score. */
-function assumedPromotions(initial: Moment, now: Moment): AssumedPromotion[] {
+function assumedPromotions(
+  initial: ShadowState,
+  now: ShadowState,
+): AssumedPromotion[] {
   // A clone that was already running without a score gets none, because its agent chose not to set one.
   const started = [...now.status.resources].filter(
     ([id, resource]) =>

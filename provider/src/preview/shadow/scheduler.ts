@@ -9,7 +9,11 @@ import {
   resourceHistoryPattern,
 } from "../../model/resourceHistory";
 import type { ExecResult } from "../../ssh";
-import { file, ownFolder, sectionsOf } from "../../cluster/transaction/script";
+import {
+  writeFileLines,
+  workDirPrologue,
+  parseScriptSections,
+} from "../../cluster/transaction/script";
 import { simulateCommand } from "../../cluster/simulate";
 
 /** The simulation stops after this many transitions, even if actions remain. */
@@ -21,7 +25,7 @@ const maxTransitions = 6;
  *
  * @param boundary a word that occurs in neither the CIB nor the patch
  */
-export function advanceScript(
+export function buildSchedulerScript(
   cib: string,
   patch: string | undefined,
   boundary: string,
@@ -29,12 +33,12 @@ export function advanceScript(
   const lines = [
     // The braces make the shell read the whole script before it runs any command.
     "{",
-    ...ownFolder,
+    ...workDirPrologue,
     ...defineSectionFunction(boundary),
-    ...file("cib.xml", cib, boundary),
+    ...writeFileLines("cib.xml", cib, boundary),
     ...(patch === undefined
       ? []
-      : [...file("patch.xml", patch, boundary), ...applyPatchLines]),
+      : [...writeFileLines("patch.xml", patch, boundary), ...applyPatchLines]),
     ...transitionLines(boundary),
     "exit 0",
     "}",
@@ -46,13 +50,13 @@ export function advanceScript(
  * Returns the lines that run the same simulation at the end of a staging script, if staging changed anything. They
  * expect the changed configuration of `cib`, without its status section, in `$work/new.xml`.
  */
-export function advanceStaged(cib: string, boundary: string): string[] {
+export function stagedSchedulerLines(cib: string, boundary: string): string[] {
   const [configuration, status] = splitStatusSection(cib);
   const epoch = Number(/ epoch="(\d+)"/.exec(configuration)?.[1]);
   return [
     `[ "$code" -eq 1 ] || exit 0`,
     ...defineSectionFunction(boundary),
-    ...file("status.xml", status, boundary),
+    ...writeFileLines("status.xml", status, boundary),
     `sed -z -e 's/ epoch="${epoch}"/ epoch="${epoch + 1}"/' -e 's|<status/>.*||' "$work/new.xml" >"$work/cib.xml"`,
     `cat "$work/status.xml" >>"$work/cib.xml"`,
     ...transitionLines(boundary, createsOnlyStoppedResources),
@@ -88,7 +92,7 @@ const crmMonCommand = `CIB_file="$work/cib.xml" crm_mon --output-as=xml --inacti
  */
 function transitionLines(boundary: string, skipCondition = "false"): string[] {
   return [
-    ...file(
+    ...writeFileLines(
       "transition.py",
       readNodeScript(__dirname, "transition.py"),
       boundary,
@@ -122,7 +126,7 @@ function transitionLines(boundary: string, skipCondition = "false"): string[] {
 }
 
 /** The sections of the scheduler script's output. */
-export interface Advanced {
+export interface SchedulerOutput {
   readonly cib: string;
   readonly mon: string;
   /** The XML output of crm_simulate for each transition. */
@@ -132,11 +136,11 @@ export interface Advanced {
 }
 
 /** Splits the output of the scheduler script into its sections. Returns undefined if the script ended early. */
-export function readAdvanced(
+export function parseSchedulerOutput(
   output: string,
   boundary: string,
-): Advanced | undefined {
-  const sections = sectionsOf(output, boundary);
+): SchedulerOutput | undefined {
+  const sections = parseScriptSections(output, boundary);
   const textOf = (wanted: string) =>
     sections.find(({ name }) => name === wanted)?.output;
   const cib = textOf("cib");
@@ -189,7 +193,7 @@ export function withoutFailures(text: string, ...ids: string[]): string {
  *
  * crm_simulate has an option for this, but in Pacemaker 3.0 it exits without a result when that option is used.
  */
-export function withLost(
+export function markNodesLost(
   cib: string,
   nodes: readonly string[],
   isQuorate: boolean,

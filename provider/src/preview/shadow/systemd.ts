@@ -4,7 +4,7 @@ import { fullUnitName, shortUnitName } from "../../model/unit";
 import type { Effect } from "../effects";
 
 /** A command that would change a node. The dry run records it instead of running it. */
-export interface Aside {
+export interface SkippedCommand {
   readonly node: string;
   readonly argv: readonly string[];
 }
@@ -12,11 +12,11 @@ export interface Aside {
 /**
  * Returns a `systemctl stop` command for each unit that Pacemaker ran on the node initially, and no longer runs there.
  */
-export function endedOn(
+export function stopCommandsForEndedUnits(
   initial: ClusterStatus,
   now: ClusterStatus,
   node: string,
-): Aside[] {
+): SkippedCommand[] {
   const runsNow = new Set(unitsOn(now, node));
   return unitsOn(initial, node)
     .filter((unit) => !runsNow.has(unit))
@@ -31,10 +31,10 @@ const unitsOn = ({ resources }: ClusterStatus, node: string): string[] =>
   );
 
 /** Rewrites the output of `systemctl show` as if the skipped commands had stopped or disabled their units. */
-export function rewriteShown(
+export function rewriteSystemctlShow(
   text: string,
   node: string,
-  skippedCommands: readonly Aside[],
+  skippedCommands: readonly SkippedCommand[],
 ): string {
   const nodeCommands = skippedCommands.filter(
     (command) =>
@@ -66,8 +66,10 @@ export function rewriteShown(
 }
 
 /** Returns a stop effect for each unit that is stopped on the nodes so that Pacemaker can take control of it. */
-export function stoppedUnits(skippedCommands: readonly Aside[]): Effect[] {
-  const stopped = new Map<string, Aside>();
+export function stoppedUnitEffects(
+  skippedCommands: readonly SkippedCommand[],
+): Effect[] {
+  const stopped = new Map<string, SkippedCommand>();
   for (const skipped of skippedCommands) {
     const [program = "", verb, ...words] = skipped.argv;
     if (!program.endsWith("/systemctl")) continue;
@@ -84,7 +86,9 @@ export function stoppedUnits(skippedCommands: readonly Aside[]): Effect[] {
 }
 
 /** Formats each distinct command with its nodes: "systemctl disable --now postfix.service on node-01, node-02". */
-export function asidesInWords(skippedCommands: readonly Aside[]): string[] {
+export function formatSkippedCommands(
+  skippedCommands: readonly SkippedCommand[],
+): string[] {
   const commands = groupNodesBy(
     skippedCommands,
     ({ argv: [program = "", ...words] }) =>
@@ -96,8 +100,8 @@ export function asidesInWords(skippedCommands: readonly Aside[]): string[] {
 }
 
 function groupNodesBy(
-  skippedCommands: readonly Aside[],
-  keyOf: (skipped: Aside) => string,
+  skippedCommands: readonly SkippedCommand[],
+  keyOf: (skipped: SkippedCommand) => string,
 ): Map<string, string[]> {
   const nodes = new Map<string, string[]>();
   for (const skipped of skippedCommands) {

@@ -3,9 +3,9 @@ import type { z } from "zod";
 import type * as pulumi from "@pulumi/pulumi";
 import type { ColocationConstraintArgs } from "../../sdk/colocationConstraint";
 import {
-  checkOneWay,
+  checkExclusiveForms,
   colocationSets,
-  constraintLife,
+  constraintLifecycle,
   constraintSchema,
   role,
   score,
@@ -22,10 +22,10 @@ const schema = inputsOf<ColocationConstraintArgs<pulumi.Input<string>>>()({
   sets: colocationSets,
   ...constraintSchema,
 }).superRefine((inputs, context) =>
-  checkOneWay(inputs, context, {
-    one: ["resource", "withResource"],
-    withOne: ["resourceRole", "withResourceRole"],
-    other: "sets",
+  checkExclusiveForms(inputs, context, {
+    required: ["resource", "withResource"],
+    optional: ["resourceRole", "withResourceRole"],
+    alternative: "sets",
   }),
 );
 
@@ -34,5 +34,5 @@ type Inputs = z.output<typeof schema>;
 export const colocationConstraint = define()({
   name: "colocationConstraint",
   schema,
-  ...constraintLife<Inputs>("colocation"),
+  ...constraintLifecycle<Inputs>("colocation"),
 });

@@ -8,7 +8,7 @@ interface ConstraintInputNames {
   /** By input name: the name of the XML attribute. */
   readonly attributes: Readonly<Record<string, string>>;
   /** The inputs whose attributes belong on the `rule` element, if the constraint has a rule. */
-  readonly ofRule?: readonly string[];
+  readonly ruleInputs?: readonly string[];
 }
 
 export const constraintInputs: Readonly<
@@ -23,7 +23,7 @@ export const constraintInputs: Readonly<
       role: "role",
       resourceDiscovery: "resource-discovery",
     },
-    ofRule: ["score", "scoreAttribute", "role"],
+    ruleInputs: ["score", "scoreAttribute", "role"],
   },
   colocation: {
     attributes: {
@@ -67,7 +67,7 @@ export function declaredConstraint(
   kind: Constraint["kind"],
   inputs: Inputs,
 ): DeclaredConstraint {
-  const { attributes, ofRule: ruleInputs = [] } = constraintInputs[kind];
+  const { attributes, ruleInputs: ruleInputs = [] } = constraintInputs[kind];
   const allAttributes = toXmlAttributes(inputs, attributes);
   const ruleAttributeNames = ruleInputs.map((name) => attributes[name]!);
   const selectAttributes = (belongsToRule: boolean) =>

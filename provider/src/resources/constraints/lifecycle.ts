@@ -2,13 +2,13 @@
 import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import { collectEvidence } from "../../diagnosis/collectEvidence";
-import { cloneSettles } from "../../cluster/await/clone";
+import { waitForClone } from "../../cluster/await/clone";
 import { diagnoseNotStarted } from "../../diagnosis/explain";
-import { startBound, startedOn } from "../../cluster/await/start";
+import { startTimeoutSeconds, waitForStart } from "../../cluster/await/start";
 import type { ClusterStatus } from "../../model/status";
-import { refuseLost } from "../../cluster/await/startFailures";
+import { assertNoResourceLost } from "../../cluster/await/startFailures";
 import { waitFor } from "../../cluster/await/wait";
-import { foretell } from "../../preview/changePreview";
+import { previewChange } from "../../preview/changePreview";
 import { observeRecent, observeShared } from "../../cluster/cibReader";
 import { transact } from "../../cluster/transaction/transact";
 import { PacemakerError } from "../../common/errors";
@@ -41,19 +41,26 @@ import {
 } from "../../plan/constraint";
 import { constraintInputs, declaredConstraint, setInputs } from "./inputs";
 import {
-  fateOf,
+  predictResourceFate,
   isOwnershipOutdated,
-  ownershipOf,
+  computeOwnership,
   type Ownership,
 } from "./ownership";
-import { planHoldsOnWrite, planRemoval, type Removal } from "./removal";
+import {
+  planHoldsOnWrite,
+  planConstraintRemoval,
+  type ConstraintRemoval,
+} from "./removal";
 import { adopt, connection, flag, id, wrong } from "../../lifecycle/schema";
 import {
-  sameObject,
+  previousIfSameObject,
   withoutReplaced,
   successorOf,
 } from "../../lifecycle/replacements";
-import { thereSeconds, transactWhenThere } from "../../operations/dependencies";
+import {
+  dependencyTimeoutSeconds,
+  transactWithDependencies,
+} from "../../operations/dependencies";
 import type { ClusterSession } from "../../session/clusterSession";
 import type {
   CommonInputs,
@@ -133,18 +140,18 @@ export const ticketSets = setList(resourceSet({ role: role.optional() }));
 /** Two mutually exclusive ways to specify what a constraint applies to, such as `first` and `then`, or `sets`. */
 interface ExclusiveForms {
   /** The inputs of the plain form. All of them are required in that form. */
-  readonly one: readonly string[];
+  readonly required: readonly string[];
   /** Optional inputs that are allowed only in the plain form. */
-  readonly withOne?: readonly string[];
+  readonly optional?: readonly string[];
   /** The input that replaces the plain form: `sets` or `rule`. */
-  readonly other: string;
+  readonly alternative: string;
 }
 
 /** Adds a validation issue unless the inputs use exactly one of the two forms, with all of its required inputs. */
-export function checkOneWay(
+export function checkExclusiveForms(
   inputs: Properties,
   context: z.RefinementCtx,
-  { one: required, withOne: optional = [], other: alternative }: ExclusiveForms,
+  { required, optional: optional = [], alternative }: ExclusiveForms,
 ): void {
   const isGiven = (name: string) => inputs[name] !== undefined;
   const explanation = `it is either ${required.join(" and ")}, or ${alternative}`;
@@ -179,7 +186,7 @@ type SharedMembers =
   | "traits";
 
 /** Returns the handlers for a constraint type. */
-export function constraintLife<Inputs extends ConstraintInputs>(
+export function constraintLifecycle<Inputs extends ConstraintInputs>(
   kind: Constraint["kind"],
 ): Pick<ResourceType<Inputs, Ownership>, SharedMembers> {
   const { attributes } = constraintInputs[kind];
@@ -238,7 +245,7 @@ export function constraintLife<Inputs extends ConstraintInputs>(
 
     async preflight({ session, inputs, previous }) {
       const { cib: currentCib } = await observeShared(session);
-      const previousInputs = sameObject(inputs, previous);
+      const previousInputs = previousIfSameObject(inputs, previous);
       const desired = toDeclared(inputs);
       const cib = withPendingResources(
         withoutReplaced(currentCib, inputs, previous),
@@ -271,7 +278,7 @@ export function constraintLife<Inputs extends ConstraintInputs>(
         (session.journal.replacements.createdDuringDelete.has(desired.id)
           ? inputs
           : undefined);
-      const { cib: cibBefore, status } = await transactWhenThere(
+      const { cib: cibBefore, status } = await transactWithDependencies(
         session,
         desired.id,
         (observation, createdInBatch) => {
@@ -318,12 +325,20 @@ export function constraintLife<Inputs extends ConstraintInputs>(
           !session.journal.replacements.createdDuringDelete.has(desired.id) &&
           cibBefore.constraints.some(({ id }) => id === desired.id),
         statusBefore,
-        outputs: ownershipOf(session, constraintResourceIds(desired), previous),
+        outputs: computeOwnership(
+          session,
+          constraintResourceIds(desired),
+          previous,
+        ),
       };
     },
 
     record: ({ session, inputs, previous }) =>
-      ownershipOf(session, constraintResourceIds(toDeclared(inputs)), previous),
+      computeOwnership(
+        session,
+        constraintResourceIds(toDeclared(inputs)),
+        previous,
+      ),
 
     isRecordOutdated: ({ session, inputs, previous }) =>
       isOwnershipOutdated(
@@ -353,10 +368,10 @@ export function constraintLife<Inputs extends ConstraintInputs>(
       const clones = new Set(
         starting.flatMap((id) => cib.primitives.get(id)?.parent?.id ?? []),
       );
-      for (const cloneId of clones) await cloneSettles(session, cloneId);
+      for (const cloneId of clones) await waitForClone(session, cloneId);
       const uncloned = starting.filter((id) => !cib.primitives.get(id)?.parent);
       for (const members of partitionByGroup(cib, uncloned))
-        await startedOn(session, inputs.resourceId, members);
+        await waitForStart(session, inputs.resourceId, members);
       const { resourceId } = inputs;
       const referencedIds = constraintResourceIds(toDeclared(inputs));
       await waitUntilSettled(
@@ -434,7 +449,7 @@ export function constraintLife<Inputs extends ConstraintInputs>(
       // A replacement with the same id updates the constraint in place.
       const keepsId = successor?.resourceId === resourceId;
       let writesSuccessor = false;
-      let removal: Removal | undefined;
+      let removal: ConstraintRemoval | undefined;
       const { cib, status } = await transact(
         session,
         `delete ${resourceId}`,
@@ -454,8 +469,8 @@ export function constraintLife<Inputs extends ConstraintInputs>(
           removal =
             successor || isRollback
               ? undefined
-              : planRemoval(observation, toDeclared(state), (id) =>
-                  fateOf(session, { ...state, urn }, id),
+              : planConstraintRemoval(observation, toDeclared(state), (id) =>
+                  predictResourceFate(session, { ...state, urn }, id),
                 );
           if (removal) return removal.commands;
           // Write the replacement in the same transaction. Without either constraint, the resources could move to a
@@ -515,7 +530,7 @@ export function constraintLife<Inputs extends ConstraintInputs>(
     replaced?: Inputs,
   ): Promise<void> {
     const desired = toDeclared(inputs);
-    return foretell(session, {
+    return previewChange(session, {
       what: desired.id,
       resources: constraintResourceIds(desired),
       step: ({ cib }) => ({
@@ -572,7 +587,7 @@ function withPendingResources(cib: Cib, missing: readonly string[]): Cib {
 function missingResourceError(id: string, missing: string): PacemakerError {
   return new PacemakerError(
     "conflict",
-    `${id}: ${missing} is not in the cluster's configuration, ${thereSeconds} s after the ` +
+    `${id}: ${missing} is not in the cluster's configuration, ${dependencyTimeoutSeconds} s after the ` +
       `constraint was to be made. Give the resources themselves (resource: spool), so that they are created before ` +
       `it, or fix the id. Nothing was changed.`,
   );
@@ -641,9 +656,9 @@ async function waitUntilSettled(
     });
   if (resources.length === 0) return;
   const statusAfter = await waitFor(session, {
-    what: `what ${constraintId} moves to settle`,
+    description: `what ${constraintId} moves to settle`,
     resources,
-    timeoutSeconds: startBound(cib, resources),
+    timeoutSeconds: startTimeoutSeconds(cib, resources),
     reached: (status) => status,
     untilSettled: true,
     explain: async (status) =>
@@ -655,7 +670,13 @@ async function waitUntilSettled(
       ),
   });
   if (statusBefore)
-    await refuseLost(session, constraintId, cib, statusBefore, statusAfter);
+    await assertNoResourceLost(
+      session,
+      constraintId,
+      cib,
+      statusBefore,
+      statusAfter,
+    );
 }
 
 /** Returns the primitives that an id refers to: the primitive itself, or those of a group, clone, template or tag. */

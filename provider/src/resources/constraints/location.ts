@@ -4,8 +4,8 @@ import type * as pulumi from "@pulumi/pulumi";
 import { parseRule } from "../../model/ruleLanguage";
 import type { LocationConstraintArgs } from "../../sdk/locationConstraint";
 import {
-  checkOneWay,
-  constraintLife,
+  checkExclusiveForms,
+  constraintLifecycle,
   constraintSchema,
   role,
   score,
@@ -13,7 +13,7 @@ import {
 import { define, inputsOf } from "../../lifecycle/define";
 import { id, text, wrong } from "../../lifecycle/schema";
 import { locationNodes } from "../nodeInputs";
-import { wrongRule } from "./ruleValues";
+import { validateLocationRule } from "./ruleValues";
 
 const rule = z
   .string({
@@ -56,7 +56,10 @@ const schema = inputsOf<LocationConstraintArgs<pulumi.Input<string>>>()({
     .optional(),
   ...constraintSchema,
 }).superRefine((inputs, context) => {
-  checkOneWay(inputs, context, { one: ["node"], other: "rule" });
+  checkExclusiveForms(inputs, context, {
+    required: ["node"],
+    alternative: "rule",
+  });
   if (inputs.scoreAttribute === undefined) return;
   const issue = { code: "custom" as const, path: ["scoreAttribute"] };
   if (inputs.rule === undefined)
@@ -73,13 +76,13 @@ const schema = inputsOf<LocationConstraintArgs<pulumi.Input<string>>>()({
 
 type Inputs = z.output<typeof schema>;
 
-const lifecycle = constraintLife<Inputs>("location");
+const lifecycle = constraintLifecycle<Inputs>("location");
 
 export const locationConstraint = define()({
   name: "locationConstraint",
   schema,
   nodeInputs: locationNodes,
-  validate: wrongRule,
+  validate: validateLocationRule,
   ...lifecycle,
   // The schema cannot have this default, because it applies only without a score attribute.
   normalize: (inputs) =>

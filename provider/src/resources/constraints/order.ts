@@ -4,8 +4,8 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { OrderConstraintArgs } from "../../sdk/orderConstraint";
 import {
   action,
-  checkOneWay,
-  constraintLife,
+  checkExclusiveForms,
+  constraintLifecycle,
   constraintSchema,
   orderSets,
 } from "./lifecycle";
@@ -28,10 +28,10 @@ const schema = inputsOf<OrderConstraintArgs<pulumi.Input<string>>>()({
   sets: orderSets,
   ...constraintSchema,
 }).superRefine((inputs, context) =>
-  checkOneWay(inputs, context, {
-    one: ["first", "then"],
-    withOne: ["firstAction", "thenAction"],
-    other: "sets",
+  checkExclusiveForms(inputs, context, {
+    required: ["first", "then"],
+    optional: ["firstAction", "thenAction"],
+    alternative: "sets",
   }),
 );
 
@@ -40,5 +40,5 @@ type Inputs = z.output<typeof schema>;
 export const orderConstraint = define()({
   name: "orderConstraint",
   schema,
-  ...constraintLife<Inputs>("order"),
+  ...constraintLifecycle<Inputs>("order"),
 });

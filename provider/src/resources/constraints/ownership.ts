@@ -23,13 +23,13 @@ export interface Ownership {
 }
 
 /** What the current run does with a resource. */
-export type Fate = "deleted" | "kept" | "unknown";
+export type ResourceFate = "deleted" | "kept" | "unknown";
 
 /**
  * Returns the ownership outputs of a constraint: which of its resources the program owns, and which are protected.
  * @param referencedIds the ids that the constraint refers to, including tags
  */
-export function ownershipOf(
+export function computeOwnership(
   session: ClusterSession,
   referencedIds: readonly string[],
   previous: Ownership = {},
@@ -64,7 +64,7 @@ export function isOwnershipOutdated(
   // A refresh also calls diff, but does not run the program.
   if (!isDeclared(session.program, constraintId)) return false;
   if (stored.isImported && stored.ownResources === undefined) return false;
-  const current = ownershipOf(session, referencedIds, stored);
+  const current = computeOwnership(session, referencedIds, stored);
   // Without a record, the constraint waits for its resources to be deleted, which is right if the program owns them all.
   const recorded =
     stored.ownResources ?? expandDeclaredTags(session, referencedIds);
@@ -83,14 +83,14 @@ export function isOwnershipOutdated(
  *
  * @param state the constraint's state, with its URN if that is known
  */
-export function fateOf(
+export function predictResourceFate(
   session: ClusterSession,
   state: Ownership & {
     readonly resourceId: string;
     readonly urn?: string | undefined;
   },
   id: string,
-): Fate {
+): ResourceFate {
   if (staysInProgram(session.program, id)) return "kept";
   const isOwned =
     state.ownResources?.includes(id) ??

@@ -9,11 +9,11 @@ import {
   planConstraintDeletion,
   type DeclaredConstraint,
 } from "../../plan/constraint";
-import type { Fate, Ownership } from "./ownership";
+import type { ResourceFate, Ownership } from "./ownership";
 import type { ClusterSession } from "../../session/clusterSession";
 import { hasLeftProgram } from "../../manifest/queries";
 
-export interface Removal {
+export interface ConstraintRemoval {
   readonly commands: readonly PcsCommand[];
   /** Whether the constraint stays in the CIB, to be removed together with its resources. */
   readonly isDeferred: boolean;
@@ -27,11 +27,11 @@ export interface Removal {
  * Plans the deletion of a constraint. It stays in the CIB if every resource that it restricts is being deleted, or may
  * be. Otherwise it is removed at once. In both cases, the named resources that are being deleted are held in place.
  */
-export function planRemoval(
+export function planConstraintRemoval(
   observation: Observation,
   constraint: DeclaredConstraint,
-  fateOf: (resource: string) => Fate,
-): Removal {
+  fateOf: (resource: string) => ResourceFate,
+): ConstraintRemoval {
   const { cib } = observation;
   const { id, kind } = constraint;
   const deleted = expandTags(cib, constraintResourceIds(constraint)).filter(

@@ -1,5 +1,5 @@
 /** Rejects a location rule with invalid values, unless the constraint already has that rule. */
-import { whyForbidden } from "../../cluster/preflight/preflight";
+import { findPreflightError } from "../../cluster/preflight/preflight";
 import { Reporter } from "../../common/reporter";
 import { observeShared } from "../../cluster/cibReader";
 import { PacemakerError } from "../../common/errors";
@@ -15,7 +15,7 @@ import type { ClusterSession } from "../../session/clusterSession";
  * warning, because such a stack must still accept other changes. The schema cannot distinguish the two cases, so it
  * checks only the syntax.
  */
-export async function wrongRule({
+export async function validateLocationRule({
   session,
   deployment,
   inputs,
@@ -60,7 +60,7 @@ async function isRuleInCib(
 ): Promise<boolean> {
   const declared = parseRule(text);
   let hasRule = false;
-  await whyForbidden(session, async () => {
+  await findPreflightError(session, async () => {
     const { cib } = await observeShared(session);
     const constraint = cib.constraints.find(({ id }) => id === resourceId);
     hasRule = children(constraint?.element, "rule").some((rule) =>

@@ -3,8 +3,8 @@ import { z } from "zod";
 import type * as pulumi from "@pulumi/pulumi";
 import type { TicketConstraintArgs } from "../../sdk/ticketConstraint";
 import {
-  checkOneWay,
-  constraintLife,
+  checkExclusiveForms,
+  constraintLifecycle,
   constraintSchema,
   role,
   ticketSets,
@@ -28,10 +28,10 @@ const schema = inputsOf<TicketConstraintArgs<pulumi.Input<string>>>()({
   sets: ticketSets,
   ...constraintSchema,
 }).superRefine((inputs, context) =>
-  checkOneWay(inputs, context, {
-    one: ["resource"],
-    withOne: ["role"],
-    other: "sets",
+  checkExclusiveForms(inputs, context, {
+    required: ["resource"],
+    optional: ["role"],
+    alternative: "sets",
   }),
 );
 
@@ -40,5 +40,5 @@ type Inputs = z.output<typeof schema>;
 export const ticketConstraint = define()({
   name: "ticketConstraint",
   schema,
-  ...constraintLife<Inputs>("ticket"),
+  ...constraintLifecycle<Inputs>("ticket"),
 });

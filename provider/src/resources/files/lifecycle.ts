@@ -1,19 +1,28 @@
 /** The shared handlers of the resource types that copy files to every node. */
-import { deleteEverywhere, type Deletion } from "../../cluster/files/delete";
 import {
-  lookEverywhere,
-  type Everywhere,
+  deleteFilesOnAllNodes,
+  type FileDeletion,
+} from "../../cluster/files/delete";
+import {
+  inspectFilesOnAllNodes,
+  type ClusterFileInspection,
   type FilesNode,
 } from "../../cluster/files/inspect";
 import {
   rollOut,
-  tryEverywhere,
+  checkRollout,
   type NodeRollout,
   type Rollout,
 } from "../../cluster/files/rollout";
-import { refuseProblems, type LookRequest } from "../../cluster/files/script";
-import { isBeyond } from "../../preview/effects";
-import { beyondGate, mostFor } from "../../preview/disruption/error";
+import {
+  assertNoFileProblems,
+  type FileInspectionRequest,
+} from "../../cluster/files/script";
+import { exceedsLimit } from "../../preview/effects";
+import {
+  disruptionError,
+  effectiveDisruptionLimit,
+} from "../../preview/disruption/error";
 import {
   checkCommandsForPlan,
   isFilesPlanEmpty,
@@ -32,7 +41,7 @@ export interface DeclaredFiles extends Rollout {
   /** The cluster resource whose node is updated last. */
   readonly active: string | undefined;
   /** What to read from each node before planning. */
-  readonly look: LookRequest;
+  readonly look: FileInspectionRequest;
   /**
    * Checks prerequisites on the nodes, before problems with individual files are reported.
    *
@@ -53,13 +62,13 @@ export interface DeclaredFiles extends Rollout {
  *
  * @param service the cluster resource that reads the files, or undefined if their reader runs on every node
  */
-export function permitUpTo(
+export function limitRolloutDisruption(
   resource: string,
   maxDisruption: unknown,
   service: string | undefined,
 ): NonNullable<Rollout["permit"]> {
-  return ({ node, runs }, { argv, byCluster, isRestart }) => {
-    const limit = mostFor(maxDisruption);
+  return ({ node, nodesRunning: runs }, { argv, byCluster, isRestart }) => {
+    const limit = effectiveDisruptionLimit(maxDisruption);
     const runsOnNode = service === undefined || runs(service).includes(node);
     const effect =
       byCluster || isRestart ? "restarts" : argv.length > 0 && "reloads";
@@ -67,14 +76,14 @@ export function permitUpTo(
       limit === undefined ||
       !runsOnNode ||
       !effect ||
-      !isBeyond({ what: effect }, limit)
+      !exceedsLimit({ what: effect }, limit)
     )
       return;
     const placement = { from: [node], to: [node] };
     const effects = [
       { resource: service ?? resource, what: effect, ...placement },
     ] as const;
-    throw beyondGate([{ ids: [resource], most: limit, effects }]);
+    throw disruptionError([{ ids: [resource], limit, effects }]);
   };
 }
 
@@ -92,7 +101,7 @@ interface NodePlan {
   readonly plan: FilesPlan;
 }
 
-interface RolloutPlan extends Everywhere {
+interface RolloutPlan extends ClusterFileInspection {
   readonly nodePlans: readonly NodePlan[];
 }
 
@@ -114,7 +123,7 @@ async function preflightFiles(
 ): Promise<void> {
   const rolloutPlan = await planRollout(declared);
   const { open: outdated } = buildNodeRollouts(declared, rolloutPlan);
-  await tryEverywhere(declared, outdated);
+  await checkRollout(declared, outdated);
   if (isNew && !session.pulumi.previewWasShown())
     reportPlannedChanges(declared, rolloutPlan);
 }
@@ -145,10 +154,10 @@ function applyFiles(
 export function removeFiles(
   session: ClusterSession,
   resource: string,
-  deletion: Deletion,
+  deletion: FileDeletion,
 ): Promise<void> {
   return session.queue.locks.run(filesLock, () =>
-    deleteEverywhere(session, resource, deletion),
+    deleteFilesOnAllNodes(session, resource, deletion),
   );
 }
 
@@ -168,7 +177,10 @@ function findNodesLostBeforeCleanup(
 ): string[] {
   const hasAllFiles = (target: FilesNode): boolean => {
     try {
-      const { paths } = planFiles(declared.wanted(target), target.looked.files);
+      const { paths } = planFiles(
+        declared.wanted(target),
+        target.inspection.files,
+      );
       return paths.length === 0;
     } catch {
       return false;
@@ -239,12 +251,17 @@ async function planRollout(
   failOnProblems = true,
 ): Promise<RolloutPlan> {
   const { session, resource, active, look } = declared;
-  const inspection = await lookEverywhere(session, resource, active, look);
+  const inspection = await inspectFilesOnAllNodes(
+    session,
+    resource,
+    active,
+    look,
+  );
   declared.requires?.(inspection.nodes);
   if (failOnProblems)
-    refuseProblems(
+    assertNoFileProblems(
       resource,
-      inspection.nodes.map(({ node, looked }) => ({
+      inspection.nodes.map(({ node, inspection: looked }) => ({
         node,
         problems: looked.problems,
       })),
@@ -256,7 +273,7 @@ async function planRollout(
       return {
         target,
         desired,
-        plan: planFiles(desired, target.looked.files),
+        plan: planFiles(desired, target.inspection.files),
       };
     }),
   };
@@ -298,7 +315,7 @@ function describeDrift(
   return {
     ...plan.differences,
     ...Object.fromEntries(
-      target.looked.problems.map(({ path, kind }) => [
+      target.inspection.problems.map(({ path, kind }) => [
         path,
         `cannot be read (${kind})`,
       ]),
@@ -348,7 +365,7 @@ function warnOfPendingNodes(
 }
 
 /** Returns the handlers for a resource type that manages files. `declareFiles` converts its inputs. */
-export function filesLife<Inputs extends CommonInputs>(
+export function filesLifecycle<Inputs extends CommonInputs>(
   declareFiles: (session: ClusterSession, inputs: Inputs) => DeclaredFiles,
 ): Omit<
   ResourceType<Inputs, FilesOutputs>,

@@ -3,10 +3,13 @@ import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import type { FilesNode } from "../../cluster/files/inspect";
 import type { NodeRollout } from "../../cluster/files/rollout";
-import type { Report } from "../../cluster/files/script";
-import { restartByCluster, startWaiting } from "../../operations/restart";
-import { cannotStop } from "../../operations/stop";
-import { noInstance } from "../../postfix/remote/instance";
+import type { CommandReport } from "../../cluster/files/script";
+import {
+  restartResource,
+  resumeInterruptedRestart,
+} from "../../operations/restart";
+import { cannotStopError } from "../../operations/stop";
+import { missingPostfixInstanceError } from "../../postfix/remote/instance";
 import { PacemakerError } from "../../common/errors";
 import { ownWords } from "../../model/files";
 import {
@@ -49,12 +52,12 @@ import type {
   PostfixConfigurationArgs,
   PostfixConfigurationOutputs,
 } from "../../sdk/postfixConfiguration";
-import { gateSchema } from "../../lifecycle/commonSchema";
+import { maxDisruptionSchema } from "../commonSchema";
 import { define, inputsOf } from "../../lifecycle/define";
-import { withFullModes } from "./schema";
+import { withPaddedModes } from "./schema";
 import {
-  filesLife,
-  permitUpTo,
+  filesLifecycle,
+  limitRolloutDisruption,
   type DeclaredFiles,
   isServiceStopped,
 } from "./lifecycle";
@@ -66,7 +69,7 @@ import {
   unit,
   unknownValue,
 } from "../../lifecycle/schema";
-import { postfixSchema, refuseSameFile } from "./postfixSchema";
+import { postfixSchema, checkDuplicateFiles } from "./postfixSchema";
 import { declaredFor } from "../../manifest/queries";
 import type { ClusterSession } from "../../session/clusterSession";
 import type { ClusterStatus } from "../../model/status";
@@ -80,11 +83,11 @@ const schema = inputsOf<PostfixConfigurationArgs>()({
   address: id.optional(),
   hotAddresses: z.array(ip).optional(),
   unit: unit.optional(),
-  ...gateSchema,
+  ...maxDisruptionSchema,
   ...postfixSchema,
   trial: flag.optional(),
 }).superRefine((inputs, context) =>
-  refuseSameFile(
+  checkDuplicateFiles(
     postfixConfigFolder(instanceOfUnit(inputs.unit)),
     inputs,
     context,
@@ -115,10 +118,10 @@ export const postfixConfiguration = define<PostfixConfigurationOutputs>()({
     ...inputs,
     // Several unit names, or none, mean the default instance. Drop them, so that they cause no diff.
     ...(isSecondaryInstance(unitName) ? { unit: unitName } : {}),
-    ...(maps === undefined ? {} : { maps: withFullModes(maps) }),
-    ...(files === undefined ? {} : { files: withFullModes(files) }),
+    ...(maps === undefined ? {} : { maps: withPaddedModes(maps) }),
+    ...(files === undefined ? {} : { files: withPaddedModes(files) }),
   }),
-  ...filesLife(declareFiles),
+  ...filesLifecycle(declareFiles),
   // The trial run of Postfix waits up to 20 s for the SMTP greeting, and ends after at most 50 s.
   preflightSeconds: 120,
 });
@@ -232,7 +235,7 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
       ...planActivation(session, inputs, node, reports),
       isServing: isServing(service, node.at),
     }),
-    permit: permitUpTo(resourceId, inputs.maxDisruption, service),
+    permit: limitRolloutDisruption(resourceId, inputs.maxDisruption, service),
   };
 }
 
@@ -243,7 +246,7 @@ function assertInstanceExists(
   nodes: readonly FilesNode[],
 ): void {
   const folder = postfixConfigFolder(instance);
-  const folders = nodes.map(({ node, looked }) => {
+  const folders = nodes.map(({ node, inspection: looked }) => {
     const [report] = looked.reports;
     const actualFolder =
       report?.code === 0 ? lastValueLine(report.words) : undefined;
@@ -254,7 +257,7 @@ function assertInstanceExists(
   );
   // A missing default instance means that Postfix is not installed, which `parseNodePostfix` reports.
   if (missing.length > 0 && instance !== defaultPostfixInstance)
-    throw noInstance(
+    throw missingPostfixInstanceError(
       resource,
       instance,
       missing.map(({ node }) => node).sort(),
@@ -273,7 +276,10 @@ function assertInstanceExists(
 }
 
 /** Returns the facts about a node's Postfix from the inspection reports. Throws if postconf failed there. */
-function parseNodePostfix(resource: string, { node, who, looked }: FilesNode) {
+function parseNodePostfix(
+  resource: string,
+  { node, target: who, inspection: looked }: FilesNode,
+) {
   const [, defaultType, tableTypes] = looked.reports;
   const altered = looked.reports.at(-1);
   if (defaultType?.code !== 0 || tableTypes?.code !== 0)
@@ -364,10 +370,11 @@ const isManagedByPacemaker = (
  * because it is stopped before that service starts.
  */
 function isServing(service: string | undefined, target: FilesNode): boolean {
-  const [, , , , status] = target.looked.reports;
+  const [, , , , status] = target.inspection.reports;
   return (
     status?.code === 0 &&
-    (service === undefined || target.runs(service).includes(target.node))
+    (service === undefined ||
+      target.nodesRunning(service).includes(target.node))
   );
 }
 
@@ -380,13 +387,14 @@ function planActivation(
   session: ClusterSession,
   { resourceId, address, service, unit }: Inputs,
   { at: target }: NodeRollout,
-  [newParameters, addresses]: readonly Report[],
+  [newParameters, addresses]: readonly CommandReport[],
 ) {
-  const [, , , oldParameters, status, unitReport] = target.looked.reports;
+  const [, , , oldParameters, status, unitReport] = target.inspection.reports;
   const instance = instanceOfUnit(unit);
   const { main } = postfixFilePaths(postfixConfigFolder(instance));
-  const serviceNodes = service === undefined ? [] : target.runs(service);
-  const isUnfinished = target.looked.files[main]?.isUnfinished === true;
+  const serviceNodes =
+    service === undefined ? [] : target.nodesRunning(service);
+  const isUnfinished = target.inspection.files[main]?.isUnfinished === true;
   const isLastNode = target.isActive || address === undefined;
   if (
     service !== undefined &&
@@ -397,7 +405,7 @@ function planActivation(
     return {
       // Postfix may have started in the meantime. The reload does nothing if it is not running.
       argv: [reloadCommand(instance, false)],
-      byCluster: () => startWaiting(session, service),
+      byCluster: () => resumeInterruptedRestart(session, service),
     };
   // After an interrupted rollout, main.cf may already be new while Postfix still runs with the old values.
   const wasInterrupted = serviceNodes.length === 1 && isUnfinished;
@@ -445,12 +453,15 @@ function planActivation(
         `${[...serviceNodes].sort().join(", ")} at once. Set standby to "cold" for this change, or make it on each node by hand while that node is ` +
         `in standby.`,
     );
-  const unmanagedReason = target.held(service);
-  if (unmanagedReason) throw cannotStop(resourceId, [service], unmanagedReason);
+  const unmanagedReason = target.findHold(service);
+  if (unmanagedReason)
+    throw cannotStopError(resourceId, [service], unmanagedReason);
   // In a preview, accept an address that a resource of the program may still bring up. The update checks it again.
   const isPendingAddress = (ip: string): boolean =>
     !session.pulumi.previewWasShown() &&
-    declaredFor(session.program, ip).some((id) => target.runs(id).length === 0);
+    declaredFor(session.program, ip).some(
+      (id) => target.nodesRunning(id).length === 0,
+    );
   const absent = findMissingAddresses(
     addresses,
     parseInterfaceAddresses(outputWithoutWarnings(newParameters)),
@@ -464,13 +475,13 @@ function planActivation(
     );
   return {
     argv: [],
-    byCluster: () => restartByCluster(session, service),
+    byCluster: () => restartResource(session, service),
   };
 }
 
 /** Returns the addresses that the node does not have, according to `ip`. The list is empty if `ip` failed. */
 function findMissingAddresses(
-  report: Report | undefined,
+  report: CommandReport | undefined,
   addresses: readonly string[],
 ): string[] {
   // The output may also contain warnings of `ip`.
@@ -483,7 +494,7 @@ function findMissingAddresses(
 }
 
 /** Returns a report's output without postconf's warnings, which start with the path of the program. */
-function outputWithoutWarnings(report: Report | undefined): string {
+function outputWithoutWarnings(report: CommandReport | undefined): string {
   return (report?.words ?? "")
     .split("\n")
     .filter((line) => !line.startsWith(`${postconf}: `))

@@ -179,7 +179,7 @@ function declaredFiles(
  * Adds a validation issue if two inputs declare the same file. One content would overwrite the other, and every refresh
  * would report drift.
  */
-export function refuseSameFile(
+export function checkDuplicateFiles(
   folder: string,
   inputs: PostfixInputs,
   context: z.RefinementCtx,

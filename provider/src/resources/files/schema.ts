@@ -127,7 +127,7 @@ export function checkPlaceholders(
 }
 
 /** Returns the map of files with each mode padded to four digits, so that "644" and "0644" cause no diff. */
-export function withFullModes(files: unknown): unknown {
+export function withPaddedModes(files: unknown): unknown {
   if (typeof files !== "object" || files === null) return files;
   return Object.fromEntries(
     Object.entries(files).map(([name, entry]: [string, unknown]) => {

@@ -4,11 +4,11 @@ import type {
   SynchronizedFilesArgs,
   SynchronizedFilesOutputs,
 } from "../../sdk/synchronizedFiles";
-import { gateSchema } from "../../lifecycle/commonSchema";
+import { maxDisruptionSchema } from "../commonSchema";
 import { define, inputsOf } from "../../lifecycle/define";
 import {
-  filesLife,
-  permitUpTo,
+  filesLifecycle,
+  limitRolloutDisruption,
   removeFiles,
   type DeclaredFiles,
   isServiceStopped,
@@ -19,7 +19,7 @@ import {
   command,
   fileMap,
   folderList,
-  withFullModes,
+  withPaddedModes,
 } from "./schema";
 import type { ClusterSession } from "../../session/clusterSession";
 
@@ -32,12 +32,12 @@ const schema = inputsOf<SynchronizedFilesArgs>()({
   check: command.optional(),
   activate: command.optional(),
   service: id.optional(),
-  ...gateSchema,
+  ...maxDisruptionSchema,
 }).superRefine(checkPlaceholders);
 
 type Inputs = z.output<typeof schema>;
 
-const lifecycle = filesLife(declareFiles);
+const lifecycle = filesLifecycle(declareFiles);
 
 export const synchronizedFiles = define<SynchronizedFilesOutputs>()({
   name: "synchronizedFiles",
@@ -48,7 +48,7 @@ export const synchronizedFiles = define<SynchronizedFilesOutputs>()({
     isServiceStopped(status, service) || activate === undefined
       ? "none"
       : "reload",
-  normalize: (inputs) => ({ ...inputs, files: withFullModes(inputs.files) }),
+  normalize: (inputs) => ({ ...inputs, files: withPaddedModes(inputs.files) }),
   ...lifecycle,
   async apply({ session, inputs, previous }) {
     const applied = await lifecycle.apply({ session, inputs, previous });
@@ -103,6 +103,6 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
     wanted: () => ({ files, builds: [] }),
     checks: check ? [check] : [],
     activation: () => ({ argv: activate ? [activate] : [] }),
-    permit: permitUpTo(resourceId, inputs.maxDisruption, service),
+    permit: limitRolloutDisruption(resourceId, inputs.maxDisruption, service),
   };
 }

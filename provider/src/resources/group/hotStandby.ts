@@ -2,17 +2,23 @@
  * The steps of a ResourceGroup in hot standby. Such a group has no group element in the CIB: its last member, the
  * service, runs in a clone on every node, and constraints bind the other members, the addresses, to that clone.
  */
-import { cleanUpFailures, freeLeftAlone } from "../../operations/member";
-import { warnOfReferences } from "../../operations/references";
+import { cleanUpFailures, cleanUpBlocked } from "../../operations/member";
+import { warnAboutLostReferences } from "../../operations/references";
 import {
-  refuseWhereHeld,
-  sayingWhatStays,
+  assertStoppable,
+  withStoppedResourcesInError,
   stopResources,
 } from "../../operations/stop";
-import { runningOn, standsBy } from "../../cluster/await/hotStandby";
-import { runsTogether, type Started } from "../../cluster/await/start";
 import {
-  cleanUp,
+  nodesRunningService,
+  waitForHotStandby,
+} from "../../cluster/await/hotStandby";
+import {
+  findCommonStartedNode,
+  type StartedResources,
+} from "../../cluster/await/start";
+import {
+  cleanUpResource,
   observeRecent,
   type Observation,
 } from "../../cluster/cibReader";
@@ -36,10 +42,10 @@ import { sameValue } from "../../model/values";
 import type { DeclaredGroup } from "../../plan/group";
 import type { PcsCommand } from "../../pcs/commands";
 import {
-  comingTo,
-  keepRole,
-  leftStandby,
-  returnConstraints,
+  membersCreatedInBatch,
+  restoreContainerCommands,
+  findHotStandbySnapshot,
+  restoreConstraintsCommands,
 } from "../../operations/restore";
 import {
   hotStandbyParts,
@@ -56,7 +62,7 @@ import { isOwnOn } from "../../manifest/queries";
  * @param replacedGroupId the id of the group that this group replaces. If an operator had disabled that group, this
  *   group is disabled too.
  */
-export async function changeStandby(
+export async function applyHotStandby(
   session: ClusterSession,
   observation: Observation,
   wanted: DeclaredGroup,
@@ -72,7 +78,7 @@ export async function changeStandby(
   const { service, clone } = hotStandbyParts(hotDeclaration, cib);
   // A change to cold standby must stop the service on all nodes but one, so Pacemaker must be managing the service.
   if (clone && wanted.standby !== "hot")
-    refuseWhereHeld(observation, wanted.id, [service]);
+    assertStoppable(observation, wanted.id, [service]);
   await cleanUpFailures(session, status, wanted.members);
   const removedContainer =
     wanted.standby === "hot" ? cib.groups.get(wanted.id) : clone;
@@ -87,7 +93,7 @@ export async function changeStandby(
       wanted.standby === "hot"
         ? withoutStandby
         : withoutOwnConstraints(session, withoutStandby, service);
-    warnOfReferences(session, cibToReport, removedContainer.id);
+    warnAboutLostReferences(session, cibToReport, removedContainer.id);
   }
   const containerId =
     wanted.standby === "hot" ? hotStandbyCloneId(service) : wanted.id;
@@ -98,15 +104,21 @@ export async function changeStandby(
       previous,
       isOwnOn(session.program, service),
     ),
-    ...keepRole(session, current.cib, containerId, replacedGroupId),
+    ...restoreContainerCommands(
+      session,
+      current.cib,
+      containerId,
+      replacedGroupId,
+    ),
   ]);
-  await freeLeftAlone(session, status, wanted.members);
+  await cleanUpBlocked(session, status, wanted.members);
   // In hot standby, the service must also start on the nodes on which it had failed. Clean up only after the change,
   // because the service could otherwise have moved to such a node.
   const hasFailed = status.failures.some(
     (failure) => failure.resource === service,
   );
-  if (wanted.standby === "hot" && hasFailed) await cleanUp(session, service);
+  if (wanted.standby === "hot" && hasFailed)
+    await cleanUpResource(session, service);
   return {
     existed:
       before.groups.has(wanted.id) ||
@@ -118,20 +130,24 @@ export async function changeStandby(
  * Returns the commands that restore a hot standby when its members are created again, as `returnToPlace` does for an
  * ordinary group. Only the last missing member returns commands.
  */
-export function returnToStandby(
+export function restoreHotStandbyCommands(
   session: ClusterSession,
   cib: Cib,
   { resourceId, group }: { resourceId: string; group?: string },
   createdInBatch: ReadonlySet<string>,
 ): PcsCommand[] {
-  const removedStandby = leftStandby(session, {
+  const removedStandby = findHotStandbySnapshot(session, {
     resourceId,
     ...(group === undefined ? {} : { group }),
   });
   if (!removedStandby || group === undefined || cib.primitives.has(resourceId))
     return [];
   const deleting = session.journal.removed.deleting;
-  const createdMembers = comingTo(session, group, createdInBatch).filter(
+  const createdMembers = membersCreatedInBatch(
+    session,
+    group,
+    createdInBatch,
+  ).filter(
     (id) => removedStandby.members.includes(id) && !cib.primitives.has(id),
   );
   const isComplete = removedStandby.members.every(
@@ -157,8 +173,8 @@ export function returnToStandby(
     ),
     ...(cib.clones.has(clone)
       ? []
-      : returnConstraints(session, cib, [clone], new Set())),
-    ...finishMoveCommands(cib, removedStandby.beside),
+      : restoreConstraintsCommands(session, cib, [clone], new Set())),
+    ...finishMoveCommands(cib, removedStandby.otherAddresses),
   ];
 }
 
@@ -198,7 +214,7 @@ function withoutStandbyConstraints(cib: Cib, members: readonly string[]): Cib {
  * Removes the `pulumi-leaves-others` mark after a change from hot to cold standby, once the service runs on only one
  * node.
  */
-export async function endNarrowing(
+export async function finishHotToCold(
   session: ClusterSession,
   cib: Cib,
   members: readonly string[],
@@ -210,22 +226,22 @@ export async function endNarrowing(
 }
 
 /** Waits until the service runs on every node that allows it, and the addresses have started. */
-export async function settleStandby(
+export async function awaitGroupInHotStandby(
   session: ClusterSession,
   id: string,
   members: readonly string[],
-): Promise<Started | undefined> {
+): Promise<StartedResources | undefined> {
   const { service, addresses } = hotStandbyParts(
     { members },
     (await observeRecent(session)).cib,
   );
-  return standsBy(session, id, { service, addresses });
+  return waitForHotStandby(session, id, { service, addresses });
 }
 
 /**
  * Returns "cold" if the CIB has the group, "hot" if it has the service's hot standby clone, and otherwise undefined.
  */
-export function standbyFound(
+export function detectStandbyMode(
   cib: Cib,
   id: string,
   members: readonly string[],
@@ -236,7 +252,10 @@ export function standbyFound(
 }
 
 /** Returns one line of text for each difference between the hot standby in the CIB and its declaration. */
-export function standbyDrift(cib: Cib, declared: DeclaredGroup): string[] {
+export function describeStandbyDrift(
+  cib: Cib,
+  declared: DeclaredGroup,
+): string[] {
   const { service, addresses, clone } = hotStandbyParts(declared, cib);
   const configured = findStandbyConstraints(
     cib,
@@ -275,12 +294,12 @@ export function standbyDrift(cib: Cib, declared: DeclaredGroup): string[] {
 }
 
 /** Warns if the hot standby in the CIB differs from its declaration, and returns whether it does. */
-export function tellDrift(
+export function reportStandbyDrift(
   session: ClusterSession,
   cib: Cib,
   declared: DeclaredGroup,
 ): boolean {
-  const lines = standbyDrift(cib, declared);
+  const lines = describeStandbyDrift(cib, declared);
   if (lines.length > 0)
     session.reporter.warn(
       declared.id,
@@ -290,20 +309,23 @@ export function tellDrift(
 }
 
 /** Whether a change from hot to cold standby is unfinished: a member still has the `pulumi-leaves-others` mark. */
-export function isNarrowing(cib: Cib, members: readonly string[]): boolean {
+export function isHotToColdUnfinished(
+  cib: Cib,
+  members: readonly string[],
+): boolean {
   return members.some(
     (id) => hotToColdMark in (cib.primitives.get(id)?.meta ?? {}),
   );
 }
 
 /** Returns the node that runs both the addresses and the service, or undefined if there is none. */
-export function servingNode(
+export function hotStandbyActiveNode(
   { status }: Observation,
   members: readonly string[],
 ): string | undefined {
-  const node = runsTogether(status, members.slice(0, -1));
+  const node = findCommonStartedNode(status, members.slice(0, -1));
   return node !== undefined &&
-    runningOn(status, members.at(-1) ?? "").includes(node)
+    nodesRunningService(status, members.at(-1) ?? "").includes(node)
     ? node
     : undefined;
 }
@@ -313,7 +335,7 @@ export function servingNode(
  *
  * @param staying the members to start again as standalone resources
  */
-export async function removeStandby(
+export async function deleteHotStandby(
   session: ClusterSession,
   id: string,
   members: readonly string[],
@@ -323,14 +345,14 @@ export async function removeStandby(
   const { clone } = hotStandbyParts({ members }, cib);
   if (!clone) return;
   const withoutStandby = withoutStandbyConstraints(cib, members);
-  warnOfReferences(
+  warnAboutLostReferences(
     session,
     withoutOwnConstraints(session, withoutStandby, clone.content),
     clone.id,
   );
   const existingMembers = (current: Cib) =>
     members.filter((member) => current.primitives.has(member));
-  await sayingWhatStays(session, existingMembers(cib), async () => {
+  await withStoppedResourcesInError(session, existingMembers(cib), async () => {
     await stopResources(session, id, existingMembers);
     await transact(session, `delete ${id}`, ({ cib: current }) =>
       hotStandbyParts({ members }, current).clone

@@ -8,39 +8,46 @@ import {
   observeRecent,
   observeShared,
 } from "../../cluster/cibReader";
-import { abandon, isAbandoned, reclaim } from "../../operations/abandonedGroup";
-import { cleanUpFailures, freeLeftAlone } from "../../operations/member";
 import {
-  hasPlace,
-  isWaitedFor,
-  keepRole,
-  noteArranged,
+  abandonContainer,
+  isAbandoned,
+  reclaimContainer,
+} from "../../operations/abandonedGroup";
+import { cleanUpFailures, cleanUpBlocked } from "../../operations/member";
+import {
+  hasRecordedPosition,
+  hasWaitingMembers,
+  restoreContainerCommands,
+  markGroupReconciled,
   markDependentsDirty,
 } from "../../operations/restore";
 import {
-  keepDisabled,
-  leaveDisabled,
+  keepDisabledCommands,
+  convertToDisabledCommands,
   leaveGroup,
-  startAlone,
-  waitingOnes,
-  type AwaitedBy,
+  startStandalone,
+  planBlockedStarts,
+  type FindStartBlockers,
 } from "../../operations/leaveGroup";
 import {
   checkAddresses,
   checkPorts,
-  isStillProved,
+  recheckEndpoints,
 } from "../../cluster/await/serviceCheck";
 import { holdDependents } from "../../operations/holdDependents";
-import { leftToResources, warnOfReferences } from "../../operations/references";
-import { nodeOf } from "../../cluster/await/activeNode";
-import { cloneSettles } from "../../cluster/await/clone";
-import { runsTogether, startedOn } from "../../cluster/await/start";
 import {
-  refuseWhereHeld,
-  sayingWhatStays,
+  expectedRemovalPredicate,
+  warnAboutLostReferences,
+} from "../../operations/references";
+import { findActiveNode } from "../../cluster/await/activeNode";
+import { waitForClone } from "../../cluster/await/clone";
+import { findCommonStartedNode, waitForStart } from "../../cluster/await/start";
+import {
+  assertStoppable,
+  withStoppedResourcesInError,
   stopResources,
 } from "../../operations/stop";
-import { untilItsTurn } from "../../operations/deleteOrder";
+import { waitForDependentDeletes } from "../../operations/deleteOrder";
 import { transact } from "../../cluster/transaction/transact";
 import { PacemakerError } from "../../common/errors";
 import type { Cib } from "../../model/cib";
@@ -69,9 +76,12 @@ import type {
   ResourceGroupArgs,
   ResourceGroupOutputs,
 } from "../../sdk/resourceGroup";
-import { gateSchema, resourceSchema } from "../../lifecycle/commonSchema";
+import { maxDisruptionSchema, resourceSchema } from "../commonSchema";
 import { define, inputsOf } from "../../lifecycle/define";
-import { foreseeGroup, foretellGroup } from "../../preview/resourcePreview";
+import {
+  groupPreviewCommands,
+  previewGroupChange,
+} from "../../preview/resourcePreview";
 import {
   incomingMembersByGroup,
   departingMembers,
@@ -81,14 +91,14 @@ import {
 import { planConstraintDeletion } from "../../plan/constraint";
 import { hotStandbyParts } from "../../plan/hotStandby";
 import {
-  changeStandby,
-  endNarrowing,
-  isNarrowing,
-  removeStandby,
-  servingNode,
-  settleStandby,
-  standbyFound,
-  tellDrift,
+  applyHotStandby,
+  finishHotToCold,
+  isHotToColdUnfinished,
+  deleteHotStandby,
+  hotStandbyActiveNode,
+  awaitGroupInHotStandby,
+  detectStandbyMode,
+  reportStandbyDrift,
 } from "./hotStandby";
 import {
   asStrings,
@@ -98,26 +108,29 @@ import {
   standby,
   strandedMail,
   survives,
-  withoutCold,
+  withoutColdStandby,
 } from "../../lifecycle/schema";
-import { survivorsOf } from "./survivors";
-import { isVerified, verifyStarted } from "../primitives/verify";
+import { findSurvivors } from "./survivors";
+import { verifyOnRefresh, verifyStarted } from "../primitives/verify";
 import {
-  refuseToStrandAll,
-  refuseToStrandByNarrowing,
+  assertGroupStopStrandsNoMail,
+  assertHotToColdStrandsNoMail,
 } from "../primitives/mailQueues";
 import {
-  isMadeAnew,
+  isBeingReplaced,
   replacedId,
-  sameObject,
+  previousIfSameObject,
   withoutReplaced,
 } from "../../lifecycle/replacements";
-import { takenUp } from "../../lifecycle/reapplyDependents";
+import { reapplyDependents } from "../../lifecycle/reapplyDependents";
 import { readAttributes } from "../../plan/primitive";
-import { thereSeconds, untilThere } from "../../operations/dependencies";
+import {
+  dependencyTimeoutSeconds,
+  waitForDependencies,
+} from "../../operations/dependencies";
 import type { ClusterSession } from "../../session/clusterSession";
 import type { Properties } from "../../lifecycle/resourceType";
-import { awaits } from "../../operations/startBlockers";
+import { recordStartBlockers } from "../../operations/startBlockers";
 import {
   heldElsewhere,
   isDeclared,
@@ -146,7 +159,7 @@ const schema = inputsOf<ResourceGroupArgs>()({
   listeningPorts: z.array(port).optional(),
   strandedMail: strandedMail.optional(),
   survives: survives.optional(),
-  ...gateSchema,
+  ...maxDisruptionSchema,
   ...resourceSchema,
 }).superRefine(checkOwnId);
 
@@ -167,21 +180,21 @@ export const resourceGroup = define<GroupState>()({
   isSpreadOverCib: (cib, { standby, resourceId, members }) =>
     standby === "hot" &&
     Array.isArray(members) &&
-    standbyFound(cib, String(resourceId), members.map(String)) === "hot",
+    detectStandbyMode(cib, String(resourceId), members.map(String)) === "hot",
 
-  normalize: (inputs: Properties): Properties => withoutCold(inputs),
+  normalize: (inputs: Properties): Properties => withoutColdStandby(inputs),
 
   async preflight({ session, inputs, previous }) {
     const { cib, status } = await observeShared(session);
-    const previousOfSameObject = sameObject(inputs, previous);
-    await refuseToStrandByNarrowing(
+    const previousOfSameObject = previousIfSameObject(inputs, previous);
+    await assertHotToColdStrandsNoMail(
       session,
       { cib, status },
       inputs,
       previousOfSameObject,
     );
     withWaitingMembersInError(cib, inputs, () =>
-      foreseeGroup(
+      groupPreviewCommands(
         withoutReplaced(cib, inputs, previous),
         desiredGroup(session, cib, inputs),
         previousOfSameObject
@@ -203,9 +216,9 @@ export const resourceGroup = define<GroupState>()({
     const baseline = previous
       ? toDeclaredGroup(previous)
       : adoptionBaseline(inputs, cib);
-    await refuseToStrandByNarrowing(session, observation, inputs, previous);
+    await assertHotToColdStrandsNoMail(session, observation, inputs, previous);
     if (inputs.standby === "hot" || previous?.standby === "hot") {
-      const result = await changeStandby(
+      const result = await applyHotStandby(
         session,
         observation,
         wanted,
@@ -213,8 +226,8 @@ export const resourceGroup = define<GroupState>()({
         replacedId(session, inputs),
       );
       if (inputs.standby === "hot")
-        await reclaim(session, hotStandbyParts(inputs, cib).clone);
-      noteArranged(session, resourceId, members);
+        await reclaimContainer(session, hotStandbyParts(inputs, cib).clone);
+      markGroupReconciled(session, resourceId, members);
       return {
         ...result,
         outputs: recordForeignMembers(session, inputs, previous),
@@ -228,7 +241,7 @@ export const resourceGroup = define<GroupState>()({
     const moving = [...incomingMembersByGroup(cib, wanted)].flatMap(
       ([, ids]) => ids,
     );
-    refuseWhereHeld(observation, resourceId, [...moving, ...leaving]);
+    assertStoppable(observation, resourceId, [...moving, ...leaving]);
     await cleanUpFailures(session, status, members);
     for (const [group, arriving] of incomingMembersByGroup(cib, wanted))
       await leaveGroup(session, group, arriving, resourceId);
@@ -245,7 +258,7 @@ export const resourceGroup = define<GroupState>()({
           current.cib,
           {
             ...wanted,
-            awaits: awaits(
+            awaits: recordStartBlockers(
               session,
               current.cib,
               [resourceId, ...members],
@@ -254,7 +267,7 @@ export const resourceGroup = define<GroupState>()({
           },
           baseline,
         ),
-        ...keepRole(
+        ...restoreContainerCommands(
           session,
           current.cib,
           resourceId,
@@ -265,22 +278,22 @@ export const resourceGroup = define<GroupState>()({
       ],
       { makes: resourceId },
     );
-    await reclaim(session, before.groups.get(resourceId));
-    noteArranged(session, resourceId, members);
-    await freeLeftAlone(session, status, members);
+    await reclaimContainer(session, before.groups.get(resourceId));
+    markGroupReconciled(session, resourceId, members);
+    await cleanUpBlocked(session, status, members);
     await leave(leaving.slice(0, 1));
     // A targeted run may never create the constraints or the clone that the program declares on a member, so the member
     // does not wait for them.
-    const findStartBlockers: AwaitedBy = (
+    const findStartBlockers: FindStartBlockers = (
       currentCib,
       member,
       createdInBatch,
     ) =>
       session.pulumi.isTargeted()
         ? []
-        : awaits(session, currentCib, [member], createdInBatch);
+        : recordStartBlockers(session, currentCib, [member], createdInBatch);
     // This includes members that an interrupted run removed from the group but did not start.
-    await startAlone(
+    await startStandalone(
       session,
       (baseline?.members ?? []).filter((member) => !members.includes(member)),
       findStartBlockers,
@@ -300,9 +313,9 @@ export const resourceGroup = define<GroupState>()({
     for (const member of previous?.members ?? [])
       if (
         !members.includes(member) &&
-        (await takenUp(session, { resourceId: member }))
+        (await reapplyDependents(session, { resourceId: member }))
       )
-        await startedOn(session, member, [member]);
+        await waitForStart(session, member, [member]);
     const { cib: finalCib } = await observeRecent(session);
     const waiting = (previous?.members ?? []).filter((member) => {
       const primitive = finalCib.primitives.get(member);
@@ -328,7 +341,7 @@ export const resourceGroup = define<GroupState>()({
   },
 
   previewChange: ({ session, inputs, previous, isReplacement }) =>
-    foretellGroup(
+    previewGroupChange(
       session,
       inputs.members,
       (cib) => desiredGroup(session, cib, inputs),
@@ -337,21 +350,21 @@ export const resourceGroup = define<GroupState>()({
     ),
 
   blocksStart: ({ session, inputs: { resourceId, members } }) =>
-    isWaitedFor(session, resourceId, members),
+    hasWaitingMembers(session, resourceId, members),
 
   async awaitReady({ session, inputs }) {
     const { resourceId, members, standby } = inputs;
     const { cib: initialCib } = await observeRecent(session);
     const clone = ownClone(session.program, initialCib.groups.get(resourceId));
     if (clone !== undefined) {
-      await cloneSettles(session, clone);
+      await waitForClone(session, clone);
       return {};
     }
     const started =
       standby === "hot"
-        ? await settleStandby(session, resourceId, members)
+        ? await awaitGroupInHotStandby(session, resourceId, members)
         : // In a program in another language, a Clone may take the group over during the wait. The Clone then waits for the instances itself.
-          await startedOn(session, resourceId, (currentCib) =>
+          await waitForStart(session, resourceId, (currentCib) =>
             ownClone(session.program, currentCib.groups.get(resourceId)) ===
             undefined
               ? members
@@ -359,7 +372,7 @@ export const resourceGroup = define<GroupState>()({
           );
     if (!started) return {};
     const { node: activeNode, cib, status } = started;
-    await endNarrowing(session, cib, members);
+    await finishHotToCold(session, cib, members);
     const running = inputs.members.filter(
       (member) => status.resources.get(member)?.role === "Started",
     );
@@ -385,16 +398,16 @@ export const resourceGroup = define<GroupState>()({
   async read({ session, state }) {
     const observation = await observeShared(session);
     const { cib, status } = observation;
-    const standby = standbyFound(cib, state.resourceId, state.members);
+    const standby = detectStandbyMode(cib, state.resourceId, state.members);
     if (standby === undefined) return undefined;
     const isHot = standby === "hot";
     const group = cib.groups.get(state.resourceId);
     const node = isHot
-      ? servingNode(observation, state.members)
-      : runsTogether(status, state.members);
+      ? hotStandbyActiveNode(observation, state.members)
+      : findCommonStartedNode(status, state.members);
     const isHealthy =
       node === undefined ||
-      (await isStillProved(session, {
+      (await recheckEndpoints(session, {
         resource: state.resourceId,
         node,
         addresses: state.members.flatMap((member) => addressOf(cib, member)),
@@ -405,8 +418,8 @@ export const resourceGroup = define<GroupState>()({
     const leaving = group ? findStoppedFormerMembers(session, state, cib) : [];
     const needsUpdate =
       leaving.length > 0 ||
-      (isHot && tellDrift(session, cib, toDeclaredGroup(state))) ||
-      isNarrowing(cib, state.members) ||
+      (isHot && reportStandbyDrift(session, cib, toDeclaredGroup(state))) ||
+      isHotToColdUnfinished(cib, state.members) ||
       // A member is still held stopped. The object that it waits for may no longer be declared, so the group needs an
       // update.
       (group?.members ?? []).some(
@@ -415,7 +428,8 @@ export const resourceGroup = define<GroupState>()({
           hasStagedMark(cib.primitives.get(id) ?? { meta: {} }),
       );
     const passesVerify =
-      !isHealthy || (await isVerified(session, state, { node, cib, status }));
+      !isHealthy ||
+      (await verifyOnRefresh(session, state, { node, cib, status }));
     return {
       ...state,
       standby: isHot ? standby : undefined,
@@ -433,7 +447,7 @@ export const resourceGroup = define<GroupState>()({
       ...(isHealthy && passesVerify && !needsUpdate
         ? {}
         : { incomplete: true }),
-      activeNode: nodeOf(
+      activeNode: findActiveNode(
         status,
         isHot ? state.members.slice(0, -1) : (group?.members ?? []),
       ),
@@ -441,12 +455,12 @@ export const resourceGroup = define<GroupState>()({
   },
 
   async delete({ session, state, isRollback }) {
-    await untilItsTurn(session, state.resourceId);
+    await waitForDependentDeletes(session, state.resourceId);
     const { cib } = await observeRecent(session);
     const configuredGroup = cib.groups.get(state.resourceId);
     // An interrupted run may have deleted the group without starting its former members.
     if (!configuredGroup && state.standby !== "hot")
-      return startAlone(session, state.members);
+      return startStandalone(session, state.members);
     const isInAbandonedClone = isAbandoned(
       cib.clones.get(configuredGroup?.parent?.id ?? ""),
     );
@@ -458,7 +472,7 @@ export const resourceGroup = define<GroupState>()({
         : configuredGroup;
     if (container && isDisabled(container))
       session.journal.removed.disabled.add(state.resourceId);
-    const isPermanent = !isRollback && !isMadeAnew(session, state);
+    const isPermanent = !isRollback && !isBeingReplaced(session, state);
     const heldMembers = state.members.filter((member) => {
       const primitive = cib.primitives.get(member);
       return (
@@ -468,13 +482,13 @@ export const resourceGroup = define<GroupState>()({
         !mustBeStartedByGroup(session, state, member)
       );
     });
-    const survivors = survivorsOf(session, state, heldMembers);
+    const survivors = findSurvivors(session, state, heldMembers);
     // If all members are known to stay, nothing stops and no mail is stranded.
     const allStay = state.members.every((member) =>
       survivors.staying.includes(member),
     );
     if (isPermanent && !allStay) {
-      await refuseToStrandAll(session, cib, state);
+      await assertGroupStopStrandsNoMail(session, cib, state);
       for (const id of state.members)
         session.journal.checks.mailQueuesChecked.add(id);
     }
@@ -482,30 +496,35 @@ export const resourceGroup = define<GroupState>()({
       (member) => !isTargetRoleStopped(cib.primitives.get(member)!),
     );
     if (container && isInAbandonedClone)
-      return abandon(session, state.resourceId, container.id, {
+      return abandonContainer(session, state.resourceId, container.id, {
         staying: survivors.staying,
         uncertain: heldMembers.filter(
           (member) => !survivors.staying.includes(member),
         ),
       });
     if (container && isPermanent && mayStopSurvivor && !isDisabled(container)) {
-      await abandon(session, state.resourceId, container.id, survivors);
+      await abandonContainer(
+        session,
+        state.resourceId,
+        container.id,
+        survivors,
+      );
       const leaving = (configuredGroup?.members ?? []).filter(
         (member) => cib.primitives.get(member)?.meta[movingMark] === member,
       );
       await leaveGroup(session, state.resourceId, leaving);
-      return startAlone(session, leaving);
+      return startStandalone(session, leaving);
     }
     if (!configuredGroup) {
       const wasDisabled = container !== undefined && isDisabled(container);
-      const staying = isMadeAnew(session, state)
+      const staying = isBeingReplaced(session, state)
         ? []
         : state.members.filter(
             (member) =>
               cib.primitives.has(member) &&
               mustBeStartedByGroup(session, state, member),
           );
-      await removeStandby(
+      await deleteHotStandby(
         session,
         state.resourceId,
         state.members,
@@ -518,96 +537,108 @@ export const resourceGroup = define<GroupState>()({
         state.members.includes(member),
       );
     if (declaredMembersIn(cib).length === configuredGroup.members.length)
-      warnOfReferences(session, cib, state.resourceId);
-    await sayingWhatStays(session, declaredMembersIn(cib), async () => {
-      await stopResources(session, state.resourceId, (current) => {
-        assertNotInCloneOrBundle(current.groups.get(state.resourceId));
-        return declaredMembersIn(current);
-      });
-      const { cib: stopped } = await transact(
-        session,
-        `delete ${state.resourceId}`,
-        (observation, createdInBatch) => {
-          const { cib: current } = observation;
-          const group = current.groups.get(state.resourceId);
-          if (!group) return [];
-          assertNotInCloneOrBundle(group);
-          assertNoSharedParts(group);
-          markDependentsDirty(session, current, group.id);
-          const members = declaredMembersIn(current);
-          // Start the remaining members in the same transaction: if the run is interrupted after it, no later run would
-          // start them.
-          const staying = isMadeAnew(session, state)
-            ? []
-            : members.filter((member) => {
-                const { meta } = current.primitives.get(member)!;
-                // A member that is marked to become standalone (`pulumi-moves-to`) is started by `startAlone` below.
-                return (
-                  mustBeStartedByGroup(session, state, member) &&
-                  hasStagedMark({ meta }) &&
-                  meta[movingMark] !== member
-                );
-              });
-          const roleCommands = [
-            ...keepDisabled(current, group, members),
-            ...(isDisabled(group)
-              ? leaveDisabled(current, staying)
-              : releaseHeldStoppedCommands(staying)),
-          ];
-          if (members.length === group.members.length)
-            return [
-              ...holdDependents(session, observation, group.id, createdInBatch),
-              ...removeFromTagsCommands(current, group.id),
-              ...ungroupCommands(current, group),
-              ...roleCommands,
-            ];
-          const foreign = group.members.filter(
-            (member) => !members.includes(member),
-          );
-          const constraints = current.constraints.filter(({ id }) =>
-            current.references.some(
-              (reference) =>
-                reference.id === id && reference.resources.includes(group.id),
-            ),
-          );
-          const isRemovedWithResources = leftToResources(session, current);
-          const isOwn = ({ id }: { id: string }): boolean =>
-            isRemovedWithResources(id);
-          const remainingConstraints = constraints.filter(
-            (constraint) => !isOwn(constraint),
-          );
-          session.reporter.warn(
-            group.id,
-            `is left in the cluster, because it holds ${foreign.join(", ")}, which this program did not declare.` +
-              (remainingConstraints.length > 0
-                ? ` So are the constraints on it: ${remainingConstraints.map(({ id }) => id).join(", ")}.`
-                : ""),
-          );
-          return [
-            ...constraints
-              .filter(isOwn)
-              .flatMap(({ id, kind }) =>
-                planConstraintDeletion(current, kind, id),
-              ),
-            ...(members.length > 0
-              ? [
-                  ...removeMembersCommands(current, group, members),
-                  ...roleCommands,
-                ]
-              : []),
-          ];
-        },
-      );
-      await startAlone(session, declaredMembersIn(stopped));
-      if (!isMadeAnew(session, state))
-        await startFormerMembers(
+      warnAboutLostReferences(session, cib, state.resourceId);
+    await withStoppedResourcesInError(
+      session,
+      declaredMembersIn(cib),
+      async () => {
+        await stopResources(session, state.resourceId, (current) => {
+          assertNotInCloneOrBundle(current.groups.get(state.resourceId));
+          return declaredMembersIn(current);
+        });
+        const { cib: stopped } = await transact(
           session,
-          declaredMembersIn(stopped)
-            .filter((member) => mustBeStartedByGroup(session, state, member))
-            .concat(findStoppedFormerMembers(session, state, stopped)),
-          container !== undefined && isDisabled(container),
+          `delete ${state.resourceId}`,
+          (observation, createdInBatch) => {
+            const { cib: current } = observation;
+            const group = current.groups.get(state.resourceId);
+            if (!group) return [];
+            assertNotInCloneOrBundle(group);
+            assertNoSharedParts(group);
+            markDependentsDirty(session, current, group.id);
+            const members = declaredMembersIn(current);
+            // Start the remaining members in the same transaction: if the run is interrupted after it, no later run would
+            // start them.
+            const staying = isBeingReplaced(session, state)
+              ? []
+              : members.filter((member) => {
+                  const { meta } = current.primitives.get(member)!;
+                  // A member that is marked to become standalone (`pulumi-moves-to`) is started by `startAlone` below.
+                  return (
+                    mustBeStartedByGroup(session, state, member) &&
+                    hasStagedMark({ meta }) &&
+                    meta[movingMark] !== member
+                  );
+                });
+            const roleCommands = [
+              ...keepDisabledCommands(current, group, members),
+              ...(isDisabled(group)
+                ? convertToDisabledCommands(current, staying)
+                : releaseHeldStoppedCommands(staying)),
+            ];
+            if (members.length === group.members.length)
+              return [
+                ...holdDependents(
+                  session,
+                  observation,
+                  group.id,
+                  createdInBatch,
+                ),
+                ...removeFromTagsCommands(current, group.id),
+                ...ungroupCommands(current, group),
+                ...roleCommands,
+              ];
+            const foreign = group.members.filter(
+              (member) => !members.includes(member),
+            );
+            const constraints = current.constraints.filter(({ id }) =>
+              current.references.some(
+                (reference) =>
+                  reference.id === id && reference.resources.includes(group.id),
+              ),
+            );
+            const isRemovedWithResources = expectedRemovalPredicate(
+              session,
+              current,
+            );
+            const isOwn = ({ id }: { id: string }): boolean =>
+              isRemovedWithResources(id);
+            const remainingConstraints = constraints.filter(
+              (constraint) => !isOwn(constraint),
+            );
+            session.reporter.warn(
+              group.id,
+              `is left in the cluster, because it holds ${foreign.join(", ")}, which this program did not declare.` +
+                (remainingConstraints.length > 0
+                  ? ` So are the constraints on it: ${remainingConstraints.map(({ id }) => id).join(", ")}.`
+                  : ""),
+            );
+            return [
+              ...constraints
+                .filter(isOwn)
+                .flatMap(({ id, kind }) =>
+                  planConstraintDeletion(current, kind, id),
+                ),
+              ...(members.length > 0
+                ? [
+                    ...removeMembersCommands(current, group, members),
+                    ...roleCommands,
+                  ]
+                : []),
+            ];
+          },
         );
-    });
+        await startStandalone(session, declaredMembersIn(stopped));
+        if (!isBeingReplaced(session, state))
+          await startFormerMembers(
+            session,
+            declaredMembersIn(stopped)
+              .filter((member) => mustBeStartedByGroup(session, state, member))
+              .concat(findStoppedFormerMembers(session, state, stopped)),
+            container !== undefined && isDisabled(container),
+          );
+      },
+    );
   },
 });
 
@@ -692,7 +723,7 @@ async function startFormerMembers(
   session: ClusterSession,
   members: readonly string[],
   wasDisabled: boolean,
-  findStartBlockers: AwaitedBy = () => [],
+  findStartBlockers: FindStartBlockers = () => [],
 ): Promise<void> {
   if (members.length === 0) return;
   let waiting: ReadonlyMap<string, PcsCommand> = new Map();
@@ -703,14 +734,19 @@ async function startFormerMembers(
       const staged = members.filter((member) =>
         hasStagedMark(cib.primitives.get(member) ?? { meta: {} }),
       );
-      if (wasDisabled) return leaveDisabled(cib, staged);
-      waiting = waitingOnes(cib, staged, findStartBlockers, createdInBatch);
+      if (wasDisabled) return convertToDisabledCommands(cib, staged);
+      waiting = planBlockedStarts(
+        cib,
+        staged,
+        findStartBlockers,
+        createdInBatch,
+      );
       const starting = staged.filter((member) => !waiting.has(member));
       return [...releaseHeldStoppedCommands(starting), ...waiting.values()];
     },
   );
   for (const id of members)
-    if (!waiting.has(id)) await startedOn(session, id, [id]);
+    if (!waiting.has(id)) await waitForStart(session, id, [id]);
 }
 
 /** Returns the declared group, with its clone and the members that are still in another group of the program. */
@@ -741,8 +777,8 @@ function waitForMembers(
   // Whether a missing member was deleted only to be created again.
   const willReturn = (member: string): boolean =>
     deleting.has(member) ||
-    hasPlace(session, { resourceId: member, group: resourceId });
-  return untilThere(
+    hasRecordedPosition(session, { resourceId: member, group: resourceId });
+  return waitForDependencies(
     session,
     ({ primitives }) => {
       const missing = members.filter(
@@ -762,7 +798,7 @@ function waitForMembers(
     (missing) =>
       new PacemakerError(
         "conflict",
-        `${resourceId}: ${missing} is not in the cluster's configuration, ${thereSeconds} s after the ` +
+        `${resourceId}: ${missing} is not in the cluster's configuration, ${dependencyTimeoutSeconds} s after the ` +
           `group was to be made. Give the members as the resources' own outputs (members: [address.resourceId, ...]), so ` +
           `that they are created before it. One that was made in an earlier run was deleted by somebody else: "pulumi up ` +
           `--refresh" makes it again. Nothing was changed.`,

@@ -4,7 +4,7 @@
  */
 import type { Survivors } from "../../operations/abandonedGroup";
 import type { ClusterSession } from "../../session/clusterSession";
-import { keptOf } from "../../lifecycle/keptResources";
+import { keptResourcesOf } from "../../lifecycle/keptResources";
 import { declaredAs } from "../../manifest/queries";
 
 const memberTypeNames = ["floatingIp", "systemdResource", "primitive"];
@@ -16,12 +16,12 @@ const memberTypeNames = ["floatingIp", "systemdResource", "primitive"];
  *
  * @param group the state of the group that is deleted
  */
-export function survivorsOf(
+export function findSurvivors(
   session: ClusterSession,
   group: { readonly resourceId: string },
   members: readonly string[],
 ): Survivors {
-  const kept = keptOf(group);
+  const kept = keptResourcesOf(group);
   const isTargeted = session.pulumi.isTargeted();
   const isStillMember = (id: string): boolean =>
     memberTypeNames.some(

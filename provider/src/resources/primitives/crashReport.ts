@@ -13,14 +13,14 @@ import {
   planCrashReport,
   removeCrashReport,
   type CrashReportPlan,
-  type NodePlan,
+  type CrashReportNodePlan,
 } from "../../cluster/crashReport/nodes";
-import { refuseProblems } from "../../cluster/files/script";
+import { assertNoFileProblems } from "../../cluster/files/script";
 import { asPacemakerError } from "../../cluster/nodes/nodeSet";
 import type { Warn } from "../../common/reporter";
 import { PacemakerError } from "../../common/errors";
 import { fullUnitName } from "../../model/unit";
-import { permitUpTo } from "../files/lifecycle";
+import { limitRolloutDisruption } from "../files/lifecycle";
 import type { CommonInputs } from "../../lifecycle/resourceType";
 import type { ClusterSession } from "../../session/clusterSession";
 
@@ -99,9 +99,9 @@ export async function checkCrashReport(
       error.host,
     );
   });
-  refuseProblems(
+  assertNoFileProblems(
     resource,
-    plan.nodes.map(({ at }) => ({ ...at.looked, node: at.node })),
+    plan.nodes.map(({ at }) => ({ ...at.inspection, node: at.node })),
   );
   const withoutMainProcess = formatNodesWhere(
     plan,
@@ -123,7 +123,11 @@ export async function checkCrashReport(
       `systemd does not know the main process of ${fullUnitName(unit)} on ${withUnknownMainProcess}, so a crash is reported only when all its ` +
         `processes have ended. Set PIDFile in the unit.`,
     );
-  const assertAllowed = permitUpTo(resource, inputs.maxDisruption, resource);
+  const assertAllowed = limitRolloutDisruption(
+    resource,
+    inputs.maxDisruption,
+    resource,
+  );
   for (const { at, reloads } of plan.nodes)
     if (reloads) assertAllowed(at, { argv: [["systemctl", "reload", unit]] });
   return plan;
@@ -132,7 +136,7 @@ export async function checkCrashReport(
 /** Returns the names of the nodes that pass the test, sorted and separated by commas. */
 function formatNodesWhere(
   { nodes }: CrashReportPlan,
-  test: (node: NodePlan) => boolean,
+  test: (node: CrashReportNodePlan) => boolean,
 ): string {
   return nodes
     .filter(test)
@@ -225,7 +229,7 @@ async function undoInstall(
   if (unit === undefined) return;
   const nodes = plan.nodes.filter(({ at }) =>
     crashReportFiles(resource, unit).every(
-      ({ path }) => at.looked.files[path]?.sha256 === undefined,
+      ({ path }) => at.inspection.files[path]?.sha256 === undefined,
     ),
   );
   await removeCrashReport({ ...plan, nodes }, [unit]).catch(() =>

@@ -1,13 +1,13 @@
 /** The FloatingIp resource type: an IP address that the agent ocf:heartbeat:IPaddr2 manages. */
 import type { z } from "zod";
 import { observeShared } from "../../cluster/cibReader";
-import { refuseNamedAddress } from "../../postfix/remote/instance";
+import { assertPostfixNotBoundTo } from "../../postfix/remote/instance";
 import {
   checkAddresses,
-  isStillProved,
+  recheckEndpoints,
 } from "../../cluster/await/serviceCheck";
-import { refuseWhereInvalid } from "../../cluster/preflight/agents";
-import { runsTogether } from "../../cluster/await/start";
+import { assertAgentAcceptsOptions } from "../../cluster/preflight/agents";
+import { findCommonStartedNode } from "../../cluster/await/start";
 import {
   isInNetworkNamespace,
   isClusterManagedInterface,
@@ -18,7 +18,7 @@ import { networkKey, sameAddress } from "../../model/network";
 import { sameOption } from "../../model/options";
 import { parsePrefix } from "../../model/values";
 import type { FloatingIpArgs, FloatingIpOutputs } from "../../sdk/floatingIp";
-import { gateSchema, memberSchema } from "../../lifecycle/commonSchema";
+import { maxDisruptionSchema, memberSchema } from "../commonSchema";
 import { define, inputsOf } from "../../lifecycle/define";
 import {
   asStrings,
@@ -31,8 +31,8 @@ import {
   holdsUnknown,
 } from "../../lifecycle/schema";
 import { readOptions } from "./optionSpellings";
-import { primitiveLife } from "./lifecycle";
-import { isVerified, verifyStarted } from "./verify";
+import { primitiveLifecycle } from "./lifecycle";
+import { verifyOnRefresh, verifyStarted } from "./verify";
 import {
   readAttributes,
   incompleteIfInterrupted,
@@ -58,7 +58,7 @@ const schema = inputsOf<FloatingIpArgs>()({
     cidr_netmask: `${hasOwnInput}, cidrNetmask`,
     nic: hasOwnInput,
   }).optional(),
-  ...gateSchema,
+  ...maxDisruptionSchema,
   ...memberSchema,
 })
   .superRefine(checkPrefix)
@@ -70,7 +70,7 @@ export const floatingIp = define<FloatingIpOutputs>()({
   name: "floatingIp",
   schema,
 
-  ...primitiveLife({
+  ...primitiveLifecycle({
     toDeclaredPrimitive,
     assertNoConflict: assertNewAddressIsFree,
 
@@ -79,7 +79,7 @@ export const floatingIp = define<FloatingIpOutputs>()({
       const configuredIp =
         observation.cib.primitives.get(resourceId)?.options.ip;
       if (configuredIp !== undefined && !sameAddress(configuredIp, inputs.ip))
-        await refuseNamedAddress(
+        await assertPostfixNotBoundTo(
           session,
           observation,
           resourceId,
@@ -97,13 +97,13 @@ export const floatingIp = define<FloatingIpOutputs>()({
           (primitives) => isClusterManagedInterface(primitives, options?.nic),
         );
       if (options && !isManagedInterface)
-        await refuseWhereInvalid(
+        await assertAgentAcceptsOptions(
           session,
           observation,
           {
             ...{ resource: resourceId, group, options },
             ...{ provider: "heartbeat", type: "IPaddr2" },
-            alike: validationCacheKey(options),
+            cacheKey: validationCacheKey(options),
           },
           'Correct "ip", "nic", "cidrNetmask" or "options" ("ip address" and "ip route" show what a node has; where no route leads to the address, both nic and cidrNetmask are needed)',
         );
@@ -139,7 +139,7 @@ export const floatingIp = define<FloatingIpOutputs>()({
     const primitive = cib.primitives.get(state.resourceId);
     if (!primitive || primitive.agent !== "ocf:heartbeat:IPaddr2")
       return undefined;
-    const node = runsTogether(status, [state.resourceId]);
+    const node = findCommonStartedNode(status, [state.resourceId]);
     const { ip, cidr_netmask: netmask } = primitive.options;
     const prefix = netmask === undefined ? undefined : parsePrefix(netmask);
     const isHealthy =
@@ -148,7 +148,7 @@ export const floatingIp = define<FloatingIpOutputs>()({
       node === undefined ||
       ip === undefined ||
       isInNetworkNamespace(primitive) ||
-      (await isStillProved(session, {
+      (await recheckEndpoints(session, {
         resource: state.resourceId,
         node,
         addresses: [
@@ -163,7 +163,7 @@ export const floatingIp = define<FloatingIpOutputs>()({
     const passesVerify =
       !isHealthy ||
       state.group !== undefined ||
-      (await isVerified(session, state, { node, cib, status }));
+      (await verifyOnRefresh(session, state, { node, cib, status }));
     return {
       ...state,
       ip: sameAddress(primitive.options.ip ?? "", state.ip)

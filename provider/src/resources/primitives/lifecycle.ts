@@ -4,25 +4,28 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import {
-  freeLeftAlone,
-  madeMember,
+  cleanUpBlocked,
+  recordAppliedMember,
   prepareMember,
-  tryAgain,
+  cleanUpAfterChange,
 } from "../../operations/member";
 import {
   awaitHandover,
-  withoutLeaving,
-  type Taking,
+  withoutReleasingResources,
+  type HandoverRequest,
 } from "../../operations/handover";
-import { refuseHeldAddress } from "../../operations/heldAddress";
+import { assertAddressChangeable } from "../../operations/heldAddress";
 import { withProbedAddressStopped } from "../../operations/probedAddress";
-import { takeUpLeftOver } from "../../operations/orphans";
+import { restoreOrphan } from "../../operations/orphans";
 import { removeMember } from "../../operations/abandonedGroup";
-import { hasPlace, returnToPlace } from "../../operations/restore";
-import { cloneSettles } from "../../cluster/await/clone";
-import { startedOn, type Started } from "../../cluster/await/start";
-import { memberSettles } from "../../cluster/await/hotStandby";
-import { expectLooks } from "../../preview/warmUp";
+import {
+  hasRecordedPosition,
+  restorePrimitiveCommands,
+} from "../../operations/restore";
+import { waitForClone } from "../../cluster/await/clone";
+import { waitForStart, type StartedResources } from "../../cluster/await/start";
+import { waitForMember } from "../../cluster/await/hotStandby";
+import { warmUpConnections } from "../../preview/warmUp";
 import type { Plan } from "../../cluster/transaction/changes";
 import {
   observeRecent,
@@ -38,26 +41,26 @@ import {
   adoptedPrimitiveBaseline,
   type DeclaredPrimitive,
 } from "../../plan/primitive";
-import { foretellPrimitive } from "../../preview/resourcePreview";
+import { previewPrimitiveChange } from "../../preview/resourcePreview";
 import {
   keepsSpellings,
-  recordOptions,
+  recordExactOptions,
   type OptionsState,
 } from "./optionSpellings";
 import {
-  comesAgain,
+  isReplacedInSameGroup,
   replacedId,
-  sameObject,
+  previousIfSameObject,
   withoutReplaced,
 } from "../../lifecycle/replacements";
-import { returnToStandby } from "../group/hotStandby";
+import { restoreHotStandbyCommands } from "../group/hotStandby";
 import type { ClusterSession } from "../../session/clusterSession";
 import type { CommonInputs, ResourceType } from "../../lifecycle/resourceType";
 import { ownClone, withClone } from "../../manifest/queries";
-import { withAwaited } from "../../operations/startBlockers";
+import { withStartBlockers } from "../../operations/startBlockers";
 import { primitiveTraits } from "../../manifest/traits";
 
-export interface PrimitiveInputs extends CommonInputs, Taking {
+export interface PrimitiveInputs extends CommonInputs, HandoverRequest {
   resourceId: string;
   options?: OptionsState["options"];
   group?: string;
@@ -91,7 +94,7 @@ interface PrimitiveHooks<Inputs> {
   readonly checkHealth?: (
     session: ClusterSession,
     inputs: Inputs,
-    started: Started | undefined,
+    started: StartedResources | undefined,
   ) => Promise<void>;
 }
 
@@ -110,7 +113,7 @@ type SharedMembers =
   | "traits";
 
 /** Returns every required handler except `read` for a resource type that manages one primitive. */
-export function primitiveLife<Inputs extends PrimitiveInputs>({
+export function primitiveLifecycle<Inputs extends PrimitiveInputs>({
   toDeclaredPrimitive,
   assertNoConflict = () => undefined,
   checkOnNodes,
@@ -135,14 +138,14 @@ export function primitiveLife<Inputs extends PrimitiveInputs>({
     traits: primitiveTraits,
 
     async preflight({ session, inputs, previous }) {
-      if (checkOnNodes && !previous) expectLooks(session);
+      if (checkOnNodes && !previous) warmUpConnections(session);
       const observation = await observeShared(session);
-      const previousOfSameObject = sameObject(inputs, previous);
+      const previousOfSameObject = previousIfSameObject(inputs, previous);
       if (previous && !previousOfSameObject)
         assertNotReplacedInClone(observation.cib, previous.resourceId);
       const cib = withoutReplaced(observation.cib, inputs, previous);
       assertNoConflict(
-        withoutLeaving(session, cib, inputs),
+        withoutReleasingResources(session, cib, inputs),
         inputs,
         previousOfSameObject,
       );
@@ -165,7 +168,7 @@ export function primitiveLife<Inputs extends PrimitiveInputs>({
       const plan: Plan = (current, createdInBatch) => {
         const { cib } = current;
         assertNoConflict(cib, inputs, previous);
-        const wanted = withAwaited(
+        const wanted = withStartBlockers(
           session,
           cib,
           inputs,
@@ -177,7 +180,7 @@ export function primitiveLife<Inputs extends PrimitiveInputs>({
           wanted,
           baselineOf(inputs, previous),
         );
-        refuseHeldAddress(
+        assertAddressChangeable(
           current,
           wanted,
           previous && toDeclaredPrimitive(previous),
@@ -193,14 +196,19 @@ export function primitiveLife<Inputs extends PrimitiveInputs>({
           inputs.resourceId,
           (current, createdInBatch) => [
             ...plan(current, createdInBatch),
-            ...returnToPlace(
+            ...restorePrimitiveCommands(
               session,
               current.cib,
               inputs,
               createdInBatch,
               replacedId(session, inputs),
             ),
-            ...returnToStandby(session, current.cib, inputs, createdInBatch),
+            ...restoreHotStandbyCommands(
+              session,
+              current.cib,
+              inputs,
+              createdInBatch,
+            ),
           ],
           { group: inputs.group, makes: inputs.resourceId },
         );
@@ -211,11 +219,11 @@ export function primitiveLife<Inputs extends PrimitiveInputs>({
         plan,
         commit,
       );
-      await tryAgain(session, inputs.resourceId, status);
-      await freeLeftAlone(session, status, [inputs.resourceId]);
+      await cleanUpAfterChange(session, inputs.resourceId, status);
+      await cleanUpBlocked(session, status, [inputs.resourceId]);
       return {
-        ...(await madeMember(session, before, inputs)),
-        ...recordOptions(
+        ...(await recordAppliedMember(session, before, inputs)),
+        ...recordExactOptions(
           session,
           before.primitives.get(inputs.resourceId),
           inputs,
@@ -240,12 +248,12 @@ export function primitiveLife<Inputs extends PrimitiveInputs>({
         )
       )
         return;
-      await foretellPrimitive(
+      await previewPrimitiveChange(
         session,
         previous.resourceId,
         isReplacement,
         ({ cib, status }) => {
-          refuseHeldAddress(
+          assertAddressChangeable(
             { cib, status },
             toDeclaredPrimitive(inputs),
             toDeclaredPrimitive(previous),
@@ -276,16 +284,16 @@ export function primitiveLife<Inputs extends PrimitiveInputs>({
         ownClone(session.program, currentCib.primitives.get(resourceId));
       const clone = ownCloneIn(cib);
       if (clone !== undefined) {
-        await cloneSettles(session, clone);
+        await waitForClone(session, clone);
         return {};
       }
       const started =
         group === undefined
           ? // In a program in another language, a Clone may take the resource over during the wait. The Clone then waits for the instances itself.
-            await startedOn(session, resourceId, (currentCib) =>
+            await waitForStart(session, resourceId, (currentCib) =>
               ownCloneIn(currentCib) === undefined ? [resourceId] : [],
             )
-          : await memberSettles(session, resourceId, group);
+          : await waitForMember(session, resourceId, group);
       await checkHealth?.(session, inputs, started);
       return group === undefined && started ? { activeNode: started.node } : {};
     },
@@ -295,10 +303,10 @@ export function primitiveLife<Inputs extends PrimitiveInputs>({
       group === undefined ? [resourceId] : [],
 
     delete: ({ session, state, isRollback }) =>
-      removeDeclared(
+      deleteDeclaredPrimitive(
         session,
         toDeclaredPrimitive(state),
-        isBackSoon(session, state, isRollback),
+        willMemberReturn(session, state, isRollback),
       ),
   };
 }
@@ -307,12 +315,15 @@ export function primitiveLife<Inputs extends PrimitiveInputs>({
  * Whether a group member that is being deleted will be created again or replaced, so that the members after it must
  * wait for that.
  */
-export function isBackSoon(
+export function willMemberReturn(
   session: ClusterSession,
   state: CommonInputs & { readonly group?: string },
   isRollback: boolean,
 ): boolean {
-  return comesAgain(session, state) || (isRollback && hasPlace(session, state));
+  return (
+    isReplacedInSameGroup(session, state) ||
+    (isRollback && hasRecordedPosition(session, state))
+  );
 }
 
 /**
@@ -321,13 +332,13 @@ export function isBackSoon(
  *
  * @param isReplaced whether the primitive, or a replacement for it, is created next
  */
-export async function removeDeclared(
+export async function deleteDeclaredPrimitive(
   session: ClusterSession,
   primitive: DeclaredPrimitive,
   isReplaced: boolean,
 ): Promise<void> {
   const { id, group, clone } = primitive;
-  await takeUpLeftOver(session, id, (cib) =>
+  await restoreOrphan(session, id, (cib) =>
     planRecreateForDeletion(cib, primitive),
   );
   await removeMember(session, id, group, clone, isReplaced);

@@ -2,7 +2,7 @@
  * Reads and checks the mail queues of resources that run Postfix. Mail is "stranded" if it is queued on a node on which
  * Postfix does not run.
  */
-import type { Member } from "../../cluster/nodes/nodeSet";
+import type { ClusterNode } from "../../cluster/nodes/nodeSet";
 import {
   readQueues,
   readQueuesOf,
@@ -10,12 +10,12 @@ import {
 } from "../../postfix/remote/queues";
 import {
   queuesOutput,
-  refuseToStrand,
-  unitIn,
-  warnOfStranded,
+  assertNoMailStranded,
+  findSystemdUnitName,
+  warnOfStrandedMail,
   type StrandedMail,
 } from "../../postfix/remote/strandedMail";
-import { nodeOf } from "../../cluster/await/activeNode";
+import { findActiveNode } from "../../cluster/await/activeNode";
 import type { Cib } from "../../model/cib";
 import type { ClusterStatus } from "../../model/status";
 import { postfixInstanceOfUnit } from "../../postfix/instance";
@@ -24,7 +24,7 @@ import type { ClusterSession } from "../../session/clusterSession";
 import type { CommonInputs } from "../../lifecycle/resourceType";
 
 /** The inputs and outputs of a SystemdResource that concern mail queues. */
-export interface WithQueues extends CommonInputs {
+export interface MailQueueState extends CommonInputs {
   unit: string;
   registeredUnit?: string;
   strandedMail?: StrandedMail;
@@ -32,10 +32,10 @@ export interface WithQueues extends CommonInputs {
 }
 
 /** Returns the Postfix instance that the resource runs, or undefined if its unit is not a Postfix unit. */
-export function instanceIn({
+export function postfixInstanceOfResource({
   unit,
   registeredUnit,
-}: Pick<WithQueues, "unit" | "registeredUnit">): string | undefined {
+}: Pick<MailQueueState, "unit" | "registeredUnit">): string | undefined {
   return postfixInstanceOfUnit(registeredUnit ?? unit);
 }
 
@@ -43,12 +43,12 @@ export function instanceIn({
  * Reads the mail queue on each node, and waits only briefly for offline nodes. Returns undefined if the unit is not a
  * Postfix unit.
  */
-export async function queuesSeen(
+export async function readResourceQueues(
   session: ClusterSession,
-  state: Pick<WithQueues, "unit" | "registeredUnit">,
+  state: Pick<MailQueueState, "unit" | "registeredUnit">,
   { nodes }: ClusterStatus,
 ): Promise<Queues | undefined> {
-  const instance = instanceIn(state);
+  const instance = postfixInstanceOfResource(state);
   const online = nodes.filter((node) => node.online && !node.pending);
   return instance === undefined
     ? undefined
@@ -63,21 +63,21 @@ export async function queuesSeen(
  * Reads the mail queues on the given nodes, and returns the `queues` output. The result is empty if the unit is not a
  * Postfix unit.
  */
-export async function queuesOn(
+export async function readQueuesOutput(
   session: ClusterSession,
-  nodes: readonly Member[],
+  nodes: readonly ClusterNode[],
   unit: string,
-): Promise<Pick<WithQueues, "queues">> {
+): Promise<Pick<MailQueueState, "queues">> {
   const instance = postfixInstanceOfUnit(unit);
   return instance === undefined
     ? {}
-    : outputOf(await readQueuesOf(session, nodes, instance));
+    : toOptionalQueuesOutput(await readQueuesOf(session, nodes, instance));
 }
 
 /** Converts queues to the `queues` output. The output is omitted if no queue could be read. */
-export function outputOf(
+export function toOptionalQueuesOutput(
   queues: Queues | undefined,
-): Pick<WithQueues, "queues"> {
+): Pick<MailQueueState, "queues"> {
   return queues && queues.found.size > 0
     ? { queues: queuesOutput(queues) }
     : {};
@@ -87,35 +87,35 @@ export function outputOf(
  * Throws if a change of `unit` would strand mail in the queue of the old unit. No mail is stranded if both units run
  * the same Postfix instance.
  */
-export async function refuseToStrandByUnit(
+export async function assertUnitChangeStrandsNoMail(
   session: ClusterSession,
   cib: Cib,
-  { resourceId, unit: newUnit, strandedMail }: WithQueues,
-  previous: WithQueues | undefined,
+  { resourceId, unit: newUnit, strandedMail }: MailQueueState,
+  previous: MailQueueState | undefined,
 ): Promise<void> {
-  const oldUnit = unitIn(cib, resourceId);
+  const oldUnit = findSystemdUnitName(cib, resourceId);
   if (!previous || previous.unit === newUnit || oldUnit === undefined) return;
   if (postfixInstanceOfUnit(oldUnit) === postfixInstanceOfUnit(newUnit)) return;
-  await refuseToStrand(session, resourceId, oldUnit, strandedMail);
+  await assertNoMailStranded(session, resourceId, oldUnit, strandedMail);
 }
 
 /**
  * Warns in a preview about mail that is queued on a node on which Postfix does not run. It queries the nodes only if
  * `mayQueryNodes` is set or the state records queued mail.
  */
-export async function remindOfMail(
+export async function previewStrandedMail(
   session: ClusterSession,
-  state: WithQueues,
+  state: MailQueueState,
   mayQueryNodes: boolean,
 ): Promise<void> {
   const hasQueuedMail = Object.values(state.queues ?? {}).some(
     (queue) => countQueuedMessages(queue) > 0,
   );
   if (!mayQueryNodes && !hasQueuedMail) return;
-  const instance = instanceIn(state);
+  const instance = postfixInstanceOfResource(state);
   if (instance === undefined) return;
   const queues = await readQueues(session, instance);
-  warnOfStranded(session, state.resourceId, queues);
+  warnOfStrandedMail(session, state.resourceId, queues);
 }
 
 /** The inputs of a ResourceGroup that the checks for stranded mail need. */
@@ -130,15 +130,21 @@ interface GroupWithMail extends CommonInputs {
  *
  * @param isAffected selects the nodes on which Postfix will stop. The default is all nodes.
  */
-export async function refuseToStrandAll(
+export async function assertGroupStopStrandsNoMail(
   session: ClusterSession,
   cib: Cib,
   { resourceId, members: nodes, strandedMail }: GroupWithMail,
   isAffected?: (node: string) => boolean,
 ): Promise<void> {
   for (const member of nodes) {
-    const unit = unitIn(cib, member) ?? "";
-    await refuseToStrand(session, resourceId, unit, strandedMail, isAffected);
+    const unit = findSystemdUnitName(cib, member) ?? "";
+    await assertNoMailStranded(
+      session,
+      resourceId,
+      unit,
+      strandedMail,
+      isAffected,
+    );
   }
 }
 
@@ -146,13 +152,18 @@ export async function refuseToStrandAll(
  * Throws if a change from hot to cold standby would strand mail. That change stops Postfix on every node except the
  * node that has the group's addresses.
  */
-export async function refuseToStrandByNarrowing(
+export async function assertHotToColdStrandsNoMail(
   session: ClusterSession,
   { cib, status }: { cib: Cib; status: ClusterStatus },
   inputs: GroupWithMail,
   previous: GroupWithMail | undefined,
 ): Promise<void> {
   if (previous?.standby !== "hot" || inputs.standby === "hot") return;
-  const activeNode = nodeOf(status, previous.members.slice(0, -1));
-  await refuseToStrandAll(session, cib, inputs, (node) => node !== activeNode);
+  const activeNode = findActiveNode(status, previous.members.slice(0, -1));
+  await assertGroupStopStrandsNoMail(
+    session,
+    cib,
+    inputs,
+    (node) => node !== activeNode,
+  );
 }

@@ -6,7 +6,7 @@ import type { Operations } from "../../plan/operations";
 import {
   asStrings,
   attributes,
-  failuresOf,
+  schemaFailures,
   text,
   unknownValue,
   type CheckFailure,
@@ -89,7 +89,7 @@ const operationName = text(
 );
 
 /** The attributes of each operation, by operation name. Only `monitor` may be a list. */
-export const operations = z
+export const operationsSchema = z
   .record(operationName, operationOrList)
   .superRefine((byName, context) => {
     for (const [name, value] of Object.entries(byName))
@@ -105,7 +105,7 @@ export const operations = z
 const monitorsInputSchema = z.object({ monitors: monitorList.optional() });
 
 /** Checks the plugin's input `monitors`, and that the monitors are declared in only one place. */
-export function monitorsFailures(inputs: Properties): CheckFailure[] {
+export function validateMonitorsInput(inputs: Properties): CheckFailure[] {
   const { monitors } = inputs;
   const { monitor } = (inputs.operations ?? {}) as Properties;
   // An unknown value may turn out to be absent.
@@ -125,12 +125,12 @@ export function monitorsFailures(inputs: Properties): CheckFailure[] {
         reason: `operations.monitor takes a list only in TypeScript: give the list as the input monitors`,
       },
     ];
-  return failuresOf(monitorsInputSchema, { monitors });
+  return schemaFailures(monitorsInputSchema, { monitors });
 }
 
 /** Returns the declared operations with every value as a string, as the CIB has them. */
-export function operationsOf(inputs: {
-  readonly operations?: z.output<typeof operations> | undefined;
+export function declaredOperations(inputs: {
+  readonly operations?: z.output<typeof operationsSchema> | undefined;
 }): Operations | undefined {
   return (
     inputs.operations &&

@@ -57,7 +57,7 @@ export function readOptions(
  *
  * @param primitive the primitive as the CIB had it before the change
  */
-export function recordOptions(
+export function recordExactOptions(
   session: ClusterSession,
   primitive: Primitive | undefined,
   inputs: OptionsState,

@@ -1,13 +1,13 @@
 /** The Primitive resource type: a cluster resource with any OCF, systemd, LSB or service agent. */
 import { z } from "zod";
-import { refuseSecondManager } from "../../cluster/systemd/managers";
-import { nodeOf } from "../../cluster/await/activeNode";
+import { assertNoSecondManager } from "../../cluster/systemd/managers";
+import { findActiveNode } from "../../cluster/await/activeNode";
 import {
-  refuseUnlessDescribed,
-  reloadable,
+  assertOptionsMatchMetadata,
+  findReloadableOptions,
 } from "../../cluster/preflight/metadata";
 import { observeShared } from "../../cluster/cibReader";
-import { isReplaced } from "../../lifecycle/replacements";
+import { hasRecordedReplacement } from "../../lifecycle/replacements";
 import { assertAddressNotInUse } from "../../model/addresses";
 import type { Cib } from "../../model/cib";
 import { fullUnitName, shortAgentName, shortUnitName } from "../../model/unit";
@@ -21,7 +21,7 @@ import {
   type DeclaredPrimitive,
 } from "../../plan/primitive";
 import type { PrimitiveArgs, PrimitiveOutputs } from "../../sdk/primitive";
-import { gateSchema, objectSchema } from "../../lifecycle/commonSchema";
+import { maxDisruptionSchema, objectSchema } from "../commonSchema";
 import { define, inputsOf } from "../../lifecycle/define";
 import {
   asStrings,
@@ -31,8 +31,8 @@ import {
   text,
 } from "../../lifecycle/schema";
 import { readOptions } from "./optionSpellings";
-import { primitiveLife } from "./lifecycle";
-import { operations, operationsOf } from "./operationsSchema";
+import { primitiveLifecycle } from "./lifecycle";
+import { operationsSchema, declaredOperations } from "./operationsSchema";
 import { agentPaths } from "./agentPaths";
 import type { ClusterSession } from "../../session/clusterSession";
 
@@ -47,26 +47,26 @@ const agent = text(
 const schema = inputsOf<PrimitiveArgs>()({
   agent,
   options: attributes({}).optional(),
-  operations: operations.optional(),
+  operations: operationsSchema.optional(),
   utilization: attributes({}).optional(),
   group: id.optional(),
-  ...gateSchema,
+  ...maxDisruptionSchema,
   ...objectSchema,
 }).superRefine(checkOwnId);
 
 type Inputs = z.output<typeof schema>;
 
-const lifecycle = primitiveLife<Inputs>({
+const lifecycle = primitiveLifecycle<Inputs>({
   toDeclaredPrimitive,
   assertNoConflict: assertNoDuplicate,
   checkOnNodes: (session, observation, inputs) =>
-    refuseUnlessDescribed(session, observation, {
+    assertOptionsMatchMetadata(session, observation, {
       resource: inputs.resourceId,
       group: inputs.group,
       agent: inputs.agent,
       // Options that an operator has added in the CIB also count when the check looks for required options.
       options: asStrings(inputs.options),
-      isMadeAnew: isReplaced(session, inputs),
+      isMadeAnew: hasRecordedReplacement(session, inputs),
     }),
 });
 
@@ -128,7 +128,7 @@ export const primitive = define<PrimitiveOutputs>()({
       ...incompleteIfHeldStopped(configured, state.group),
       activeNode:
         state.group === undefined
-          ? nodeOf(status, [state.resourceId])
+          ? findActiveNode(status, [state.resourceId])
           : undefined,
     };
   },
@@ -146,7 +146,7 @@ function toDeclaredPrimitive(inputs: Inputs): DeclaredPrimitive {
     ],
     options: asStrings(inputs.options),
     hidesOptions: true,
-    operations: operationsOf(inputs) ?? {},
+    operations: declaredOperations(inputs) ?? {},
     meta: asStrings(inputs.meta),
     utilization: asStrings(inputs.utilization),
     ...(group === undefined ? {} : { group }),
@@ -171,7 +171,7 @@ function assertNoDuplicate(
     );
   if (!agent.startsWith("systemd:")) return;
   const unit = shortUnitName(agent.slice("systemd:".length));
-  refuseSecondManager(cib, resourceId, {
+  assertNoSecondManager(cib, resourceId, {
     unit,
     names: new Set([fullUnitName(unit)]),
   });
@@ -193,7 +193,7 @@ async function previewReloadableOptions(
   );
   try {
     const observation = await observeShared(session);
-    const reloadableNames = await reloadable(
+    const reloadableNames = await findReloadableOptions(
       session,
       observation,
       inputs.agent,

@@ -1,6 +1,6 @@
 /** The StonithDevice resource type: a fencing device. */
 import { z } from "zod";
-import { refuseUnlessDescribed } from "../../cluster/preflight/metadata";
+import { assertOptionsMatchMetadata } from "../../cluster/preflight/metadata";
 import { observeShared } from "../../cluster/cibReader";
 import { sameValue } from "../../model/values";
 import { readOperations } from "../../plan/operations";
@@ -14,13 +14,13 @@ import type {
   StonithDeviceArgs,
   StonithDeviceOutputs,
 } from "../../sdk/stonithDevice";
-import { objectSchema } from "../../lifecycle/commonSchema";
+import { objectSchema } from "../commonSchema";
 import { define, inputsOf } from "../../lifecycle/define";
 import { asStrings, attributes, text } from "../../lifecycle/schema";
-import { operations, operationsOf } from "./operationsSchema";
-import { isReplaced } from "../../lifecycle/replacements";
+import { operationsSchema, declaredOperations } from "./operationsSchema";
+import { hasRecordedReplacement } from "../../lifecycle/replacements";
 import { readOptions } from "./optionSpellings";
-import { primitiveLife } from "./lifecycle";
+import { primitiveLifecycle } from "./lifecycle";
 import { fencingDeviceNodes } from "../nodeInputs";
 
 const useHostsInput = "it has an input of its own, hosts";
@@ -62,20 +62,20 @@ const schema = inputsOf<StonithDeviceArgs>()({
       { error: hostsError },
     )
     .optional(),
-  operations: operations.optional(),
+  operations: operationsSchema.optional(),
   ...objectSchema,
 });
 
 type Inputs = z.output<typeof schema>;
 
-const lifecycle = primitiveLife<Inputs>({
+const lifecycle = primitiveLifecycle<Inputs>({
   toDeclaredPrimitive,
   checkOnNodes: (session, observation, inputs) =>
-    refuseUnlessDescribed(session, observation, {
+    assertOptionsMatchMetadata(session, observation, {
       resource: inputs.resourceId,
       agent: `stonith:${inputs.agent}`,
       options: optionsWithHosts(inputs),
-      isMadeAnew: isReplaced(session, inputs),
+      isMadeAnew: hasRecordedReplacement(session, inputs),
     }),
 });
 
@@ -120,7 +120,7 @@ function toDeclaredPrimitive(inputs: Inputs): DeclaredPrimitive {
     agents: [`stonith:${inputs.agent}`],
     options: optionsWithHosts(inputs),
     hidesOptions: true,
-    operations: operationsOf(inputs) ?? {},
+    operations: declaredOperations(inputs) ?? {},
     meta: asStrings(inputs.meta),
   };
 }

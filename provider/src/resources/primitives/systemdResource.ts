@@ -9,37 +9,44 @@ import {
   observeShared,
 } from "../../cluster/cibReader";
 import {
-  freeLeftAlone,
-  madeMember,
+  cleanUpBlocked,
+  recordAppliedMember,
   prepareMember,
-  tryAgain,
+  cleanUpAfterChange,
 } from "../../operations/member";
-import { changeUnit, unitOff, whyDown } from "../../operations/changeUnit";
-import type { Step } from "../../preview/changePreview";
-import { reachEach } from "../../cluster/nodes/nodeSet";
-import { awaitHandover, withoutLeaving } from "../../operations/handover";
-import { returnToPlace } from "../../operations/restore";
-import { ignoreWarning } from "../../common/reporter";
-import { startedOn } from "../../cluster/await/start";
-import { memberSettles } from "../../cluster/await/hotStandby";
 import {
-  announce,
-  type Announcement,
+  changeUnit,
+  stopAndDisableUnitHook,
+  checkUnitTakeover,
+} from "../../operations/changeUnit";
+import type { ChangeStep } from "../../preview/changePreview";
+import { connectToAllHosts } from "../../cluster/nodes/nodeSet";
+import {
+  awaitHandover,
+  withoutReleasingResources,
+} from "../../operations/handover";
+import { restorePrimitiveCommands } from "../../operations/restore";
+import { ignoreWarning } from "../../common/reporter";
+import { waitForStart } from "../../cluster/await/start";
+import { waitForMember } from "../../cluster/await/hotStandby";
+import {
+  reserveBatchSlot,
+  type BatchSlot,
 } from "../../cluster/transaction/batchSlots";
 import type { Plan } from "../../cluster/transaction/changes";
 import { transact } from "../../cluster/transaction/transact";
-import { refuseSecondManager } from "../../cluster/systemd/managers";
+import { assertNoSecondManager } from "../../cluster/systemd/managers";
 import {
-  checkStandsHot,
-  refuseMissingInstance,
+  assertPostfixSupportsHotStandby,
+  assertPostfixInstanceExists,
 } from "../../postfix/remote/instance";
-import { warnOfDifferences } from "../../postfix/remote/configDifferences";
+import { warnOfPostfixDifferences } from "../../postfix/remote/configDifferences";
 import { findUnit, type UnitOnNodes } from "../../cluster/systemd/findUnit";
 import {
-  refuseToStrand,
-  unitIn,
-  warnOfLeft,
-  warnOfStranded,
+  assertNoMailStranded,
+  findSystemdUnitName,
+  warnOfMailLeftBehind,
+  warnOfStrandedMail,
 } from "../../postfix/remote/strandedMail";
 import { withLaterGroupMembers } from "../../model/cib";
 import { hotStandbyCloneId } from "../../model/hotStandby";
@@ -51,7 +58,7 @@ import type {
   SystemdResourceArgs,
   SystemdResourceOutputs,
 } from "../../sdk/systemdResource";
-import { gateSchema, memberSchema } from "../../lifecycle/commonSchema";
+import { maxDisruptionSchema, memberSchema } from "../commonSchema";
 import {
   checkCrashReport,
   deleteCrashReport,
@@ -64,7 +71,7 @@ import {
   type Registration,
 } from "./crashReport";
 import { define, inputsOf } from "../../lifecycle/define";
-import { foretellPrimitive } from "../../preview/resourcePreview";
+import { previewPrimitiveChange } from "../../preview/resourcePreview";
 import {
   asStrings,
   checkOwnId,
@@ -73,25 +80,25 @@ import {
   standby,
   strandedMail,
   unit,
-  withoutCold,
+  withoutColdStandby,
 } from "../../lifecycle/schema";
 import { verifyStarted } from "./verify";
 import {
-  instanceIn,
-  outputOf,
-  queuesOn,
-  queuesSeen,
-  refuseToStrandByUnit,
-  remindOfMail,
+  postfixInstanceOfResource,
+  toOptionalQueuesOutput,
+  readQueuesOutput,
+  readResourceQueues,
+  assertUnitChangeStrandsNoMail,
+  previewStrandedMail,
 } from "./mailQueues";
 import {
-  isMadeAnew,
+  isBeingReplaced,
   replacedId,
-  sameObject,
+  previousIfSameObject,
   withoutReplaced,
 } from "../../lifecycle/replacements";
-import { isBackSoon, removeDeclared } from "./lifecycle";
-import { returnToStandby } from "../group/hotStandby";
+import { willMemberReturn, deleteDeclaredPrimitive } from "./lifecycle";
+import { restoreHotStandbyCommands } from "../group/hotStandby";
 import {
   planPrimitive,
   readAttributes,
@@ -107,7 +114,7 @@ import {
 } from "../../plan/operations";
 import type { ClusterSession } from "../../session/clusterSession";
 import type { Applied, Properties } from "../../lifecycle/resourceType";
-import { withAwaited } from "../../operations/startBlockers";
+import { withStartBlockers } from "../../operations/startBlockers";
 import { systemdUnitTraits } from "../../manifest/traits";
 import { unitPaths } from "./agentPaths";
 
@@ -119,7 +126,7 @@ const schema = inputsOf<SystemdResourceArgs>()({
   strandedMail: strandedMail.optional(),
   verifySync: flag.optional(),
   reportCrashes: flag.optional(),
-  ...gateSchema,
+  ...maxDisruptionSchema,
   ...memberSchema,
 }).superRefine(checkOwnId);
 
@@ -141,7 +148,9 @@ export const systemdResource = define<
     const { unit: name } = inputs;
     const { reportCrashes, ...cibWithoutReplaced } = inputs;
     return {
-      ...withoutCold(reportCrashes === false ? cibWithoutReplaced : inputs),
+      ...withoutColdStandby(
+        reportCrashes === false ? cibWithoutReplaced : inputs,
+      ),
       ...(typeof name === "string"
         ? { unit: name.replace(/(?<=.)\.service$/, "") }
         : {}),
@@ -152,13 +161,18 @@ export const systemdResource = define<
     const observation = await observeShared(session);
     const { cib, status } = observation;
     const { resourceId, followWrapper } = inputs;
-    const previousOfSameObject = sameObject(inputs, previous);
-    const cibWithoutReplaced = withoutLeaving(
+    const previousOfSameObject = previousIfSameObject(inputs, previous);
+    const cibWithoutReplaced = withoutReleasingResources(
       session,
       withoutReplaced(cib, inputs, previous),
       inputs,
     );
-    await refuseToStrandByUnit(session, cib, inputs, previousOfSameObject);
+    await assertUnitChangeStrandsNoMail(
+      session,
+      cib,
+      inputs,
+      previousOfSameObject,
+    );
     const units = await findUnit(
       session,
       { cib: cibWithoutReplaced, status },
@@ -183,7 +197,11 @@ export const systemdResource = define<
         : undefined;
     if (!baseline || !runsOtherUnit(agent, wanted))
       planPrimitive(cibWithoutReplaced, wanted, baseline);
-    await whyDown({ ...observation, cib: cibWithoutReplaced }, inputs, units);
+    await checkUnitTakeover(
+      { ...observation, cib: cibWithoutReplaced },
+      inputs,
+      units,
+    );
     const crashReport = await checkCrashReport(
       session,
       inputs,
@@ -201,7 +219,7 @@ export const systemdResource = define<
   },
 
   async apply({ session, inputs, previous }) {
-    const batchSlot = announce(session);
+    const batchSlot = reserveBatchSlot(session);
     try {
       return await registerUnit(session, inputs, previous, batchSlot);
     } finally {
@@ -211,7 +229,7 @@ export const systemdResource = define<
 
   async previewChange({ session, inputs, previous, isReplacement }) {
     await Promise.all([
-      foretellPrimitive(
+      previewPrimitiveChange(
         session,
         previous.resourceId,
         isReplacement,
@@ -226,7 +244,7 @@ export const systemdResource = define<
   },
 
   async previewWarnings({ session, state, mayQueryNodes }) {
-    await remindOfMail(session, state, mayQueryNodes);
+    await previewStrandedMail(session, state, mayQueryNodes);
     if (mayQueryNodes) await warnIfNodesDiffer(session, state);
   },
 
@@ -243,11 +261,11 @@ export const systemdResource = define<
       cib.primitives.get(resourceId)?.parent?.id ===
       hotStandbyCloneId(resourceId);
     if (inputs.group !== undefined || isHot) {
-      const started = await memberSettles(session, resourceId, group);
+      const started = await waitForMember(session, resourceId, group);
       await verifyStarted(session, inputs, started);
       return { registeredUnit };
     }
-    const started = await startedOn(session, resourceId, [resourceId]);
+    const started = await waitForStart(session, resourceId, [resourceId]);
     return { registeredUnit, activeNode: started?.node };
   },
 
@@ -260,12 +278,12 @@ export const systemdResource = define<
     const primitive = cib.primitives.get(state.resourceId);
     if (!primitive?.agent.startsWith("systemd:")) return undefined;
     const registeredUnit = unitOfAgent(primitive.agent);
-    const queues = await queuesSeen(session, state, status);
-    if (queues) warnOfStranded(session, state.resourceId, queues);
+    const queues = await readResourceQueues(session, state, status);
+    if (queues) warnOfStrandedMail(session, state.resourceId, queues);
     await warnIfNodesDiffer(session, state);
     return {
       ...state,
-      ...outputOf(queues),
+      ...toOptionalQueuesOutput(queues),
       ...(await readCrashReport(session, { ...state, registeredUnit })),
       unit:
         registeredUnit === state.registeredUnit ? state.unit : registeredUnit,
@@ -286,19 +304,19 @@ export const systemdResource = define<
     const { resourceId } = state;
     const { cib } = await observeRecent(session);
     const primitive = cib.primitives.get(resourceId);
-    const unit = unitIn(cib, resourceId) ?? "";
+    const unit = findSystemdUnitName(cib, resourceId) ?? "";
     const skipsMailCheck =
       isRollback ||
-      isMadeAnew(session, state) ||
+      isBeingReplaced(session, state) ||
       !primitive ||
       session.journal.checks.mailQueuesChecked.has(resourceId);
     if (!skipsMailCheck)
-      await refuseToStrand(session, resourceId, unit, state.strandedMail);
+      await assertNoMailStranded(session, resourceId, unit, state.strandedMail);
     const crashReport = await planCrashReportRemoval(session, state, unit);
-    await removeDeclared(
+    await deleteDeclaredPrimitive(
       session,
       toDeclaredPrimitive(state, state.registeredUnit ?? state.unit),
-      isBackSoon(session, state, isRollback === true),
+      willMemberReturn(session, state, isRollback === true),
     );
     await deleteCrashReport(session, crashReport);
     // A rollback restores the unit as systemd ran it before the cluster took it over.
@@ -306,8 +324,8 @@ export const systemdResource = define<
       isRollback &&
       (await session.journal.disabledUnits.get(resourceId)?.undo());
     if (undoWarning) session.reporter.warn(resourceId, undoWarning);
-    if (primitive && !isRollback && !isMadeAnew(session, state))
-      await warnOfLeft(session, resourceId, unit);
+    if (primitive && !isRollback && !isBeingReplaced(session, state))
+      await warnOfMailLeftBehind(session, resourceId, unit);
   },
 });
 
@@ -321,10 +339,15 @@ async function warnIfNodesDiffer(
 ): Promise<void> {
   const { resourceId, verifySync } = inputs;
   if (verifySync !== true) return;
-  const instance = instanceIn(inputs) ?? defaultPostfixInstance;
+  const instance = postfixInstanceOfResource(inputs) ?? defaultPostfixInstance;
   const observation = await observeShared(session).catch(() => undefined);
   if (observation)
-    await warnOfDifferences(session, observation.status, resourceId, instance);
+    await warnOfPostfixDifferences(
+      session,
+      observation.status,
+      resourceId,
+      instance,
+    );
 }
 
 /** Returns the unit of an agent such as "systemd:postfix". */
@@ -342,9 +365,15 @@ async function checkPostfix(
   { resourceId, standby, addresses = [] }: Inputs,
   unit: string,
 ): Promise<void> {
-  await refuseMissingInstance(session, status, resourceId, unit);
+  await assertPostfixInstanceExists(session, status, resourceId, unit);
   if (standby === "hot")
-    await checkStandsHot(session, status, resourceId, unit, addresses);
+    await assertPostfixSupportsHotStandby(
+      session,
+      status,
+      resourceId,
+      unit,
+      addresses,
+    );
 }
 
 /** Whether the resource is in the CIB with a different systemd unit, which then has to be changed in place. */
@@ -456,13 +485,13 @@ async function registerUnit(
   session: ClusterSession,
   inputs: Inputs,
   previous: (Inputs & Outputs) | undefined,
-  batchSlot: Announcement,
+  batchSlot: BatchSlot,
 ): Promise<Applied<Outputs>> {
   const { resourceId } = inputs;
   // Every node will be queried, so connect to all of them while the CIB is read from the first.
-  void reachEach(session);
+  void connectToAllHosts(session);
   const before = await awaitHandover(session, inputs);
-  await refuseToStrandByUnit(session, before.cib, inputs, previous);
+  await assertUnitChangeStrandsNoMail(session, before.cib, inputs, previous);
   const units = await findUnit(
     session,
     before,
@@ -481,21 +510,21 @@ async function registerUnit(
   const agent = before.cib.primitives.get(resourceId)?.agent ?? "";
   const isOtherUnit = baseline !== undefined && runsOtherUnit(agent, wanted);
   const plan: Plan = ({ cib }, createdInBatch) => {
-    refuseSecondManager(cib, resourceId, units);
+    assertNoSecondManager(cib, resourceId, units);
     return [
       ...planPrimitive(
         cib,
-        withAwaited(session, cib, inputs, wanted, createdInBatch),
+        withStartBlockers(session, cib, inputs, wanted, createdInBatch),
         baseline,
       ),
-      ...returnToPlace(
+      ...restorePrimitiveCommands(
         session,
         cib,
         inputs,
         createdInBatch,
         replacedId(session, inputs),
       ),
-      ...returnToStandby(session, cib, inputs, createdInBatch),
+      ...restoreHotStandbyCommands(session, cib, inputs, createdInBatch),
     ];
   };
   // Plan once and discard the result, so that a conflict throws before the unit is stopped.
@@ -514,8 +543,12 @@ async function registerUnit(
     registration,
     session.reporter.warnOnce,
   );
-  const queues = queuesOn(session, [...units.starters.keys()], units.unit);
-  const disableUnitHook = unitOff(session, inputs, units);
+  const queues = readQueuesOutput(
+    session,
+    [...units.starters.keys()],
+    units.unit,
+  );
+  const disableUnitHook = stopAndDisableUnitHook(session, inputs, units);
   session.journal.disabledUnits.set(resourceId, disableUnitHook);
   const change = async () => {
     await prepareMember(session, inputs, previous);
@@ -537,9 +570,9 @@ async function registerUnit(
     });
     // The transaction skips the hook if the CIB needs no change, but the unit may still be enabled on a node.
     await disableUnitHook.run();
-    await tryAgain(session, resourceId, before.status);
-    await freeLeftAlone(session, before.status, [resourceId]);
-    return madeMember(session, cib, inputs);
+    await cleanUpAfterChange(session, resourceId, before.status);
+    await cleanUpBlocked(session, before.status, [resourceId]);
+    return recordAppliedMember(session, cib, inputs);
   };
   const outcome = await withCrashReport(session, crashReport, change);
   const { existed, isStaged } = outcome.result;
@@ -565,8 +598,8 @@ async function planPreviewStep(
   observation: Observation,
   inputs: Inputs,
   previous: Inputs & Outputs,
-): Promise<Step> {
-  const cib = withoutLeaving(session, observation.cib, inputs);
+): Promise<ChangeStep> {
+  const cib = withoutReleasingResources(session, observation.cib, inputs);
   const { resourceId: id, unit: name, followWrapper } = inputs;
   const registered = previous.registeredUnit ?? previous.unit;
   const isSame = isSameUnit(inputs, previous);
@@ -587,7 +620,7 @@ async function planPreviewStep(
     resolvedUnit,
     isSame ? name : resolvedUnit,
   );
-  refuseSecondManager(cib, id, {
+  assertNoSecondManager(cib, id, {
     unit: resolvedUnit,
     names: new Set([resolvedUnit, name].map(fullUnitName)),
   });

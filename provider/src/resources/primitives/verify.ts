@@ -2,11 +2,11 @@
 import { z } from "zod";
 import {
   checkFromOutside,
-  isStillSeen,
-  type Service,
+  recheckFromOutside,
+  type MailService,
   type Verification,
 } from "../../postfix/remote/outsideCheck";
-import type { Started } from "../../cluster/await/start";
+import type { StartedResources } from "../../cluster/await/start";
 import type { Cib } from "../../model/cib";
 import { findHotStandby } from "../../model/hotStandby";
 import { flag, port, text, wrong } from "../../lifecycle/schema";
@@ -33,7 +33,7 @@ const days = z
 const expectedViewpoint = `"passive" (another node) or "pulumi" (the machine that runs Pulumi)`;
 
 /** The schema of the `verify` input: what a mail service must offer to a client on another machine. */
-export const verify = z.strictObject(
+export const verifySchema = z.strictObject(
   {
     port: port.optional(),
     banner: singleLine.optional(),
@@ -96,7 +96,7 @@ interface Inputs {
 export async function verifyStarted(
   session: ClusterSession,
   inputs: Inputs,
-  started: Started | undefined,
+  started: StartedResources | undefined,
 ): Promise<void> {
   if (!inputs.verify || !started) return;
   const service = serviceToVerify(started.cib, inputs, started.node);
@@ -112,14 +112,23 @@ export async function verifyStarted(
  * Runs the `verify` checks for a refresh, and returns whether they pass. A resource that is not running counts as
  * passing.
  */
-export async function isVerified(
+export async function verifyOnRefresh(
   session: ClusterSession,
   inputs: Inputs,
-  { node, cib, status }: Omit<Started, "node"> & { node?: string | undefined },
+  {
+    node,
+    cib,
+    status,
+  }: Omit<StartedResources, "node"> & { node?: string | undefined },
 ): Promise<boolean> {
   if (!inputs.verify || node === undefined) return true;
   const service = serviceToVerify(cib, inputs, node);
-  return isStillSeen(session, status, service, toVerification(inputs.verify));
+  return recheckFromOutside(
+    session,
+    status,
+    service,
+    toVerification(inputs.verify),
+  );
 }
 
 /**
@@ -130,7 +139,7 @@ function serviceToVerify(
   cib: Cib,
   { resourceId, group, members: declaredMembers }: Inputs,
   node: string,
-): Service {
+): MailService {
   const members = cib.groups.get(group ?? resourceId)?.members ??
     declaredMembers ?? [
       resourceId,

@@ -17,9 +17,12 @@ import {
 import type { AclRoleArgs } from "../../sdk/aclRole";
 import { define, inputsOf } from "../../lifecycle/define";
 import { adopt, connection, id, text, wrong } from "../../lifecycle/schema";
-import { sameObject } from "../../lifecycle/replacements";
-import { settingsLife, withKept } from "./lifecycle";
-import { thereSeconds, untilThere } from "../../operations/dependencies";
+import { previousIfSameObject } from "../../lifecycle/replacements";
+import { settingsLifecycle, withKeptWarning } from "./lifecycle";
+import {
+  dependencyTimeoutSeconds,
+  waitForDependencies,
+} from "../../operations/dependencies";
 
 const expectedAccess = `"read", "write" or "deny"`;
 const isUserName = (value: string): boolean =>
@@ -149,10 +152,10 @@ function findRoleWarnings(cib: Cib, inputs: Inputs): string[] {
   ];
 }
 
-const lifecycle = settingsLife<Inputs, object>({
+const lifecycle = settingsLifecycle<Inputs, object>({
   plan(session, cib, inputs, previous, isPreview) {
     const desired = toDeclared(inputs);
-    const previousInputs = sameObject(inputs, previous);
+    const previousInputs = previousIfSameObject(inputs, previous);
     const missing = isPreview ? missingAclReferences(cib, desired) : [];
     // In a preview, omit permissions on objects that the program may still create.
     const permissions = desired.permissions.filter(
@@ -169,16 +172,16 @@ const lifecycle = settingsLife<Inputs, object>({
     };
   },
   planRemoval: (session, cib, state) =>
-    withKept(planAclRoleDeletion(cib, toDeclared(state))),
-  dangers: ({ cib }, inputs) => findRoleWarnings(cib, inputs),
-  ready: (session, inputs) =>
-    untilThere(
+    withKeptWarning(planAclRoleDeletion(cib, toDeclared(state))),
+  findWarnings: ({ cib }, inputs) => findRoleWarnings(cib, inputs),
+  waitForDependencies: (session, inputs) =>
+    waitForDependencies(
       session,
       (cib) => missingAclReferences(cib, toDeclared(inputs)),
       (missing) =>
         new PacemakerError(
           "conflict",
-          `${inputs.resourceId}: a permission is for ${missing}, which is not in the cluster's configuration, ${thereSeconds} s ` +
+          `${inputs.resourceId}: a permission is for ${missing}, which is not in the cluster's configuration, ${dependencyTimeoutSeconds} s ` +
             `after the role was to be made. Give the resource's own resourceId, so that it is created before the role, or ` +
             `fix the id. Nothing was changed.`,
         ),

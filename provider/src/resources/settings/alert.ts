@@ -20,8 +20,8 @@ import {
   id,
   text,
 } from "../../lifecycle/schema";
-import { sameObject } from "../../lifecycle/replacements";
-import { settingsLife, withKept } from "./lifecycle";
+import { previousIfSameObject } from "../../lifecycle/replacements";
+import { settingsLifecycle, withKeptWarning } from "./lifecycle";
 import { onEachNode } from "../../cluster/nodes/onEach";
 
 const isSingleLine = (value: string): boolean =>
@@ -81,9 +81,9 @@ const toDeclared = (inputs: Inputs): DeclaredAlert => ({
   })),
 });
 
-const lifecycle = settingsLife<Inputs, object>({
+const lifecycle = settingsLifecycle<Inputs, object>({
   plan(session, cib, inputs, previous) {
-    const previousInputs = sameObject(inputs, previous);
+    const previousInputs = previousIfSameObject(inputs, previous);
     return {
       commands: planAlert(
         cib,
@@ -94,13 +94,13 @@ const lifecycle = settingsLife<Inputs, object>({
     };
   },
   planRemoval: (session, cib, state) =>
-    withKept(planAlertDeletion(cib, toDeclared(state))),
+    withKeptWarning(planAlertDeletion(cib, toDeclared(state))),
 
   /**
    * Throws if the alert agent is not executable on a node. Pacemaker would only log that, and the alert would be lost
    * unnoticed.
    */
-  async look(session, _observation, { resourceId, path }) {
+  async checkNodes(session, _observation, { resourceId, path }) {
     const nodes = await onEachNode(session, async (member) => {
       // Skip a node that cannot be reached.
       const result = await member.host

@@ -1,6 +1,6 @@
 /** The resource type behind `ClusterProperties`. */
 import type { z } from "zod";
-import { refuseUnknownProperties } from "../../cluster/preflight/properties";
+import { assertValidClusterProperties } from "../../cluster/preflight/properties";
 import { observeShared, type Observation } from "../../cluster/cibReader";
 import {
   findProperty,
@@ -18,7 +18,7 @@ import type {
   SettingsOutputs,
 } from "../../sdk/clusterProperties";
 import { define, inputsOf } from "../../lifecycle/define";
-import { beforeBoth, handOver } from "./ownedValues";
+import { resolveOriginalValues, transferOriginalValue } from "./ownedValues";
 import {
   adopt,
   asStrings,
@@ -26,14 +26,21 @@ import {
   connection,
   id,
 } from "../../lifecycle/schema";
-import { namedIn, sameIn, settingsLife } from "./lifecycle";
-import { madeAnewAs, replacedBy } from "../../lifecycle/replacements";
+import {
+  pickKeysOf,
+  keysWithEqualValues,
+  settingsLifecycle,
+} from "./lifecycle";
+import {
+  sameIdReplacementInputs,
+  predecessorOf,
+} from "../../lifecycle/replacements";
 import type { ClusterSession } from "../../session/clusterSession";
 
 const reservedReason = "Pacemaker and its setup write it themselves";
 
 /** The properties that a program may not declare, each with the reason. */
-export const ownProperties = {
+export const reservedClusterProperties = {
   "cluster-infrastructure": reservedReason,
   "cluster-name": reservedReason,
   "dc-version": reservedReason,
@@ -45,7 +52,7 @@ const schema = inputsOf<ClusterPropertiesArgs>()({
   connection,
   resourceId: id,
   adopt: adopt.optional(),
-  properties: attributes(ownProperties),
+  properties: attributes(reservedClusterProperties),
 });
 
 type Inputs = z.output<typeof schema>;
@@ -95,7 +102,7 @@ function warnIfFalse(text: string) {
   return (value: string) => (parseBoolean(value) === false ? text : undefined);
 }
 
-const lifecycle = settingsLife<Inputs, Partial<SettingsOutputs>>({
+const lifecycle = settingsLifecycle<Inputs, Partial<SettingsOutputs>>({
   plan: (session, cib, inputs, previous) =>
     planProperties(
       session,
@@ -112,19 +119,24 @@ const lifecycle = settingsLife<Inputs, Partial<SettingsOutputs>>({
       claimsKeptByReplacement(session, state),
     ),
 
-  corrected: (session, { properties }, { before = {} }) => ({
-    before: beforeBoth(session, Object.keys(properties), before, propertyClaim),
+  finalizeOutputs: (session, { properties }, { before = {} }) => ({
+    before: resolveOriginalValues(
+      session,
+      Object.keys(properties),
+      before,
+      propertyClaim,
+    ),
   }),
 
-  look: (session, observation, { resourceId, properties }) =>
-    refuseUnknownProperties(
+  checkNodes: (session, observation, { resourceId, properties }) =>
+    assertValidClusterProperties(
       session,
       observation,
       resourceId,
       asStrings(properties),
     ),
 
-  dangers({ cib }, { properties }) {
+  findWarnings({ cib }, { properties }) {
     const current = withoutOverriddenProperties(
       unconditionalValues(propertySets(cib)),
       cib.text,
@@ -172,13 +184,13 @@ function stateInheritedFromReplaced(
   session: ClusterSession,
   inputs: Inputs,
 ): State | undefined {
-  const replaced = replacedBy(session, inputs) as State | undefined;
+  const replaced = predecessorOf(session, inputs) as State | undefined;
   if (!replaced?.before || replaced.resourceId === inputs.resourceId)
     return undefined;
   return {
     ...replaced,
-    properties: namedIn(inputs.properties, replaced.properties),
-    before: namedIn(inputs.properties, replaced.before),
+    properties: pickKeysOf(inputs.properties, replaced.properties),
+    before: pickKeysOf(inputs.properties, replaced.before),
   };
 }
 
@@ -190,8 +202,9 @@ function claimsKeptByReplacement(
   session: ClusterSession,
   state: Inputs,
 ): string[] {
-  const replacement = madeAnewAs(session, state) as Inputs | undefined;
-  return sameIn(
+  const replacement = sameIdReplacementInputs(session, state) as
+    Inputs | undefined;
+  return keysWithEqualValues(
     asStrings(state.properties),
     asStrings(replacement?.properties),
   ).map(propertyClaim);
@@ -224,7 +237,12 @@ function planProperties(
   // `check` receives only the previous inputs, so it has no original values to pass on.
   if (previous?.before)
     for (const name of transferredNames)
-      handOver(session, resourceId, propertyClaim(name), previous.before[name]);
+      transferOriginalValue(
+        session,
+        resourceId,
+        propertyClaim(name),
+        previous.before[name],
+      );
   const {
     commands,
     before,

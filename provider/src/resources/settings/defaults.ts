@@ -29,8 +29,8 @@ import {
   id,
   text,
 } from "../../lifecycle/schema";
-import { madeAnewAs } from "../../lifecycle/replacements";
-import { settingsLife, withKept } from "./lifecycle";
+import { sameIdReplacementInputs } from "../../lifecycle/replacements";
+import { settingsLifecycle, withKeptWarning } from "./lifecycle";
 import { defaultsNodes } from "../nodeInputs";
 
 const expectedScore = `a whole number, "INFINITY" or "-INFINITY"`;
@@ -80,7 +80,7 @@ function defineDefaultsType(
       score: score === undefined ? undefined : String(score),
     }) satisfies DeclaredDefaults;
 
-  const lifecycle = settingsLife<Inputs, Outputs>({
+  const lifecycle = settingsLifecycle<Inputs, Outputs>({
     plan(session, cib, inputs, previous, isPreview) {
       const desired = toDeclared(inputs);
       const leftDefaults = isPreview
@@ -106,7 +106,8 @@ function defineDefaultsType(
       };
     },
     planRemoval(session, cib, state) {
-      const replacement = madeAnewAs(session, state) as Inputs | undefined;
+      const replacement = sameIdReplacementInputs(session, state) as
+        Inputs | undefined;
       const isUnchanged =
         replacement !== undefined &&
         isDeepStrictEqual(toDeclared(replacement), toDeclared(state));
@@ -116,7 +117,7 @@ function defineDefaultsType(
       );
       // The replacement is identical. Removing the values in between would move resources twice.
       if (isUnchanged) return { commands: [] };
-      return withKept(
+      return withKeptWarning(
         planDefaultsDeletion(cib, {
           ...toDeclared(state),
           before: state.before,

@@ -2,10 +2,10 @@
  * The handlers that the settings types share. Settings are CIB objects that do not run, such as cluster properties,
  * defaults, tags and alerts. They may also hold values that the program did not set.
  */
-import { untilQuiet } from "../../cluster/await/idle";
-import { foretell } from "../../preview/changePreview";
+import { waitForScheduledActions } from "../../cluster/await/idle";
+import { previewChange } from "../../preview/changePreview";
 import { observeShared, type Observation } from "../../cluster/cibReader";
-import { rehearse, transact } from "../../cluster/transaction/transact";
+import { validateOnCopy, transact } from "../../cluster/transaction/transact";
 import type { Cib } from "../../model/cib";
 import type { PcsCommand } from "../../pcs/commands";
 import type { ClusterSession } from "../../session/clusterSession";
@@ -23,7 +23,7 @@ export interface SettingsPlan<Outputs> {
 /**
  * Converts the plan of a deletion. It adds a warning if the object stays because it holds entries that others added.
  */
-export function withKept({
+export function withKeptWarning({
   commands,
   kept,
 }: {
@@ -42,7 +42,7 @@ export function withKept({
 }
 
 /** Returns the entries of `values` whose keys also exist in `keySource`. */
-export function namedIn<Value>(
+export function pickKeysOf<Value>(
   keySource: object | undefined,
   values: Readonly<Record<string, Value>> | undefined,
 ): Record<string, Value> {
@@ -52,7 +52,7 @@ export function namedIn<Value>(
 }
 
 /** Returns the keys that have the same value in both records. */
-export const sameIn = (
+export const keysWithEqualValues = (
   values: Readonly<Record<string, string>>,
   others: Readonly<Record<string, string>>,
 ): string[] =>
@@ -82,32 +82,32 @@ interface SettingsDefinition<Inputs, Outputs> {
     state: Inputs & Outputs,
   ) => SettingsPlan<unknown>;
   /** Runs additional preflight checks on the nodes, and throws if one fails. */
-  readonly look?: (
+  readonly checkNodes?: (
     session: ClusterSession,
     observation: Observation,
     inputs: Inputs,
   ) => Promise<void>;
   /** Returns warnings about the change for the preview, given the current state of the cluster. */
-  readonly dangers?: (
+  readonly findWarnings?: (
     observation: Observation,
     inputs: Inputs,
     commands: readonly PcsCommand[],
   ) => readonly string[];
   /** Waits until the objects that the settings refer to are in the CIB. It runs before the change is applied. */
-  readonly ready?: (
+  readonly waitForDependencies?: (
     session: ClusterSession,
     inputs: Inputs,
   ) => Promise<unknown>;
   /**
    * Returns the final outputs, after other resources that change in the same run have passed on their original values.
    */
-  readonly corrected?: (
+  readonly finalizeOutputs?: (
     session: ClusterSession,
     inputs: Inputs,
     outputs: Outputs,
   ) => Outputs;
   /** Verifies the result after the cluster has settled, and throws if it is wrong. */
-  readonly prove?: (session: ClusterSession, inputs: Inputs) => Promise<void>;
+  readonly verify?: (session: ClusterSession, inputs: Inputs) => Promise<void>;
 }
 
 type SharedMembers =
@@ -120,14 +120,14 @@ type SharedMembers =
   | "traits";
 
 /** Returns the handlers for a settings type. */
-export function settingsLife<Inputs extends CommonInputs, Outputs>({
+export function settingsLifecycle<Inputs extends CommonInputs, Outputs>({
   plan,
   planRemoval,
-  look: checkNodes,
-  dangers: findWarnings = () => [],
-  ready: waitForDependencies,
-  corrected: finalizeOutputs = (_session, _inputs, outputs) => outputs,
-  prove: verify,
+  checkNodes,
+  findWarnings: findWarnings = () => [],
+  waitForDependencies,
+  finalizeOutputs: finalizeOutputs = (_session, _inputs, outputs) => outputs,
+  verify,
 }: SettingsDefinition<Inputs, Outputs>): Pick<
   ResourceType<Inputs, Outputs>,
   SharedMembers
@@ -151,7 +151,7 @@ export function settingsLife<Inputs extends CommonInputs, Outputs>({
       // Skip the rest if the preview is over: `apply` comes next, and it stages and verifies the change itself.
       if (session.pulumi.previewWasShown()) return;
       // Only a rejected command counts here. Other resources of the program may still make the whole CIB valid.
-      await rehearse(
+      await validateOnCopy(
         session,
         ({ cib }) => plan(session, cib, inputs, previousInputs, true).commands,
         false,
@@ -160,7 +160,7 @@ export function settingsLife<Inputs extends CommonInputs, Outputs>({
         session.reporter.warn(resourceId, warning);
       // Pulumi calls no diff for a new resource, so its effects are previewed here.
       if (!previous && commands.length > 0)
-        await foretell(session, {
+        await previewChange(session, {
           what: resourceId,
           resources: [],
           step: ({ cib }) => ({
@@ -197,7 +197,7 @@ export function settingsLife<Inputs extends CommonInputs, Outputs>({
     },
 
     previewChange: ({ session, inputs, previous, isReplacement }) =>
-      foretell(session, {
+      previewChange(session, {
         what: previous.resourceId,
         resources: [],
         step: ({ cib }) => ({
@@ -210,7 +210,7 @@ export function settingsLife<Inputs extends CommonInputs, Outputs>({
     async awaitReady({ session, inputs, applied }) {
       const { outputs, statusBefore } = applied;
       try {
-        await untilQuiet(
+        await waitForScheduledActions(
           session,
           inputs.resourceId,
           statusBefore,
@@ -238,7 +238,7 @@ export function settingsLife<Inputs extends CommonInputs, Outputs>({
       });
       for (const warning of lastPlan?.warnings ?? [])
         session.reporter.warn(state.resourceId, warning);
-      await untilQuiet(session, state.resourceId);
+      await waitForScheduledActions(session, state.resourceId);
     },
   };
 }

@@ -24,7 +24,7 @@ import type {
   NodeAttributesOutputs,
 } from "../../sdk/nodeAttributes";
 import { define, inputsOf } from "../../lifecycle/define";
-import { beforeBoth, handOver } from "./ownedValues";
+import { resolveOriginalValues, transferOriginalValue } from "./ownedValues";
 import {
   adopt,
   asStrings,
@@ -35,8 +35,16 @@ import {
   text,
 } from "../../lifecycle/schema";
 import { declaredNodes } from "../../lifecycle/namedNodes";
-import { madeAnewAs, replacedBy } from "../../lifecycle/replacements";
-import { namedIn, sameIn, settingsLife, type SettingsPlan } from "./lifecycle";
+import {
+  sameIdReplacementInputs,
+  predecessorOf,
+} from "../../lifecycle/replacements";
+import {
+  pickKeysOf,
+  keysWithEqualValues,
+  settingsLifecycle,
+  type SettingsPlan,
+} from "./lifecycle";
 import type { ClusterSession } from "../../session/clusterSession";
 import { attributeNodes } from "../nodeInputs";
 
@@ -70,7 +78,7 @@ const schema = inputsOf<NodeAttributesArgs>()({
 type Inputs = z.output<typeof schema>;
 type Outputs = Partial<NodeAttributesOutputs>;
 
-const lifecycle = settingsLife<Inputs, Outputs>({
+const lifecycle = settingsLifecycle<Inputs, Outputs>({
   plan(session, cib, inputs, previous, isPreview) {
     // The node does not exist yet. `apply` plans again after the resource that defines the node is created.
     if (isPreview && isNodePending(session, cib, inputs))
@@ -92,7 +100,7 @@ const lifecycle = settingsLife<Inputs, Outputs>({
   },
   planRemoval: planSettingsRemoval,
 
-  dangers({ cib }, { node, maintenance }) {
+  findWarnings({ cib }, { node, maintenance }) {
     const currentMode = readNodeAttributes(cib, node)?.maintenance;
     return maintenance === true && parseBoolean(currentMode ?? "") !== true
       ? [
@@ -102,9 +110,9 @@ const lifecycle = settingsLife<Inputs, Outputs>({
       : [];
   },
 
-  corrected: (session, { node, ...settings }, { before }) => ({
+  finalizeOutputs: (session, { node, ...settings }, { before }) => ({
     before: {
-      attributes: beforeBoth(
+      attributes: resolveOriginalValues(
         session,
         Object.keys({
           ...settings.attributes,
@@ -113,7 +121,7 @@ const lifecycle = settingsLife<Inputs, Outputs>({
         before?.attributes ?? {},
         (name) => attributeClaim(node, name),
       ),
-      utilization: beforeBoth(
+      utilization: resolveOriginalValues(
         session,
         Object.keys(settings.utilization ?? {}),
         before?.utilization ?? {},
@@ -122,7 +130,7 @@ const lifecycle = settingsLife<Inputs, Outputs>({
     },
   }),
 
-  prove: async (session, { resourceId, node, standby }) => {
+  verify: async (session, { resourceId, node, standby }) => {
     if (standby === true) await assertNodeIsDrained(session, resourceId, node);
   },
 });
@@ -187,7 +195,7 @@ function stateInheritedFromReplaced(
   session: ClusterSession,
   inputs: Inputs,
 ): (Inputs & Outputs) | undefined {
-  const replaced = replacedBy(session, inputs) as
+  const replaced = predecessorOf(session, inputs) as
     (Inputs & Outputs) | undefined;
   const { before } = replaced ?? {};
   if (!replaced || !before || replaced.resourceId === inputs.resourceId)
@@ -203,11 +211,11 @@ function stateInheritedFromReplaced(
     ...rest,
     ...(inputs.standby === undefined ? {} : { standby }),
     ...(inputs.maintenance === undefined ? {} : { maintenance }),
-    attributes: namedIn(attributes, replaced.attributes),
-    utilization: namedIn(utilization, replaced.utilization),
+    attributes: pickKeysOf(attributes, replaced.attributes),
+    utilization: pickKeysOf(utilization, replaced.utilization),
     before: {
-      attributes: namedIn(declaredAttributes, before.attributes),
-      utilization: namedIn(utilization, before.utilization),
+      attributes: pickKeysOf(declaredAttributes, before.attributes),
+      utilization: pickKeysOf(utilization, before.utilization),
     },
   };
 }
@@ -246,17 +254,18 @@ function claimsKeptByReplacement(
   session: ClusterSession,
   state: Inputs,
 ): string[] {
-  const replacement = madeAnewAs(session, state) as Inputs | undefined;
+  const replacement = sameIdReplacementInputs(session, state) as
+    Inputs | undefined;
   if (replacement?.node !== state.node) return [];
   const attributesOf = (settings: Inputs) => ({
     ...asStrings(settings.attributes),
     ...nodeModesToAttributes(declaredModes(settings)),
   });
   return [
-    ...sameIn(attributesOf(state), attributesOf(replacement)).map((name) =>
-      attributeClaim(state.node, name),
+    ...keysWithEqualValues(attributesOf(state), attributesOf(replacement)).map(
+      (name) => attributeClaim(state.node, name),
     ),
-    ...sameIn(
+    ...keysWithEqualValues(
       asStrings(state.utilization),
       asStrings(replacement.utilization),
     ).map((name) => utilizationClaim(state.node, name)),
@@ -310,7 +319,7 @@ function planSettings(
     ] as const)
       for (const name of namesOf(section))
         if (otherClaims.has(claimOf(node, name)))
-          handOver(
+          transferOriginalValue(
             session,
             resourceId,
             claimOf(node, name),

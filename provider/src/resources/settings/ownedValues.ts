@@ -7,7 +7,7 @@ type Values = Readonly<Record<string, string>>;
  * Records the original value of a setting for the resource that claims it now. If that resource was created first, as
  * after a rename in the program, it has stored the previous owner's value as the original. A warning is logged then.
  */
-export function handOver(
+export function transferOriginalValue(
   session: ClusterSession,
   previousOwner: string,
   claim: string,
@@ -33,7 +33,7 @@ export function handOver(
  *
  * @param observed the original values as this resource read them from the CIB
  */
-export function beforeBoth(
+export function resolveOriginalValues(
   session: ClusterSession,
   names: readonly string[],
   observed: Values,

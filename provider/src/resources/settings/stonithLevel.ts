@@ -15,8 +15,8 @@ import type { StonithLevelArgs } from "../../sdk/stonithLevel";
 import { define, inputsOf } from "../../lifecycle/define";
 import { adopt, connection, id, text } from "../../lifecycle/schema";
 import { declaredNodes } from "../../lifecycle/namedNodes";
-import { isReplaced } from "../../lifecycle/replacements";
-import { settingsLife } from "./lifecycle";
+import { hasRecordedReplacement } from "../../lifecycle/replacements";
+import { settingsLifecycle } from "./lifecycle";
 import { deviceClaim } from "../primitives/stonithDevice";
 import { isDeclared } from "../../manifest/queries";
 import { fencingLevelTraits } from "../../manifest/traits";
@@ -81,7 +81,7 @@ const formatTarget = (inputs: Inputs): string =>
 const levelClaim = (inputs: Inputs): string =>
   formatFencingLevel(inputs.level, formatTarget(inputs));
 
-const lifecycle = settingsLife<Inputs, object>({
+const lifecycle = settingsLifecycle<Inputs, object>({
   plan(session, cib, inputs, previous) {
     const otherClaims = claimedElsewhere(
       session.program,
@@ -115,7 +115,8 @@ const lifecycle = settingsLife<Inputs, object>({
     );
     // A level is identified by its number and target, not by an id. Keep it if another resource now declares it.
     const isTakenOver =
-      otherClaims.has(levelClaim(state)) && !isReplaced(session, state);
+      otherClaims.has(levelClaim(state)) &&
+      !hasRecordedReplacement(session, state);
     return {
       commands: isTakenOver
         ? []

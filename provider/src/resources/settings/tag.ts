@@ -12,9 +12,12 @@ import {
 import type { TagArgs } from "../../sdk/tag";
 import { define, inputsOf } from "../../lifecycle/define";
 import { adopt, connection, id } from "../../lifecycle/schema";
-import { sameObject } from "../../lifecycle/replacements";
-import { settingsLife } from "./lifecycle";
-import { thereSeconds, untilThere } from "../../operations/dependencies";
+import { previousIfSameObject } from "../../lifecycle/replacements";
+import { settingsLifecycle } from "./lifecycle";
+import {
+  dependencyTimeoutSeconds,
+  waitForDependencies,
+} from "../../operations/dependencies";
 import { declaredOn } from "../../manifest/queries";
 import { tagTraits } from "../../manifest/traits";
 
@@ -37,10 +40,10 @@ const toDeclared = ({ resourceId, resources }: Inputs): DeclaredTag => ({
   resources,
 });
 
-const lifecycle = settingsLife<Inputs, object>({
+const lifecycle = settingsLifecycle<Inputs, object>({
   plan(session, cib, inputs, previous, isPreview) {
     const desired = toDeclared(inputs);
-    const previousInputs = sameObject(inputs, previous);
+    const previousInputs = previousIfSameObject(inputs, previous);
     const missing = isPreview ? missingTagResources(cib, desired) : [];
     const existing = desired.resources.filter(
       (resource) => !missing.includes(resource),
@@ -74,14 +77,14 @@ const lifecycle = settingsLife<Inputs, object>({
             ],
     };
   },
-  ready: (session, inputs) =>
-    untilThere(
+  waitForDependencies: (session, inputs) =>
+    waitForDependencies(
       session,
       (cib) => missingTagResources(cib, toDeclared(inputs)),
       (missing) =>
         new PacemakerError(
           "conflict",
-          `${inputs.resourceId}: ${missing} is not in the cluster's configuration, ${thereSeconds} s after the tag was to be ` +
+          `${inputs.resourceId}: ${missing} is not in the cluster's configuration, ${dependencyTimeoutSeconds} s after the tag was to be ` +
             `made. Give the resources themselves (resources: [spool]), so that they are created before it, or fix the id. ` +
             `Nothing was changed.`,
         ),

@@ -8,8 +8,8 @@ import {
   maxDisruption,
   metaAttributes,
   timeouts,
-} from "./schema";
-import { verify } from "../resources/primitives/verify";
+} from "../lifecycle/schema";
+import { verifySchema } from "./primitives/verify";
 
 /** The inputs shared by the resource types that manage a resource element in the CIB. */
 export const objectSchema = {
@@ -21,21 +21,21 @@ export const objectSchema = {
 };
 
 /** The `maxDisruption` input, for resource types whose changes can disrupt a service. */
-export const gateSchema = { maxDisruption: maxDisruption.optional() };
+export const maxDisruptionSchema = { maxDisruption: maxDisruption.optional() };
 
 /** The inputs of `objectSchema` plus the `verify` health check, for resources that may have service addresses. */
 export const resourceSchema = {
   ...objectSchema,
-  verify: verify.optional(),
+  verify: verifySchema.optional(),
 };
 
 /** The default `monitorInterval` of a resource that can be a group member. */
-export const usualInterval = "30s";
+export const defaultMonitorInterval = "30s";
 
 /** The inputs of every resource that can be a group member. */
 export const memberSchema = {
   ...resourceSchema,
-  monitorInterval: interval.default(usualInterval),
+  monitorInterval: interval.default(defaultMonitorInterval),
   timeouts: timeouts.optional(),
   group: id.optional(),
 };

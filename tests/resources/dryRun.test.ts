@@ -5,8 +5,8 @@ import { test } from "node:test";
 import { clone, primitive, resourceGroup } from "../support/provider";
 import { unknownValue } from "../../provider/src/lifecycle/schema";
 import {
-  declaredToSurvive,
-  rehearseProgram,
+  maxDeclaredNodeLosses,
+  dryRun,
   type Operation,
 } from "../../provider/src/preview/dryRun";
 import { listen } from "./person";
@@ -64,7 +64,7 @@ test("what a replaced group was to survive is asked of nobody", async () => {
 
 test("what cannot be foreseen is not waited for by what names it", async () => {
   const { connection } = paperCluster();
-  const { results } = await rehearseProgram(sessionFor(connection), [
+  const { results } = await dryRun(sessionFor(connection), [
     operation("create", "floatingIp", {
       ...{ connection, resourceId: "ip", group: "g" },
       ip: "04da6b54-80e4-46f7-96ec-b56ff0331ba9",
@@ -89,7 +89,7 @@ test("nor is a service whose unit the program has yet to bring to the nodes", as
   });
   const unit = "/etc/systemd/system/app.service";
   const outcomeWith = async (given: Partial<Operation>) => {
-    const { results } = await rehearseProgram(sessionFor(connection), [
+    const { results } = await dryRun(sessionFor(connection), [
       operation("update", "synchronizedFiles", files("/etc/app", unit), given),
       operation(
         ...(["create", "systemdResource"] as const),
@@ -114,7 +114,7 @@ test("what is replaced does not wait for a constraint that goes for good", async
     ...{ connection, resourceId, agent: "ocf:heartbeat:Dummy" },
   });
   const replaced = { urn: "p", isReplacement: true };
-  const { results } = await rehearseProgram(sessionFor(connection), [
+  const { results } = await dryRun(sessionFor(connection), [
     operation("delete", "primitive", primitive("old"), {
       ...replaced,
       after: ["away"],
@@ -140,7 +140,7 @@ test(
       ip,
       monitorInterval: "30s",
     });
-    const { results } = await rehearseProgram(sessionFor(connection), [
+    const { results } = await dryRun(sessionFor(connection), [
       operation("same", "floatingIp", address("gone", "192.0.2.7")),
       operation("same", "floatingIp", address("held", "192.0.2.9")),
       operation("create", "tag", {
@@ -161,7 +161,7 @@ test(
 
 test("options that are a secret as a whole are none of their own", async () => {
   const { connection, asked } = paperCluster();
-  const { results } = await rehearseProgram(sessionFor(connection), [
+  const { results } = await dryRun(sessionFor(connection), [
     operation("create", "primitive", {
       ...{ connection, resourceId: "db", agent: "ocf:heartbeat:pgsql" },
       options: "[secret]",
@@ -176,7 +176,7 @@ test("an alert with secrets disturbs nobody, and Postfix's settings that are not
   const alert = { connection, resourceId: "page", path: "/bin/true" };
   const hiding = { ...alert, recipients: "[secret]" };
   const postfix = { connection, resourceId: "mail", main: "[secret]" };
-  const { results } = await rehearseProgram(sessionFor(connection), [
+  const { results } = await dryRun(sessionFor(connection), [
     operation("same", "alert", { ...alert, options: "[secret]" }),
     operation(
       "update",
@@ -208,7 +208,7 @@ test("a setting that another resource declares now is not taken away", async () 
     ...{ connection, resourceId },
     properties: { "no-quorum-policy": "freeze" },
   });
-  await rehearseProgram(sessionFor(connection), [
+  await dryRun(sessionFor(connection), [
     operation("create", "clusterProperties", given("other")),
     operation("delete", "clusterProperties", { ...given("one"), before: {} }),
   ]);
@@ -233,8 +233,11 @@ test("the program says how many nodes may be lost: not by what goes, nor by anot
     group("delete", 2),
     group("same", 2, ["elsewhere"]),
   ];
-  assert.equal(declaredToSurvive(connection, none), 0);
-  assert.equal(declaredToSurvive(connection, [...none, group("same", 1)]), 1);
+  assert.equal(maxDeclaredNodeLosses(connection, none), 0);
+  assert.equal(
+    maxDeclaredNodeLosses(connection, [...none, group("same", 1)]),
+    1,
+  );
 });
 
 test("what stands in a clone of the program is changed on paper by itself", async () => {
@@ -248,7 +251,7 @@ test("what stands in a clone of the program is changed on paper by itself", asyn
   });
   sessionFor(connection).cibCache.invalidate();
   const changed = { ...web, options: { port: "81" } };
-  const { results } = await rehearseProgram(sessionFor(connection), [
+  const { results } = await dryRun(sessionFor(connection), [
     operation("update", "primitive", changed, { previous: web }),
   ]);
   assert.doesNotMatch(results[0]!.why ?? "", /is part of the clone/);
@@ -262,7 +265,7 @@ test("an address that is a secret is the one that is there", async () => {
     monitorInterval: "30s",
   };
   const changed = { ...vip, meta: { priority: 1 } };
-  const { results } = await rehearseProgram(sessionFor(connection), [
+  const { results } = await dryRun(sessionFor(connection), [
     operation("update", "floatingIp", changed, { previous: vip }),
     operation("create", "floatingIp", { ...vip, resourceId: "new" }),
   ]);

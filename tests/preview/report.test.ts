@@ -1,23 +1,26 @@
 import assert from "node:assert/strict";
 import { suite, test } from "node:test";
-import type { Moment, Paper } from "../../provider/src/preview/shadow/cluster";
+import type {
+  ShadowState,
+  ShadowCluster,
+} from "../../provider/src/preview/shadow/cluster";
 import { estimateTextWidth } from "../../provider/src/commands/format/svg";
-import { stoppedUnits } from "../../provider/src/preview/shadow/systemd";
+import { stoppedUnitEffects } from "../../provider/src/preview/shadow/systemd";
 import type { ClusterStatus } from "../../provider/src/model/status";
 import { formatPreviewMarkdown } from "../../provider/src/commands/preview/markdown";
 import { formatPreviewSvg } from "../../provider/src/commands/preview/svg";
 import { buildPreviewReport } from "../../provider/src/commands/preview/report";
 import { formatPreviewTable } from "../../provider/src/commands/preview/table";
 import {
-  effectsIn,
+  shadowEffects,
   type Operation,
-  type Rehearsed,
+  type OperationResult,
 } from "../../provider/src/preview/dryRun";
 import { resourceTypes } from "../../provider/src/resources/registry";
 
-const moment = (places: Record<string, string[]>): Moment => ({
+const moment = (places: Record<string, string[]>): ShadowState => ({
   text: "<cib/>",
-  printed: "",
+  crmMonXml: "",
   status: {
     ...{ quorate: true, maintenance: false, stopAll: false, fencing: false },
     nodes: ["one", "two"].map((name) => ({
@@ -40,9 +43,9 @@ const moment = (places: Record<string, string[]>): Moment => ({
 
 const result = (
   resourceId: string,
-  outcome: Rehearsed["outcome"],
+  outcome: OperationResult["outcome"],
   why?: string,
-): Rehearsed => ({
+): OperationResult => ({
   operation: {
     ...{ urn: `urn::${resourceId}`, name: resourceId },
     type: resourceTypes.get("primitive")!,
@@ -53,12 +56,12 @@ const result = (
   ...(why === undefined ? {} : { why }),
 });
 
-const paper = {
+const shadow = {
   session: { connection: { hosts: ["192.0.2.11", "192.0.2.12"] } },
-  first: moment({ web: ["one"], theirs: ["two"], kept: ["two"] }),
+  initial: moment({ web: ["one"], theirs: ["two"], kept: ["two"] }),
   now: () => moment({ web: ["one"], theirs: ["one"], kept: ["two"], late: [] }),
   pending: [{ resource: "kept", action: "start", node: "two", blocked: false }],
-  turns: [
+  transitions: [
     [{ resource: "web", action: "stop", node: "one", blocked: false }],
     [],
     [
@@ -69,18 +72,18 @@ const paper = {
       },
     ],
   ],
-  asides: [
+  skippedCommands: [
     { node: "two", argv: ["/usr/bin/systemctl", "disable", "web.service"] },
     ...["two", "one"].map((node) => ({
       ...{ node, argv: ["/usr/bin/systemctl", "stop", "late.service"] },
     })),
   ],
-} as unknown as Paper;
+} as unknown as ShadowCluster;
 
 const report = buildPreviewReport(
   ["192.0.2.11", "192.0.2.12"],
   {
-    paper,
+    shadow,
     stopped: new Map([["late", ["late is Stopped", "in standby: two"]]]),
     results: [
       result("web", "changed"),
@@ -89,7 +92,7 @@ const report = buildPreviewReport(
       result("bad", "refused", "no\nnot | so, for a <group>"),
     ],
   },
-  [...effectsIn(paper), ...stoppedUnits(paper.asides)],
+  [...shadowEffects(shadow), ...stoppedUnitEffects(shadow.skippedCommands)],
 );
 
 suite("what a rehearsal has shown", () => {
@@ -97,14 +100,17 @@ suite("what a rehearsal has shown", () => {
     const stuck = {
       ...{ resource: "kept", action: "stop", node: "two", blocked: true },
     };
-    const effects = effectsIn({
-      ...paper,
+    const effects = shadowEffects({
+      ...shadow,
       pending: [stuck],
-      turns: [[stuck], ...paper.turns],
-    } as Paper);
+      transitions: [[stuck], ...shadow.transitions],
+    } as ShadowCluster);
     assert.ok(effects.every(({ resource }) => resource !== "kept"));
     assert.ok(
-      effectsIn({ ...paper, turns: [[stuck]] } as unknown as Paper).some(
+      shadowEffects({
+        ...shadow,
+        transitions: [[stuck]],
+      } as unknown as ShadowCluster).some(
         ({ resource }) => resource === "kept",
       ),
     );
@@ -114,20 +120,20 @@ suite("what a rehearsal has shown", () => {
     const theirs = result("web", "not looked at");
     const inputs = { resourceId: "web", connection: { hosts: ["b"] } };
     const here = {
-      ...paper,
+      ...shadow,
       session: { connection: { hosts: ["a"] } },
-    } as unknown as Paper;
+    } as unknown as ShadowCluster;
     const text = formatPreviewTable(
       buildPreviewReport(
         ["a"],
         {
-          ...{ paper: here, stopped: new Map() },
+          ...{ shadow: here, stopped: new Map() },
           results: [
             result("web", "changed"),
             { ...theirs, operation: { ...theirs.operation, inputs } },
           ],
         },
-        effectsIn(here),
+        shadowEffects(here),
       ),
     );
     assert.match(text, /~ web {2}changed; restarts on one\n/);
@@ -241,7 +247,7 @@ Altogether: 1 move, 1 restart; systemd stops late.service on one, two; 1 refused
   });
 
   test("with what the loss of nodes would stop, where it was asked for", () => {
-    const rehearsal = { paper, results: [], stopped: new Map() };
+    const rehearsal = { shadow, results: [], stopped: new Map() };
     const lost = (...stopped: string[]) =>
       buildPreviewReport(
         [],

@@ -5,8 +5,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { transact } from "../../provider/src/cluster/transaction/transact";
 import { PacemakerError } from "../../provider/src/common/errors";
 import {
-  transactWhenThere,
-  untilThere,
+  transactWithDependencies,
+  waitForDependencies,
 } from "../../provider/src/operations/dependencies";
 import { FakeCluster } from "../transaction/fakeCluster";
 import { sessionFor } from "../support/deployment";
@@ -25,7 +25,7 @@ const make = (fake: FakeCluster, id: string) =>
   );
 
 const name = (fake: FakeCluster, id: string) =>
-  transactWhenThere(
+  transactWithDependencies(
     handle(fake),
     `on-${id}`,
     () => [["resource", "meta", id, "named=1"]],
@@ -76,7 +76,7 @@ test("on a copy of the cluster, nobody else makes it", async () => {
   const shadow = handle(fake).fork(fake.open, { isMuted: true });
   const begun = Date.now();
   await assert.rejects(
-    untilThere(
+    waitForDependencies(
       shadow,
       () => ["b"],
       (missing) => new PacemakerError("conflict", `${missing} is missing`),

@@ -6,7 +6,7 @@ import { readAclRole } from "../plan/aclRole";
 import { readAlert } from "../plan/alert";
 import { readTagResources } from "../plan/tag";
 import type { ConvertedObject } from "./declaration";
-import { fitted } from "./fit";
+import { fitDeclaration } from "./fit";
 import { describeUndeclaredAlertSets } from "./parts";
 import { containsSecret } from "../model/secrets";
 import { toTypedValues } from "./spelling";
@@ -20,7 +20,7 @@ const sectionElements = (
 export function tagDeclarations(cib: Cib): ConvertedObject[] {
   return sectionElements(cib, "tags", "tag").map(
     ({ attributes: { id = "" } }) =>
-      fitted(id, [
+      fitDeclaration(id, [
         { kind: "tag", inputs: { resources: readTagResources(cib, id) } },
       ]),
   );
@@ -59,7 +59,7 @@ export function alertDeclarations(cib: Cib): ConvertedObject[] {
         );
       }),
     ];
-    return fitted(id, [{ kind: "alert", inputs, left }]);
+    return fitDeclaration(id, [{ kind: "alert", inputs, left }]);
   });
 }
 
@@ -81,6 +81,6 @@ export function roleDeclarations(cib: Cib): ConvertedObject[] {
     const hasAllPermissions =
       permissions.length === children(element, "acl_permission").length;
     const left = hasAllPermissions ? [] : ["permissions for a type of element"];
-    return fitted(id, [{ kind: "aclRole", inputs, left }]);
+    return fitDeclaration(id, [{ kind: "aclRole", inputs, left }]);
   });
 }

@@ -3,13 +3,13 @@ import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Effect } from "../../provider/src/preview/effects";
-import type { Paper } from "../../provider/src/preview/shadow/cluster";
+import type { ShadowCluster } from "../../provider/src/preview/shadow/cluster";
 import { observe } from "../../provider/src/cluster/cibReader";
-import { tellPlan } from "../../provider/src/preview/messages";
+import { reportDryRun } from "../../provider/src/preview/messages";
 import type {
   Operation,
   Outcome,
-  Rehearsed,
+  OperationResult,
 } from "../../provider/src/preview/dryRun";
 import { listen } from "./person";
 import { sessionFor } from "../support/deployment";
@@ -21,7 +21,7 @@ const result = (
   resourceId: string,
   outcome: Outcome,
   more: Partial<Operation> = {},
-): Rehearsed => ({
+): OperationResult => ({
   operation: {
     ...{
       urn: resourceId,
@@ -51,7 +51,7 @@ const on = (
 
 /** What is said where a, b and c run, line by line. It is said twice, as of a program that declares more later. */
 async function told(
-  results: readonly Rehearsed[],
+  results: readonly OperationResult[],
   effects: readonly Effect[],
   stopped: Record<string, string[]> = {},
   isUntold = true,
@@ -64,12 +64,16 @@ async function told(
   );
   const cluster = sessionFor(connection);
   if (isUntold) cluster.preview.coversWholeProgram = true;
-  const { whole: text, status } = await observe(cluster);
+  const { fullXml: text, status } = await observe(cluster);
   const first = { text, status };
-  const paper = { first, now: () => first, asides: [] } as unknown as Paper;
-  const all = { paper, results, stopped: new Map(Object.entries(stopped)) };
-  await tellPlan(cluster, all, effects, "");
-  await tellPlan(cluster, all, effects, "");
+  const shadow = {
+    initial: first,
+    now: () => first,
+    skippedCommands: [],
+  } as unknown as ShadowCluster;
+  const all = { shadow, results, stopped: new Map(Object.entries(stopped)) };
+  await reportDryRun(cluster, all, effects, "");
+  await reportDryRun(cluster, all, effects, "");
   return person.said
     .replace(/^foreseen: /gm, "")
     .trimEnd()
