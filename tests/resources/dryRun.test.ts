@@ -4,15 +4,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { clone, primitive, resourceGroup } from "../support/provider";
 import { unknownValue } from "../../provider/src/lifecycle/schema";
-import {
-  maxDeclaredNodeLosses,
-  dryRun,
-  type Operation,
-} from "../../provider/src/preview/dryRun";
+import { dryRun, type Operation } from "../../provider/src/preview/dryRun";
 import { listen } from "./person";
 import { sessionFor } from "../support/deployment";
 import { resourceTypes } from "../../provider/src/resources/registry";
 import { encodeManifest } from "../../provider/src/manifest/codec";
+import { maxDeclaredNodeLosses } from "../../provider/src/preview/stoppedResources";
 
 const person = listen();
 

@@ -344,11 +344,7 @@ function toCreateOperations({ sections }: AdoptedProgram): Operation[] {
 }
 
 /** Returns a message for each way in which the dry run changed the cluster, or would start a resource. */
-function describeChanges({
-  results,
-  shadow: paper,
-  stopped,
-}: DryRunResult): string[] {
+function describeChanges({ results, shadow, stopped }: DryRunResult): string[] {
   const changed = results
     .filter(({ outcome }) => outcome !== "taken over")
     .map(({ operation, outcome, why }) =>
@@ -357,10 +353,10 @@ function describeChanges({
         ...(why === undefined ? [] : [why]),
       ].join(": "),
     );
-  const nodeCommands = paper.skippedCommands.map(
+  const nodeCommands = shadow.skippedCommands.map(
     ({ node, argv }) => `"pulumi up" would run on ${node}: ${quoteArgv(argv)}`,
   );
-  const cib = parseCib(paper.initial.text);
+  const cib = parseCib(shadow.initial.text);
   const notRunning = [...stopped]
     .filter(([id]) => !isDisabledByOperator(cib, id))
     .map(

@@ -76,7 +76,7 @@ export function uncloneCommands(cib: Cib, clone: Clone): PcsCommand[] {
  */
 export function deletePrimitiveCommand(cib: Cib, id: string): PcsCommand {
   const primitive = cib.primitives.get(id);
-  // A fencing level lists its devices in one comma-separated attribute, where `mayBeNamed` cannot find the id.
+  // A fencing level lists its devices in one comma-separated attribute, where `mayBeReferenced` cannot find the id.
   return primitive?.isAlone &&
     !isFencingDevice(primitive) &&
     !mayBeReferenced(cib, id)

@@ -7,15 +7,19 @@ import { startProviderDeployment } from "../session/providerProcess";
 import { resourceTypes } from "../resources/registry";
 import { createProvider } from "./provider";
 
-registerWithPlugin();
-const deployment = startProviderDeployment(resourceTypes);
-const config = new PluginConfig();
-patchProviderService(config);
-void main(
-  {
-    ...createProvider(deployment, config),
-    version,
-    schema: JSON.stringify(schema),
-  },
-  process.argv.slice(2),
-);
+function serve(): Promise<void> {
+  registerWithPlugin();
+  const deployment = startProviderDeployment(resourceTypes);
+  const config = new PluginConfig();
+  patchProviderService(config);
+  return main(
+    {
+      ...createProvider(deployment, config),
+      version,
+      schema: JSON.stringify(schema),
+    },
+    process.argv.slice(2),
+  );
+}
+
+void serve();

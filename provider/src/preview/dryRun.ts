@@ -3,9 +3,6 @@
  * what a program's changes would do.
  */
 import { isDirty, markClean } from "../operations/restore";
-import { collectEvidence } from "../diagnosis/collectEvidence";
-import { attributeDampeningMs } from "../cluster/await/dampening";
-import { diagnoseNotStarted } from "../diagnosis/explain";
 import {
   parseRestartDurations,
   computeEffects,
@@ -13,7 +10,6 @@ import {
   type Effect,
 } from "./effects";
 import { isClusterUnreachableError } from "../cluster/preflight/preflight";
-import { simulateNodeLosses } from "./survival";
 import {
   createShadowCluster,
   type ShadowState,
@@ -22,9 +18,7 @@ import {
 import { withPlacementAlternatives } from "./alternatives";
 import { stoppedUnitEffects } from "./shadow/systemd";
 import { unmanagedAddressEffects } from "./unmanaged";
-import { haveCommonHost, type Connection } from "../common/connection";
 import { parseCib, type Cib } from "../model/cib";
-import { splitStatusSection } from "../model/resourceHistory";
 import {
   child,
   descendants,
@@ -41,7 +35,7 @@ import {
   isUnfinished,
   touchesCluster,
 } from "../lifecycle/changedInputs";
-import { holdsUnknown, unknownValue } from "../lifecycle/schema";
+import { holdsUnknown } from "../lifecycle/schema";
 import { describeResource, buildManifest } from "../manifest/manifest";
 import { recordReplacement } from "../lifecycle/replacements";
 import {
@@ -53,9 +47,11 @@ import {
 } from "../lifecycle/resourceType";
 import type { ClusterSession } from "../session/clusterSession";
 import { asInputs } from "../lifecycle/context";
-import { formatDiagnostic } from "../diagnosis/diagnostic";
-import { neededFile } from "../lifecycle/providedFiles";
 import { warnOfUnlistedMembers } from "../lifecycle/validate";
+import { fillSecretsFromCib } from "./hiddenValues";
+import { belongsToOtherCluster, hostsOf } from "./otherClusters";
+import { indexPredecessors, comesBefore, createsDependency } from "./order";
+import { explainStoppedResources } from "./stoppedResources";
 
 /** One operation that Pulumi is going to perform on a resource. */
 export interface Operation {
@@ -272,173 +268,6 @@ export async function dryRunEffects(
 ): Promise<Effect[]> {
   return shadowEffects(
     (await dryRun(session, operations, { isMuted: true })).shadow,
-  );
-}
-
-/** The result of simulating the loss of some nodes. */
-export interface SurvivalResult {
-  readonly lost: readonly string[];
-  /** Why the remaining nodes have no quorum. Undefined if they have quorum. */
-  readonly noQuorum?: string;
-  /** By id of each declared resource that stops running because of the loss: the reasons, one sentence per entry. */
-  readonly stopped: ReadonlyMap<string, readonly string[]>;
-}
-
-/** Returns the highest `survives` input among the resources of this cluster, or 0 if no resource has that input. */
-export function maxDeclaredNodeLosses(
-  connection: Connection,
-  operations: readonly Operation[],
-): number {
-  const declared = operations
-    .filter(
-      ({ verb, inputs }) =>
-        verb !== "delete" && !belongsToOtherCluster(connection, inputs),
-    )
-    // The value may still be unknown.
-    .flatMap(({ inputs: { survives } }) =>
-      typeof survives === "number" ? [survives] : [],
-    );
-  return Math.max(0, ...declared);
-}
-
-/**
- * Simulates node losses on the final state of a dry run, and returns the declared resources that each loss would stop.
- *
- * @param maxLostNodes how many nodes may be lost at the same time
- */
-export async function simulateSurvival(
-  { shadow, results, stopped: alreadyStopped }: DryRunResult,
-  maxLostNodes: number,
-): Promise<SurvivalResult[]> {
-  const survivals: SurvivalResult[] = [];
-  for await (const { nodes, noQuorum, shadow: degraded } of simulateNodeLosses(
-    shadow,
-    maxLostNodes,
-  )) {
-    const stopped = await explainStoppedResources(degraded, results, nodes);
-    survivals.push({
-      lost: nodes,
-      ...(noQuorum === undefined ? {} : { noQuorum }),
-      stopped: new Map([...stopped].filter(([id]) => !alreadyStopped.has(id))),
-    });
-  }
-  return survivals;
-}
-
-/**
- * Returns, by id, why each declared resource does not run in the shadow cluster. The wording is the same as in a failed
- * update.
- *
- * @param lost the nodes that are lost. A resource that is active only on these counts as stopped.
- */
-async function explainStoppedResources(
-  { session, now }: ShadowCluster,
-  results: readonly OperationResult[],
-  lost: readonly string[] = [],
-): Promise<Map<string, readonly string[]>> {
-  const { status, text } = now();
-  const ids = results
-    .filter(
-      ({ operation: { verb, inputs }, outcome }) =>
-        verb !== "delete" &&
-        outcome !== "refused" &&
-        outcome !== "not reached" &&
-        !belongsToOtherCluster(session.connection, inputs),
-    )
-    .map(({ operation }) => String(operation.inputs.resourceId))
-    .filter((id) => {
-      const resource = status.resources.get(id);
-      const runs =
-        resource?.active === true &&
-        resource.nodes.some((node) => !lost.includes(node));
-      return resource !== undefined && !runs;
-    });
-  if (ids.length === 0) return new Map();
-  const evidence = await collectEvidence(session);
-  const cib = parseCib(text);
-  const isReported = (id: string): boolean => !waitsForPing(cib, text, id);
-  return new Map(
-    ids
-      .filter(isReported)
-      .map((id) => [
-        id,
-        diagnoseNotStarted(status, cib, [id], evidence).map(formatDiagnostic),
-      ]),
-  );
-}
-
-/**
- * Whether a location rule of the resource waits for a ping attribute that is not set yet. A simulated ping resource
- * starts but sets no attribute, whereas a real update waits for the attribute.
- */
-function waitsForPing(cib: Cib, text: string, id: string): boolean {
-  return (
-    attributeDampeningMs(cib, [id]) > 0 &&
-    [...cib.primitives.values()].some(
-      ({ agent, options }) =>
-        agent === "ocf:pacemaker:ping" &&
-        !splitStatusSection(text)[1].includes(
-          ` name="${options.name ?? "pingd"}"`,
-        ),
-    )
-  );
-}
-
-/**
- * Returns a function that gives the indexes of an operation's possible predecessors: the operations with its own URN or
- * with a URN in `after`. For a delete, every operation is a possible predecessor.
- */
-function indexPredecessors(
-  operations: readonly Operation[],
-): (operation: Operation) => ReadonlySet<number> {
-  const indexesByUrn = new Map<string, number[]>();
-  for (const [position, { urn }] of operations.entries())
-    indexesByUrn.set(urn, [...(indexesByUrn.get(urn) ?? []), position]);
-  const allIndexes = new Set(operations.keys());
-  return ({ verb, urn, after }) =>
-    verb === "delete"
-      ? allIndexes
-      : new Set(
-          [urn, ...after].flatMap(
-            (predecessorUrn) => indexesByUrn.get(predecessorUrn) ?? [],
-          ),
-        );
-}
-
-/** Whether Pulumi must finish `first` before it starts `second`. */
-function comesBefore(first: Operation, second: Operation): boolean {
-  if (first === second) return false;
-  const isDelete = (operation: Operation) => operation.verb === "delete";
-  // The delete of a replacement runs early, so it never waits for an ordinary delete.
-  if (isDelete(first) && isDelete(second))
-    return (
-      (first.isReplacement || !second.isReplacement) &&
-      second.after.includes(first.urn)
-    );
-  // A replaced resource is deleted before its create. All other deletes run last.
-  if (isDelete(first)) return first.isReplacement && first.urn === second.urn;
-  if (isDelete(second)) return !second.isReplacement;
-  return second.after.includes(first.urn);
-}
-
-/** Whether `supplier` creates a resource or a file that `dependent` needs. */
-function createsDependency(supplier: Operation, dependent: Operation): boolean {
-  if (supplier.type.providedFiles) {
-    const file = neededFile(supplier, dependent);
-    const previousFiles = supplier.type.providedFiles(supplier.previous ?? {});
-    return (
-      file !== undefined &&
-      !previousFiles.includes(file) &&
-      dependent.verb === "create" &&
-      !dependent.type.isPassive
-    );
-  }
-  return (
-    supplier.verb === "create" &&
-    dependent.verb !== "delete" &&
-    describeResource(dependent.type, dependent.inputs).references.includes(
-      String(supplier.inputs.resourceId),
-    )
   );
 }
 
@@ -673,62 +502,4 @@ function indexElements(state: ShadowState): ElementIndex {
     if (id !== undefined && !byId.has(id)) byId.set(id, element);
   }
   return { configuration, byId };
-}
-
-function hostsOf({ connection }: Properties): string[] | undefined {
-  const { hosts } = (connection ?? {}) as { hosts?: unknown };
-  return Array.isArray(hosts) ? hosts.map(String) : undefined;
-}
-
-/** Whether the resource belongs to another cluster than `connection`. Returns false if its hosts are unknown. */
-export function belongsToOtherCluster(
-  connection: Connection,
-  inputs: Properties,
-): boolean {
-  const hosts = hostsOf(inputs);
-  if (hosts === undefined || hosts.some(holdsUnknown)) return false;
-  const { proxy } = inputs.connection as Partial<Connection>;
-  const isProxyKnown = Array.isArray(proxy?.hosts) && !holdsUnknown(proxy);
-  return !haveCommonHost(
-    { hosts, ...(isProxyKnown ? { proxy } : {}) },
-    connection,
-  );
-}
-
-/** Agent options that are set through dedicated inputs instead of `options`. */
-const optionsWithOwnInput = /^(ip|cidr_netmask|nic|pcmk_host_(list|map))$/;
-
-/**
- * Replaces the `[secret]` placeholders in `ip` and `options` with the values in the CIB, which assumes that they are
- * unchanged.
- */
-function fillSecretsFromCib(cib: Cib, given: Properties): Properties {
-  const { options, resourceId } = given;
-  const configured = cib.primitives.get(String(resourceId))?.options;
-  const properties =
-    given.ip === secretPlaceholder
-      ? { ...given, ip: configured?.ip ?? unknownValue }
-      : given;
-  if (options === secretPlaceholder)
-    return {
-      ...properties,
-      options: configured
-        ? Object.fromEntries(
-            Object.entries(configured).filter(
-              ([name]) => !optionsWithOwnInput.test(name),
-            ),
-          )
-        : unknownValue,
-    };
-  if (typeof options !== "object" || options === null) return properties;
-  const currentOptions = configured ?? {};
-  return {
-    ...properties,
-    options: Object.fromEntries(
-      Object.entries(options).map(([name, value]: [string, unknown]) => [
-        name,
-        value === secretPlaceholder ? (currentOptions[name] ?? value) : value,
-      ]),
-    ),
-  };
 }

@@ -12,13 +12,13 @@ import { formatSkippedCommands } from "./shadow/systemd";
 import { parseCib, type Cib } from "../model/cib";
 import {
   hasWork,
-  simulateSurvival,
   type Operation,
   type DryRunResult,
   type OperationResult,
 } from "./dryRun";
 import type { ClusterSession } from "../session/clusterSession";
 import { describeResource } from "../manifest/manifest";
+import { simulateSurvival } from "./stoppedResources";
 
 /**
  * Whether the operation changes the CIB. Resources that manage files do not count, because they report their own

@@ -73,7 +73,7 @@ function replacementStep(cib: Cib, ids: readonly string[]): ChangeStep {
  * Returns the commands of all steps of a group's change, for one simulation. Members that do not exist yet are created
  * as placeholders, and members of another group are first removed from that group.
  *
- * @param isOwn whether the program declares a constraint (see `planMembers`). A caller that only checks for a refusal
+ * @param isOwn whether the program declares a constraint (see `planGroupOrHotStandby`). A caller that only checks for a refusal
  *   can omit it.
  */
 export function groupPreviewCommands(

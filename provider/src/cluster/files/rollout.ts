@@ -16,6 +16,7 @@ import {
   unstageFiles,
   type FailedCommand,
   type CommandReport,
+  type TrialFinding,
 } from "./script";
 import {
   recordServiceBaseline,
@@ -23,7 +24,6 @@ import {
   warnOfFindings,
   type Trial,
 } from "./trial";
-import type { Finding } from "../../lint";
 
 /** The part of a rollout that applies to one node. */
 export interface NodeRollout {
@@ -292,7 +292,7 @@ async function stageOnAllNodes(
   );
   const reportsByNode = new Map<NodeRollout, readonly CommandReport[]>();
   const nodeFailures: string[] = [];
-  const findings = new Map<string, readonly Finding[]>();
+  const findings = new Map<string, readonly TrialFinding[]>();
   let advice = "Correct the files.";
   let firstError: unknown;
   outcomes.forEach((outcome, index) => {

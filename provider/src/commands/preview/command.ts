@@ -6,13 +6,10 @@ import {
   type Disruption,
 } from "../../preview/effects";
 import {
-  maxDeclaredNodeLosses,
   shadowEffects,
   dryRunEffects,
   effectsForDisplay,
-  belongsToOtherCluster,
   dryRun,
-  simulateSurvival,
   type OperationResult,
 } from "../../preview/dryRun";
 import { disruptionError } from "../../preview/disruption/error";
@@ -34,6 +31,11 @@ import { runPulumiCli, type StackChoice } from "../pulumiCli";
 import { exportResourceStates } from "../stackState";
 import { UsageError } from "../usage";
 import { cliPreviewVariable } from "../../pulumi/host";
+import {
+  maxDeclaredNodeLosses,
+  simulateSurvival,
+} from "../../preview/stoppedResources";
+import { belongsToOtherCluster } from "../../preview/otherClusters";
 
 interface PreviewOptions extends StackChoice {
   /**

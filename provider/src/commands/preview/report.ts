@@ -7,14 +7,10 @@ import {
   type Effect,
 } from "../../preview/effects";
 import { formatSkippedCommands } from "../../preview/shadow/systemd";
-import {
-  belongsToOtherCluster,
-  type Operation,
-  type Outcome,
-  type DryRunResult,
-  type SurvivalResult,
-} from "../../preview/dryRun";
+import type { Operation, Outcome, DryRunResult } from "../../preview/dryRun";
 import { describeTransitionDiff } from "../../preview/transitionDiff";
+import { belongsToOtherCluster } from "../../preview/otherClusters";
+import type { SurvivalResult } from "../../preview/stoppedResources";
 
 /** The outcome of the dry run for one Pulumi resource. */
 export interface ResourceResult {

@@ -311,7 +311,7 @@ function reuseStagedSimulation(
 const usesConfigurationOf = (script = "", { text }: ShadowState): boolean =>
   script !== "" && script.includes(`${splitStatusSection(text)[0]}<status/>`);
 
-const newBoundary = (): string => `paper-${randomBytes(12).toString("hex")}`;
+const newBoundary = (): string => `shadow-${randomBytes(12).toString("hex")}`;
 
 /** Applies an optional patch to a copy of the CIB on a node, and simulates transitions until the scheduler is idle. */
 async function runScheduler(

@@ -127,7 +127,7 @@ export async function applyHotStandby(
 }
 
 /**
- * Returns the commands that restore a hot standby when its members are created again, as `returnToPlace` does for an
+ * Returns the commands that restore a hot standby when its members are created again, as `restorePrimitiveCommands` does for an
  * ordinary group. Only the last missing member returns commands.
  */
 export function restoreHotStandbyCommands(

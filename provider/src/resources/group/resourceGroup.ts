@@ -563,7 +563,7 @@ export const resourceGroup = define<GroupState>()({
               ? []
               : members.filter((member) => {
                   const { meta } = current.primitives.get(member)!;
-                  // A member that is marked to become standalone (`pulumi-moves-to`) is started by `startAlone` below.
+                  // A member that is marked to become standalone (`pulumi-moves-to`) is started by `startStandalone` below.
                   return (
                     mustBeStartedByGroup(session, state, member) &&
                     hasStagedMark({ meta }) &&

@@ -1,0 +1,43 @@
+/** Replaces the secrets that Pulumi's preview hides with the values in the CIB, so that a dry run can use the inputs. */
+import type { Cib } from "../model/cib";
+import type { Properties } from "../lifecycle/resourceType";
+import { secretPlaceholder } from "./secrets";
+import { unknownValue } from "../lifecycle/schema";
+
+/** Agent options that are set through dedicated inputs instead of `options`. */
+const optionsWithOwnInput = /^(ip|cidr_netmask|nic|pcmk_host_(list|map))$/;
+
+/**
+ * Replaces the `[secret]` placeholders in `ip` and `options` with the values in the CIB, which assumes that they are
+ * unchanged.
+ */
+export function fillSecretsFromCib(cib: Cib, given: Properties): Properties {
+  const { options, resourceId } = given;
+  const configured = cib.primitives.get(String(resourceId))?.options;
+  const properties =
+    given.ip === secretPlaceholder
+      ? { ...given, ip: configured?.ip ?? unknownValue }
+      : given;
+  if (options === secretPlaceholder)
+    return {
+      ...properties,
+      options: configured
+        ? Object.fromEntries(
+            Object.entries(configured).filter(
+              ([name]) => !optionsWithOwnInput.test(name),
+            ),
+          )
+        : unknownValue,
+    };
+  if (typeof options !== "object" || options === null) return properties;
+  const currentOptions = configured ?? {};
+  return {
+    ...properties,
+    options: Object.fromEntries(
+      Object.entries(options).map(([name, value]: [string, unknown]) => [
+        name,
+        value === secretPlaceholder ? (currentOptions[name] ?? value) : value,
+      ]),
+    ),
+  };
+}
