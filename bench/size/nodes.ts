@@ -138,7 +138,7 @@ function withoutTransition(
   { cib, status, simulation }: GeneratedCluster,
   script: string,
 ): string {
-  const [boundary] = /paper-[0-9a-f]+/.exec(script) ?? [];
+  const [boundary] = /shadow-[0-9a-f]+/.exec(script) ?? [];
   return Object.entries({ simulation, cib, mon: status, end: "" })
     .map(([name, text]) => `${boundary} ${name} 0\n${text}\n`)
     .join("");

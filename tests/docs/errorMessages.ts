@@ -35,8 +35,8 @@ const errorMakers: Makers = new Map<string, Maker>(
     refuse: { files: /transaction\/stage/, position: 0 },
     failure: { files: /ssh\/run/, position: 2 },
     fail: { files: /ssh\/(identity|wire)/, position: -1 },
-    asPartial: { files: /lifecycle/, position: 1, line: 1 },
-    quiet: { files: /lifecycle/, position: 0, line: 1 },
+    partialError: { files: /lifecycle/, position: 2, line: 1 },
+    errorWithoutStack: { files: /lifecycle/, position: 0, line: 1 },
     wrong: {
       files: schemas,
       position: 1,
@@ -67,8 +67,16 @@ const complaints = {
     /\/connectionSchema\.ts|ssh\/hostKey\.ts|src\/(resources|lifecycle|manifest|plan)\//,
 };
 
+/** Properties whose value, or whose function's result, is a message that other code turns into an error. */
+const messageProperties = [
+  { name: "cloneRefusal", files: /resources\//, before: `${gap} ` },
+  { name: "text", files: /await\/serviceCheck/, before: `${gap} ` },
+  { name: "error", files: /files\/schema/, before: "" },
+];
+
 const warningMakers: Makers = new Map([
   ["warn", { files: /./, position: -1 }],
+  ["warnOnce", { files: /lintFindings/, position: -1 }],
   ["tell", { files: /cluster\/(nodes|systemd)|postfix\/remote/, position: -1 }],
 ]);
 
@@ -108,6 +116,13 @@ function messagesOf(makers: Makers, withComplaints: boolean): string[] {
         const isCounted = value && makers.has(calledName(value));
         if (names.includes(node.name?.getText() ?? "") && files.test(path))
           if (value && !isCounted) add(spellings(value, file));
+        const property = messageProperties.find(
+          ({ name, files }) =>
+            name === node.name?.getText() && files.test(path),
+        );
+        const result = value && ts.isArrowFunction(value) ? value.body : value;
+        if (property && result && !ts.isBlock(result))
+          add(spellings(result, file), property);
       }
       if (!ts.isNewExpression(node) && !ts.isCallExpression(node)) return;
       // An error that is kept to be compared with is a signal, and nobody reads it.

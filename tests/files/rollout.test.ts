@@ -147,7 +147,7 @@ test("files that would disturb their service more than it lets them stay where t
 });
 
 test("a service that does not run on a node is not disturbed there", () => {
-  const at = { node: "node-01", runs: () => ["node-02"] } as never;
+  const at = { node: "node-01", nodesRunning: () => ["node-02"] } as never;
   const byCluster = () => Promise.resolve();
   const activation = { argv: [], byCluster };
   limitRolloutDisruption("web", "none", "service")(at, activation);

@@ -33,7 +33,7 @@ describe("what lint asks the nodes", () => {
     assert.deepEqual(subjects, {
       units: ["postfix.service", "postfix@-.service", "postfix@mx.service"],
       addresses: ["192.0.2.25", "2001:db8::25"],
-      silent: ["2001:db8::25"],
+      stoppedAddresses: ["2001:db8::25"],
       agents: new Map([
         ...["IPaddr2", "postfix", "mysql"].map(
           (name) =>

@@ -1,4 +1,4 @@
-/** A whole program on paper, by a cluster in memory whose simulation foresees nothing. */
+/** Dry runs of whole programs, against a cluster in memory whose simulation schedules nothing. */
 import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -10,16 +10,17 @@ import { sessionFor } from "../support/deployment";
 import { resourceTypes } from "../../provider/src/resources/registry";
 import { encodeManifest } from "../../provider/src/manifest/codec";
 import { maxDeclaredNodeLosses } from "../../provider/src/preview/stoppedResources";
+import { parsePulumiPreview } from "../../provider/src/commands/preview/steps";
 
 const person = listen();
 
-function paperCluster() {
+function simulatedCluster() {
   const { cluster, connection } = newCluster();
   const asked: string[] = [];
   for (const node of cluster.nodes)
     node.answer = async (argv, { stdin = "" } = {}) => {
       if (argv[0] === "/bin/sh") asked.push(String(stdin));
-      const [boundary] = /paper-[0-9a-f]{24}/.exec(String(stdin)) ?? [];
+      const [boundary] = /shadow-[0-9a-f]{24}/.exec(String(stdin)) ?? [];
       if (boundary === undefined) return undefined;
       const { stdout } = await cluster.run(node, ["/usr/sbin/crm_mon"]);
       const sections = [`cib 0\n${cluster.cib()}`, `mon 0\n${stdout}`, "end 0"];
@@ -46,7 +47,7 @@ const operation = (
 };
 
 test("what a replaced group was to survive is asked of nobody", async () => {
-  const { cluster, connection } = paperCluster();
+  const { cluster, connection } = simulatedCluster();
   cluster.edit("resource create a ocf:heartbeat:Dummy");
   const group = { connection, resourceId: "g", members: ["a"], survives: 1 };
   const { outs } = await resourceGroup.create(group);
@@ -60,7 +61,7 @@ test("what a replaced group was to survive is asked of nobody", async () => {
 });
 
 test("what cannot be foreseen is not waited for by what names it", async () => {
-  const { connection } = paperCluster();
+  const { connection } = simulatedCluster();
   const { results } = await dryRun(sessionFor(connection), [
     operation("create", "floatingIp", {
       ...{ connection, resourceId: "ip", group: "g" },
@@ -79,7 +80,7 @@ test("what cannot be foreseen is not waited for by what names it", async () => {
 });
 
 test("nor is a service whose unit the program has yet to bring to the nodes", async () => {
-  const { connection } = paperCluster();
+  const { connection } = simulatedCluster();
   const files = (...paths: string[]) => ({
     ...{ connection, resourceId: "files" },
     files: Object.fromEntries(paths.map((path) => [path, { content: "" }])),
@@ -105,7 +106,7 @@ test("nor is a service whose unit the program has yet to bring to the nodes", as
 });
 
 test("what is replaced does not wait for a constraint that goes for good", async () => {
-  const { cluster, connection } = paperCluster();
+  const { cluster, connection } = simulatedCluster();
   cluster.edit("resource create old ocf:heartbeat:Dummy");
   const primitive = (resourceId: string) => ({
     ...{ connection, resourceId, agent: "ocf:heartbeat:Dummy" },
@@ -129,7 +130,7 @@ test(
   "what somebody has deleted or changed by hand, and Pulumi leaves as it is, is not waited for",
   { timeout: 20_000 },
   async () => {
-    const { cluster, connection } = paperCluster();
+    const { cluster, connection } = simulatedCluster();
     cluster.edit("resource create held ocf:heartbeat:IPaddr2 ip=192.0.2.8");
     const address = (resourceId: string, ip: string) => ({
       connection,
@@ -157,7 +158,7 @@ test(
 );
 
 test("options that are a secret as a whole are none of their own", async () => {
-  const { connection, asked } = paperCluster();
+  const { connection, asked } = simulatedCluster();
   const { results } = await dryRun(sessionFor(connection), [
     operation("create", "primitive", {
       ...{ connection, resourceId: "db", agent: "ocf:heartbeat:pgsql" },
@@ -169,7 +170,7 @@ test("options that are a secret as a whole are none of their own", async () => {
 });
 
 test("an alert with secrets disturbs nobody, and Postfix's settings that are not known may restart it", async () => {
-  const { connection } = paperCluster();
+  const { connection } = simulatedCluster();
   const alert = { connection, resourceId: "page", path: "/bin/true" };
   const hiding = { ...alert, recipients: "[secret]" };
   const postfix = { connection, resourceId: "mail", main: "[secret]" };
@@ -199,7 +200,7 @@ test("an alert with secrets disturbs nobody, and Postfix's settings that are not
 });
 
 test("a setting that another resource declares now is not taken away", async () => {
-  const { cluster, connection, asked } = paperCluster();
+  const { cluster, connection, asked } = simulatedCluster();
   cluster.properties["no-quorum-policy"] = "freeze";
   const given = (resourceId: string) => ({
     ...{ connection, resourceId },
@@ -237,8 +238,8 @@ test("the program says how many nodes may be lost: not by what goes, nor by anot
   );
 });
 
-test("what stands in a clone of the program is changed on paper by itself", async () => {
-  const { cluster, connection } = paperCluster();
+test("what stands in a clone of the program is changed in a dry run of that change alone", async () => {
+  const { cluster, connection } = simulatedCluster();
   cluster.edit("resource create web ocf:heartbeat:nginx");
   await clone.create({ connection, resourceId: "web-clone", resource: "web" });
   const web = { connection, resourceId: "web", agent: "ocf:heartbeat:nginx" };
@@ -255,7 +256,7 @@ test("what stands in a clone of the program is changed on paper by itself", asyn
 });
 
 test("an address that is a secret is the one that is there", async () => {
-  const { cluster, connection, asked } = paperCluster();
+  const { cluster, connection, asked } = simulatedCluster();
   cluster.edit("resource create vip ocf:heartbeat:IPaddr2 ip=192.0.2.9");
   const vip = {
     ...{ connection, resourceId: "vip", ip: "[secret]" },
@@ -269,4 +270,34 @@ test("an address that is a secret is the one that is there", async () => {
   assert.match(asked.join(""), /priority=1/);
   assert.doesNotMatch(asked.join(""), /\[secret\]/);
   assert.match(results[1]!.why!, /^its ip is a secret/);
+});
+
+test("a resource type of a newer version is refused, also if it is unchanged", async () => {
+  const { connection } = simulatedCluster();
+  const type = "pulumi-nodejs:dynamic/pacemaker:Bundle";
+  const steps = ["create", "same", "delete"].map((op) => {
+    const urn = `urn:pulumi:test::infra::${type}::${op}`;
+    const state = {
+      urn,
+      type,
+      inputs: { connection, resourceId: op },
+      outputs: { connection, resourceId: op },
+    };
+    return {
+      op,
+      urn,
+      ...(op !== "create" && { oldState: state }),
+      ...(op !== "delete" && { newState: state }),
+    };
+  });
+  for (const step of steps) {
+    const { operations } = parsePulumiPreview(
+      JSON.stringify({ steps: [step] }),
+    );
+    const { results } = await dryRun(sessionFor(connection), operations);
+    assert.deepEqual(
+      results.map(({ outcome, why }) => [outcome, why]),
+      [["refused", `${step.urn}: there is no kind "bundle"`]],
+    );
+  }
 });

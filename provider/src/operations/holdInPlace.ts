@@ -13,8 +13,8 @@ import type { Observation } from "../cluster/cibReader";
  * node, and a stopped one is banned from all nodes. The same applies to the promoted role of a clone.
  *
  * @param constraint the id of the constraint that Pulumi deletes, or that no longer names the resources
- * @param isConstraintKept whether that constraint stays in the CIB. If not, a clone is also banned from the nodes that
- *   have no instance, because a preference does not keep further instances from starting.
+ * @param isConstraintKept whether that constraint stays in the CIB. If not, a clone gets no preference, which would not
+ *   keep further instances from starting, and is banned from the nodes that have no instance instead.
  */
 export function holdInPlace(
   { cib, status }: Observation,

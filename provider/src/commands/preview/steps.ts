@@ -8,6 +8,7 @@ import {
 import type { Operation } from "../../preview/dryRun";
 import { withMonitorsInOperations } from "../../lifecycle/storedMonitors";
 import { resourceTypes } from "../../resources/registry";
+import type { ResourceType } from "../../lifecycle/resourceType";
 
 const propertiesSchema = z.record(z.string(), z.unknown()).default({});
 
@@ -184,7 +185,12 @@ export function parsePulumiPreview(
       .map(({ urn }) => urn.split("::").at(-1)!),
     operations: stepsWithInputs.map(
       ({ op, urn, verb, kind, inputs, oldState, newState }) => ({
-        ...{ urn, verb, type: resourceTypes.get(kind)!, inputs },
+        ...{
+          urn,
+          verb,
+          type: resourceTypes.get(kind) ?? unknownResourceType(kind, urn),
+          inputs,
+        },
         name: urn.split("::").at(-1)!,
         ...(oldState && verb !== "delete" && op !== "create-replacement"
           ? { previous: withOutputs(oldState)! }
@@ -297,4 +303,26 @@ function dependenciesOf(state: ResourceState | undefined): string[] {
       ),
     ]),
   ];
+}
+
+/** Stands for a resource type that only a newer version of this package has. The dry run refuses every operation on it. */
+function unknownResourceType(name: string, urn: string): ResourceType {
+  const refuse = (): never => {
+    throw new Error(`${urn}: there is no kind "${name}"`);
+  };
+  return {
+    name,
+    traits: {},
+    schema: z.object({}),
+    inputNames: [],
+    normalize: refuse,
+    preflight: refuse,
+    previewChange: refuse,
+    apply: refuse,
+    awaitReady: refuse,
+    read: refuse,
+    delete: refuse,
+    placedResources: refuse,
+    blocksStart: refuse,
+  };
 }

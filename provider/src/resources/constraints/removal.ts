@@ -43,7 +43,8 @@ export function planConstraintRemoval(
   const deleteCommands = planConstraintDeletion(cib, kind, id);
   const isDeferred =
     deleteCommands.length > 0 &&
-    // Pulumi deletes a tag before its resources, and a tag cannot be deleted while a constraint names it.
+    // A constraint on a tag is deleted at once and never deferred. Pulumi deletes the tag before its resources, and
+    // that fails while a constraint names the tag.
     !constraintResourceIds(constraint).some((resource) =>
       isTag(cib, resource),
     ) &&
