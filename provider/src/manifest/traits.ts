@@ -1,6 +1,6 @@
 /**
  * How resources of a type relate to the other resources of a program. A class in sdk/ and its resource type in resources/
- * use the same traits. Programs load this file, so it must not import zod or ssh2.
+ * use the same traits. Programs load this file, so it must not import any other module.
  */
 
 /** The arguments of a class, or the plain inputs of a handler. A resource in them is an id, an Output or an object. */
