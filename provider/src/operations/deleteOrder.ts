@@ -68,7 +68,7 @@ function collectOrderedAfter(
   id: string,
 ): Set<string> {
   const reached = new Set([id]);
-  // Iterating over a Set also visits the elements that are added during the loop.
+  // This follows the start orders transitively: the loop also visits the resources that it adds to the Set.
   for (const current of reached)
     for (const [first, then] of orders)
       if (first === current) reached.add(then);

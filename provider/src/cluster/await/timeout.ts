@@ -69,7 +69,7 @@ function findDependentsToStop(
   resources: readonly string[],
 ): string[] {
   const visited = new Set(resources);
-  // Iterating over a Set also visits the ids that are added during the loop.
+  // This finds related resources transitively: the loop also visits the ids that it adds to the Set.
   for (const id of visited) {
     const { group, parent } = cib.primitives.get(id) ?? {};
     const selfAndParentIds = [id, group, parent?.id];
