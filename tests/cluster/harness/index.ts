@@ -3,7 +3,14 @@ export { linesInLogs, watchArguments } from "./arguments";
 export * from "./cluster";
 export { fenceAgent, installFenceAgent } from "./fenceAgent";
 export { hotUnits, servesHot } from "./hot";
-export { bringUp, freshLab, isFullRun, onLab, suitesOr } from "./labs";
+export {
+  bringUp,
+  freshLab,
+  isFullRun,
+  onFileCluster,
+  onLab,
+  suitesOr,
+} from "./labs";
 export { copyModules, workspaceModules } from "./modules";
 export { banner, Prober, type Answer } from "./prober";
 export {

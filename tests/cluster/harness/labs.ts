@@ -7,6 +7,9 @@ import {
   type TestContext,
 } from "node:test";
 import { labReset, labUp, suites, type Lab, type Suite } from "../../../lab";
+import { FileCluster, restoreLiveCluster } from "./fileCluster";
+import { InProcessHost } from "./inProcess";
+import type { TestLab } from "./project";
 import {
   elapsedTimes,
   processorTimes,
@@ -34,15 +37,17 @@ export function testLabName(kind: string): string {
 /** @param nodes the number of nodes, if it is not the usual one; such a lab has a name of its own */
 export function bringUp(suite: Suite, nodes?: number): Promise<Lab> {
   const name = [testLabName(suite), nodes].filter(Boolean).join("-");
-  return timed("lab boot", () =>
-    labUp({ suite, name, nodes }, (line) =>
+  return timed("lab boot", async () => {
+    const lab = await labUp({ suite, name, nodes }, (line) =>
       console.log(`lab ${name}: ${line}`),
-    ),
-  );
+    );
+    await restoreLiveCluster(lab);
+    return lab;
+  });
 }
 
 interface LabInUse {
-  lab: Lab;
+  lab: TestLab;
   reset: () => Promise<void>;
   /** Resets the lab, so that no resource keeps running beside the next test's, and prints where the time went. */
   finish: () => Promise<void>;
@@ -61,12 +66,49 @@ async function useLab(suite: Suite): Promise<LabInUse> {
   return { lab, reset, finish };
 }
 
+async function useFileCluster(suite: Suite): Promise<LabInUse> {
+  const live = await useLab(suite);
+  await live.reset();
+  const cluster = await FileCluster.start(live.lab);
+  const inProcess = InProcessHost.start(live.lab);
+  return {
+    lab: { ...live.lab, inProcess },
+    reset: () => timed("lab reset", () => cluster.reset()),
+    finish: async () => {
+      await inProcess.stop();
+      await cluster.stop();
+      await live.finish();
+    },
+  };
+}
+
 /**
  * A suite of tests on one lab. The lab is brought up first, and is as fresh as after an installation before each test.
  *
  * @param tests declares the tests; they call `lab()` inside
  */
 export function onLab(
+  suite: Suite,
+  what: string,
+  tests: (lab: () => Lab) => void,
+): void {
+  describeOn(useLab, suite, what, tests);
+}
+
+/**
+ * Like `onLab`, for tests of configuration logic. The cluster is file-backed (see fileCluster/index.ts), and one process
+ * runs the program and the provider of all Pulumi commands (see inProcess/index.ts).
+ */
+export function onFileCluster(
+  suite: Suite,
+  what: string,
+  tests: (lab: () => Lab) => void,
+): void {
+  describeOn(useFileCluster, suite, what, tests);
+}
+
+function describeOn(
+  use: (suite: Suite) => Promise<LabInUse>,
   suite: Suite,
   what: string,
   tests: (lab: () => Lab) => void,
@@ -79,7 +121,7 @@ export function onLab(
     };
     before(
       async () => {
-        found = await useLab(suite);
+        found = await use(suite);
       },
       { timeout: upMinutes * 60_000 },
     );

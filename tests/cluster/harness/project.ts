@@ -1,6 +1,7 @@
 /** A user's Pulumi project in a folder of its own, with its own state, run inside a lab's network. */
 import {
   copyFileSync,
+  existsSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -15,6 +16,7 @@ import type { TestContext } from "node:test";
 import type { Lab } from "../../../lab";
 import { ensurePulumi, offlineEnv, pathWith } from "../../../scripts/cli";
 import { REPO } from "../../../scripts/cli/places";
+import type { Command, InProcessHost } from "./inProcess";
 import { snapshotModules } from "./modules";
 import { runInLab, succeeded, type Outcome } from "./pulumi";
 import { timed } from "./timing";
@@ -109,10 +111,15 @@ function cliFolder(): Promise<string> {
   return cli;
 }
 
-/** Makes a project with an empty stack. The test's end removes it, but not what it has made in the cluster. */
+/** A lab, with the process that runs its JavaScript programs if they do not get processes of their own. */
+export interface TestLab extends Lab {
+  readonly inProcess?: InProcessHost;
+}
+
+/** Creates a project with an empty stack. It is removed when the test ends, but its resources stay in the cluster. */
 export async function makeProject(
   test: TestContext,
-  lab: Lab,
+  lab: TestLab,
   options: ProjectOptions,
 ): Promise<Project> {
   const root = mkdtempSync(join(tmpdir(), "pacemaker-test-"));
@@ -157,7 +164,7 @@ export class Project {
   private runs = 0;
 
   constructor(
-    readonly lab: Lab,
+    readonly lab: TestLab,
     readonly dir: string,
     readonly env: Record<string, string>,
     readonly language: "javascript" | "typescript",
@@ -201,15 +208,25 @@ export class Project {
     settings: RunSettings = {},
     eventLog?: string,
   ): Promise<Outcome> {
-    return timed("Pulumi", () =>
+    const execute = ({ args, cwd, env }: Command): Promise<Outcome> =>
       runInLab(this.lab, ["pulumi", ...args, "--non-interactive"], {
-        cwd: this.dir,
-        env: this.env,
+        cwd,
+        env,
         timeoutSeconds: usualSeconds,
         eventLog,
         ...settings,
-      }),
+      });
+    const command = { args, cwd: this.dir, env: this.env };
+    const isOperation = eventLog !== undefined;
+    const host = isOperation && this.isScript() && this.lab.inProcess;
+    return timed("Pulumi", () =>
+      host ? host.run(command, execute) : execute(command),
     );
+  }
+
+  /** Whether the program is one that `writeProgram` wrote in JavaScript. */
+  private isScript(): boolean {
+    return existsSync(join(this.dir, "index.js"));
   }
 
   private operation(

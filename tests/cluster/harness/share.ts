@@ -41,7 +41,16 @@ export async function shareFolder(
     await onEveryNode(lab, `umount '${path}'; rmdir '${path}'`);
     rmSync(folder, { recursive: true, force: true });
   });
-  // Others than root reach what lies in it.
+  await mountOnNodes(lab, folder, path);
+}
+
+/** Mounts a folder of this machine at `path` on every node. */
+export async function mountOnNodes(
+  lab: Lab,
+  folder: string,
+  path: string,
+): Promise<void> {
+  // Users other than root must be able to read it.
   await run(["chmod", "755", folder]);
   for (const { name } of lab.nodes)
     await run([

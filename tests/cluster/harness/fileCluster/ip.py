@@ -1,0 +1,29 @@
+#!/usr/bin/python3 -IS
+"""Is mounted over `ip` on a node. It reports every floating address of the shared CIB file as assigned."""
+
+import json
+import os
+import subprocess
+import sys
+from xml.etree import ElementTree
+
+REAL = "/run/file-cluster-tools/ip"
+
+
+def main() -> None:
+    if sys.argv[1:] != ["-json", "address", "show"]:
+        os.execv(REAL, ["ip", *sys.argv[1:]])
+    interfaces = json.loads(subprocess.check_output([REAL, *sys.argv[1:]]))
+    addresses = next(interface for interface in interfaces if interface["ifname"] == "eth0")["addr_info"]
+    cib = ElementTree.parse("/run/file-cluster/cib.xml")
+    for primitive in cib.findall(".//primitive[@type='IPaddr2']"):
+        options = {pair.get("name"): pair.get("value", "") for pair in primitive.iter("nvpair")}
+        if "ip" in options:
+            family = "inet6" if ":" in options["ip"] else "inet"
+            addresses.append(
+                {"family": family, "local": options["ip"], "prefixlen": int(options.get("cidr_netmask", "24"))}
+            )
+    print(json.dumps(interfaces))
+
+
+main()
