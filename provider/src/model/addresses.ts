@@ -79,14 +79,14 @@ export function assertAddressNotInUse(
       continue;
     throw new PacemakerError(
       "conflict",
-      `${id}: the cluster's resource ${other.id} holds the address ${ip} already. ` +
+      `${id}: the cluster's resource ${other.id} already manages the address ${ip}. ` +
         (other.parent
-          ? `It is in the ${other.parent.kind} ${other.parent.id}: leave the address to that, or remove it first. `
+          ? `It is in the ${other.parent.kind} ${other.parent.id}: let that ${other.parent.kind} manage the address, or remove it first. `
           : primitives.has(id)
-            ? `Choose another address, or take it from ${other.id} first. Where resources are to exchange their addresses, give one of ` +
-              `them a free address first, in a run of its own. `
-            : `Set resourceId to "${other.id}" to take it over, or remove it first ("pcs resource delete ${other.id}"). Where it ` +
-              `is this one under another Pulumi name, keep its id (an SmtpStack's: idPrefix) and name the old one in aliases. `) +
+            ? `Choose another address, or remove it from ${other.id} first. To swap addresses between resources, give one of ` +
+              `them a free address first, in a separate run. `
+            : `Set resourceId to "${other.id}" to adopt it, or remove it first ("pcs resource delete ${other.id}"). If it ` +
+              `is the same resource under another Pulumi name, keep its id (idPrefix for an SmtpStack) and list the old name in aliases. `) +
         `Nothing was changed.`,
     );
   }

@@ -174,7 +174,7 @@ export function validateAgentOptions(
     if (!parameter)
       return name in current || implicitOptions.test(name)
         ? []
-        : [`${name} is no parameter of the agent: check the spelling`];
+        : [`${name} is not a parameter of the agent: check the spelling`];
     const { isDeprecated, replacedWith } = parameter;
     if (isDeprecated && !(name in current))
       return [

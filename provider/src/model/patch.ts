@@ -23,7 +23,6 @@ export function versionedPatch(
     `<target admin_epoch="${adminEpoch}" epoch="${epoch + 1}" num_updates="0"/>` +
     `</version>`;
   const end = diff.lastIndexOf("</diff>");
-  if (end < 0)
-    throw new Error("the difference that crm_diff printed was cut off");
+  if (end < 0) throw new Error("the output of crm_diff is truncated");
   return `${diff.slice(start, startTagEnd + 1)}${header}${diff.slice(startTagEnd + 1, end)}</diff>`;
 }

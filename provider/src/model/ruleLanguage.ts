@@ -24,7 +24,7 @@ export const maxRuleDepth = 64;
 export function parseRule(text: string): XmlElement {
   if (/["']/.test(text))
     throw new Error(
-      `holds a quotation mark: no version of pcs takes one in a rule of a location`,
+      `contains a quotation mark: no version of pcs accepts one in a location rule`,
     );
   if (isRuleNestedTooDeep(text))
     throw new Error(`has parentheses nested more than ${maxRuleDepth} deep`);
@@ -34,7 +34,7 @@ export function parseRule(text: string): XmlElement {
     tokens[position] === undefined ? "at its end" : `at "${tokens[position]}"`;
   const fail = (expected: string): never => {
     throw new Error(
-      `is no rule of pcs's ${describePosition()}: expected is ${expected}`,
+      `is not a valid pcs rule ${describePosition()}: expected ${expected}`,
     );
   };
   const consume = (expected: string): string =>
@@ -79,8 +79,8 @@ export function parseRule(text: string): XmlElement {
       position -= 1;
       fail(`gt, lt or in_range`);
     }
-    const start = nextIs("to") ? undefined : consume("a date, or to");
-    if (!nextIs("to")) fail(`to`);
+    const start = nextIs("to") ? undefined : consume(`a date or "to"`);
+    if (!nextIs("to")) fail(`"to"`);
     position += 1;
     const from = { operation, ...(start === undefined ? {} : { start }) };
     if (start !== undefined && nextIs("duration")) {
@@ -143,7 +143,7 @@ export function parseRule(text: string): XmlElement {
     while (nextIs("and", "or")) {
       if (!nextIs(operator))
         throw new Error(
-          `has "and" and "or" side by side: say by parentheses what belongs together, such as "a eq 1 and (b eq 2 or c eq 3)"`,
+          `mixes "and" and "or": use parentheses to group the conditions, such as "a eq 1 and (b eq 2 or c eq 3)"`,
         );
       position += 1;
       parts.push(parseTerm());
@@ -152,7 +152,7 @@ export function parseRule(text: string): XmlElement {
   };
 
   const rule = parseExpression();
-  if (position < tokens.length) fail(`and, or, or its end`);
+  if (position < tokens.length) fail(`"and", "or" or the end of the rule`);
   return rule;
 }
 

@@ -92,7 +92,7 @@ function validateDateSpecField([name, value]: [string, string]): string[] {
   const limits = dateSpecLimits.get(name);
   if (!limits)
     return [
-      `date-spec has no part ${name}: it has ${[...dateSpecLimits.keys()].join(", ")}`,
+      `date-spec has no field ${name}: its fields are ${[...dateSpecLimits.keys()].join(", ")}`,
     ];
   const [lowest, highest] = limits;
   const bounds = value.split("-").map(Number);
@@ -120,7 +120,7 @@ function validateDateSpecField([name, value]: [string, string]): string[] {
 function validateDurationField([name, value]: [string, string]): string[] {
   if (!durationFields.includes(name))
     return [
-      `duration has no part ${name}: it has ${durationFields.join(", ")}`,
+      `duration has no field ${name}: its fields are ${durationFields.join(", ")}`,
     ];
   return /^\+?\d+$/.test(value) && Number(value) > 0
     ? []

@@ -92,7 +92,7 @@ export function findCrmMonError(text: string): string | undefined {
   const isCrmMonXml = /^\s*(<\?xml[^>]*>\s*)?<pacemaker-result\b/.test(text);
   if (!isCrmMonXml || /<summary\b/.test(text)) return undefined;
   const error = /<error>([^<]+)<\/error>/.exec(text)?.[1]?.trim();
-  return error ?? "it shows no status";
+  return error ?? "its output contains no status";
 }
 
 /**

@@ -105,11 +105,11 @@ function startsWithoutPacemaker(unit: Unit): boolean {
 const triggerPhrases: Readonly<Record<StartSetting, string>> = {
   Triggers: "whenever it is triggered",
   Upholds: "again whenever Pacemaker stops it",
-  Wants: "whenever it starts itself",
-  Requires: "whenever it starts itself",
-  BindsTo: "whenever it starts itself",
+  Wants: "whenever it is started",
+  Requires: "whenever it is started",
+  BindsTo: "whenever it is started",
   OnFailure: "whenever it fails",
-  OnSuccess: "whenever it ends",
+  OnSuccess: "whenever it exits successfully",
 };
 
 /** Describes a link for the user, for example "a.service starts b.service whenever it fails (OnFailure=)". */

@@ -34,9 +34,9 @@ export function cloneOrBundleProblem(
 /** Returns the end of the message: why a resource in a clone or bundle cannot be managed, and what to do. */
 function formatReasonAndRemedy({ id, parent }: Primitive | Group): string {
   return parent?.kind === "clone"
-    ? `which runs it on several nodes at once: it cannot be managed by itself. Take it out of the clone first ` +
+    ? `which runs it on several nodes at once: it cannot be managed separately. Take it out of the clone first ` +
         `("pcs resource unclone ${id}"), or choose another resourceId.`
-    : `which runs it in containers: it cannot be managed by itself. Choose another resourceId.`;
+    : `which runs it in containers: it cannot be managed separately. Choose another resourceId.`;
 }
 
 /**
@@ -52,7 +52,7 @@ export function assertNoSharedParts(
   if (shared)
     throw new PacemakerError(
       "conflict",
-      `${resource!.id} holds ${shared.part}, to which ${shared.by.join(", ")} refers (id-ref): it would be lost there too. ` +
+      `${resource!.id} contains ${shared.part}, which is referenced by ${shared.by.join(", ")} (id-ref): deleting it would remove it there too. ` +
         `Give ${shared.by.join(", ")} values of its own first. Nothing was changed.`,
     );
 }

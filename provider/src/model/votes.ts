@@ -44,22 +44,22 @@ export function explainQuorumLoss(
   lostNodes: readonly string[],
 ): string | undefined {
   if (!votes)
-    return "what corosync-quorumtool says of the votes cannot be read";
+    return "the votes cannot be read from the output of corosync-quorumtool";
   const { total, needed, byNode: of, flags } = votes;
   const missing = lostNodes.reduce((sum, node) => sum + (of.get(node) ?? 1), 0);
   if (total - missing >= needed) return undefined;
   // The effect of auto_tie_breaker and last_man_standing depends on settings that corosync-quorumtool does not show,
   // and on the order in which nodes are lost. See votequorum(5).
   return [
-    `of ${total} votes ${needed} are needed, and ${missing === 1 ? "one" : missing} would be missing`,
+    `quorum needs ${needed} of ${total} votes, and ${missing === 1 ? "one" : missing} would be lost`,
     ...(flags.includes("AutoTieBreaker") && 2 * missing === total
       ? [
-          "auto_tie_breaker is not counted, and may keep the quorum for this half",
+          "auto_tie_breaker is not taken into account, and may keep quorum for the remaining half",
         ]
       : []),
     ...(flags.includes("LastManStanding") && lostNodes.length > 1
       ? [
-          "last_man_standing is not counted, and may keep the quorum if they are lost one after the other",
+          "last_man_standing is not taken into account, and may keep quorum if the nodes are lost one at a time",
         ]
       : []),
   ].join("; ");

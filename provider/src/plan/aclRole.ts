@@ -123,8 +123,8 @@ export function planAclRole(
   if (missing.length > 0)
     throw new PacemakerError(
       "conflict",
-      `${id}: a permission is for ${missing.join(", ")}, which the cluster's configuration does not hold. Give the resource's ` +
-        `own resourceId, so that it is created before the role, or fix the id. Nothing was changed.`,
+      `${id}: a permission refers to ${missing.join(", ")}, which the cluster's configuration does not contain. Use the resource's ` +
+        `resourceId output, so that it is created before the role, or fix the id. Nothing was changed.`,
     );
   // The name of an ACL group becomes its id, which must be unique in the CIB. This does not apply to the name of a
   // user.
@@ -136,8 +136,8 @@ export function planAclRole(
   if (conflictingGroup !== undefined)
     throw new PacemakerError(
       "conflict",
-      `${id}: the group ${conflictingGroup} cannot have the role: the configuration uses its name as an id already, for ` +
-        `${conflictingGroup === id ? "this role" : `a <${cib.ids.get(conflictingGroup)}>`}. Give the role to its users, or rename that. ` +
+      `${id}: the group ${conflictingGroup} cannot be given the role: the configuration already uses its name as the id of ` +
+        `${conflictingGroup === id ? "this role" : `a <${cib.ids.get(conflictingGroup)}>`}. Give the role to the group's users, or rename the object that has this id. ` +
         `Nothing was changed.`,
     );
   if (existing && !previous && !adopts)
@@ -324,11 +324,11 @@ function roleDifferences(
   ) =>
     declaredNames
       .filter((name) => !existingNames.includes(name))
-      .map((name) => `the ${label} ${name} does not have it`);
+      .map((name) => `the ${label} ${name} does not have this role`);
   return [
     ...(description !== undefined && description !== existing.description
       ? [
-          `its description is ${existing.description ?? "none"}, declared is ${description}`,
+          `its description is ${existing.description ?? "none"}, but the program declares ${description}`,
         ]
       : []),
     ...permissions

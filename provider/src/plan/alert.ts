@@ -287,16 +287,15 @@ function alertDifferences(
   return [
     ...(existing.path === declared.path
       ? []
-      : [`its path is ${existing.path}, declared is ${declared.path}`]),
+      : [
+          `its path is ${existing.path}, but the program declares ${declared.path}`,
+        ]),
     ...settingsDifferences("its", existing, declared),
     ...declared.recipients.flatMap((recipient, index) => {
       const existingRecipient = existing.recipients.find(
         ({ value }) => value === recipient.value,
       );
-      const name = recipientLabel(
-        recipient.value,
-        `${index + 1} of the program`,
-      );
+      const name = recipientLabel(recipient.value, `#${index + 1}`);
       return existingRecipient
         ? settingsDifferences(
             `the recipient ${name}'s`,
@@ -331,15 +330,15 @@ function settingsDifferences(
       )
       .map(([name, value]) =>
         isMeta
-          ? `${possessive} ${name} is ${existingValues[name] ?? "not set"}, declared is ${value}`
-          : `${possessive} option ${name} is ${name in existingValues ? "another one" : "not set"}`,
+          ? `${possessive} ${name} is ${existingValues[name] ?? "not set"}, but the program declares ${value}`
+          : `${possessive} option ${name} ${name in existingValues ? "differs from the declared value" : "is not set"}`,
       );
   return [
     ...(declared.description === undefined ||
     declared.description === existing.description
       ? []
       : [
-          `${possessive} description is ${existing.description ?? "none"}, declared is ${declared.description}`,
+          `${possessive} description is ${existing.description ?? "none"}, but the program declares ${declared.description}`,
         ]),
     ...valueDifferences(existing.options, declared.options, false),
     ...valueDifferences(existing.meta, declared.meta, true),

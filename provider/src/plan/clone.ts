@@ -209,35 +209,35 @@ export function assertNoCloneConflict(
   const problems = [
     ...(!existing && elementWithId !== undefined
       ? [
-          `the cluster's configuration uses this id already, for a <${elementWithId}>`,
+          `the cluster's configuration already uses this id for a <${elementWithId}>`,
         ]
       : []),
     ...(existing && existing.content !== content
       ? [
-          `the clone ${id} holds ${existing.content}, declared is ${content}: give it another resourceId`,
+          `the clone ${id} contains ${existing.content}, but the program declares ${content}: choose another resourceId`,
         ]
       : []),
     ...(!resource && !allowMissingContent
-      ? [
-          `${content} is no resource and no group of the cluster's configuration`,
-        ]
+      ? [`${content} is not a resource or group in the cluster's configuration`]
       : []),
     ...(hasOtherParent ? [cloneOrBundleProblem(resource) ?? ""] : []),
     ...(group !== undefined
-      ? [`${content} is a member of the group ${group}: clone the group`]
+      ? [
+          `${content} is a member of the group ${group}: clone the group instead`,
+        ]
       : []),
     ...different
       .filter(([name]) => isFixedByMasterTag(name))
       .map(
         () =>
-          `it is a <master>, as old configurations have it, which is always promotable: declare promotable as true`,
+          `it is a legacy <master> element, which is always promotable: set promotable to true`,
       ),
     ...(existing && !isManaged
       ? different
           .filter(([name]) => !isFixedByMasterTag(name))
           .map(
             ([name, value]) =>
-              `its ${name} is ${existing.meta[name] ?? "not set"}, declared is ${value} (adopt: "update" changes it)`,
+              `its ${name} is ${existing.meta[name] ?? "not set"}, but the program declares ${value} (adopt: "update" changes it)`,
           )
       : []),
     // A promotable or globally unique clone behaves differently, so it is only adopted if the program declares that
@@ -251,13 +251,14 @@ export function assertNoCloneConflict(
               !sameValue(name, existing.meta[name], "false"),
           )
           .map(
-            (name) => `its ${name} is ${existing.meta[name]}, declared is none`,
+            (name) =>
+              `its ${name} is ${existing.meta[name]}, but the program declares none`,
           )
       : []),
   ];
   if (problems.length > 0)
     throw new PacemakerError(
       "conflict",
-      `${id} cannot be the clone that is declared:\n${problems.map((line) => `- ${line}`).join("\n")}\nNothing was changed.`,
+      `${id} cannot be configured as the declared clone:\n${problems.map((line) => `- ${line}`).join("\n")}\nNothing was changed.`,
     );
 }

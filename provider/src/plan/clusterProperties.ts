@@ -114,7 +114,7 @@ function assertNotSetUnderRule(
     if (isRuled && name !== undefined)
       throw new PacemakerError(
         "conflict",
-        `${what}: ${name} is set under a rule too, in the set ${id}, and one would hide the other. Take it out there ` +
+        `${what}: ${name} is also set under a rule, in the set ${id}, and one value would override the other. Remove it from that set ` +
           `("cibadmin --delete --xpath \\"//nvpair[@id='${sets.find((set) => set.id === id)!.ids[name]}']\\""), or do not declare it. ` +
           `Nothing was changed.`,
       );
@@ -143,9 +143,9 @@ function writePropertyCommands(
   if (!bootstrapSet || bootstrapSet.isRuled)
     throw new PacemakerError(
       "conflict",
-      `${label}: the cluster's properties stand in several sets (${sets.map(({ id }) => id).join(", ")}), and there is no ` +
-        `${bootstrapPropertySetId} without a rule, which would count before them. Make one ("pcs property set" on a cluster ` +
-        `without further sets does), and run this again. Nothing was changed.`,
+      `${label}: the cluster's properties are in several sets (${sets.map(({ id }) => id).join(", ")}), and there is no ` +
+        `${bootstrapPropertySetId} without a rule, which would take precedence over them. Create it ("pcs property set" does so on a cluster ` +
+        `that has no other sets), and run this again. Nothing was changed.`,
     );
   const toSet = Object.entries(changes).filter(([, value]) => value !== "");
   const toRemove = Object.keys(changes).filter((name) => changes[name] === "");

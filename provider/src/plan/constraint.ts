@@ -321,14 +321,14 @@ function assertNoConstraintConflict(
   if (duplicate)
     throw new PacemakerError(
       "conflict",
-      `${id}: the constraint ${duplicate.id} in the cluster says the same already. Set resourceId to "${duplicate.id}" to take it ` +
-        `over, or delete it ("pcs constraint delete ${duplicate.id}"). Nothing was changed.`,
+      `${id}: the cluster already has an equivalent constraint, ${duplicate.id}. Set resourceId to "${duplicate.id}" to adopt ` +
+        `it, or delete it ("pcs constraint delete ${duplicate.id}"). Nothing was changed.`,
     );
   const missing = missingConstraintResources(cib, declared);
   if (missing.length > 0)
     throw new PacemakerError(
       "conflict",
-      `${id} names ${missing.join(", ")}, which the cluster's configuration does not hold. Nothing was changed.`,
+      `${id} refers to ${missing.join(", ")}, which the cluster's configuration does not contain. Nothing was changed.`,
     );
 }
 
@@ -372,7 +372,7 @@ export function constraintDifferences(
     ...(isSameRule
       ? []
       : [
-          `its rule is ${quoteOrNone(existingRule && formatRule(existingRule))}, declared is ${quoteOrNone(rule?.text)}`,
+          `its rule is ${quoteOrNone(existingRule && formatRule(existingRule))}, but the program declares ${quoteOrNone(rule?.text)}`,
         ]),
     ...(rule && existingRule
       ? attributeDifferences(existingRule.attributes, rule.attributes, {
@@ -383,11 +383,12 @@ export function constraintDifferences(
     ...(isSameSets
       ? []
       : [
-          `its sets are ${existingSets.length > 0 ? existingSets.map(formatSetElement).join("; ") : "none"}, declared are ` +
+          `its sets are ${existingSets.length > 0 ? existingSets.map(formatSetElement).join("; ") : "none"}, but the program declares ` +
             `${sets ? sets.map(formatSet).join("; ") : "none"}`,
         ]),
     ...unsupportedChildren.map(
-      ({ name }) => `it holds a further <${name}>, which cannot be declared`,
+      ({ name }) =>
+        `it contains an additional <${name}>, which cannot be declared`,
     ),
   ];
 }
@@ -413,7 +414,7 @@ function attributeDifferences(
     if (desired !== undefined && sameConstraintAttribute(name, actual, desired))
       return [];
     return [
-      `its ${name} is ${actual ?? "not set"}, declared is ${desired ?? "none"}`,
+      `its ${name} is ${actual ?? "not set"}, but the program declares ${desired ?? "none"}`,
     ];
   });
 }

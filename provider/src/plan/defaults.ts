@@ -200,15 +200,17 @@ function defaultsDifferences(
       .filter(([name, value]) => !sameValue(name, existing.values[name], value))
       .map(
         ([name, value]) =>
-          `its ${name} is ${existing.values[name] ?? "not set"}, declared is ${value}`,
+          `its ${name} is ${existing.values[name] ?? "not set"}, but the program declares ${value}`,
       ),
     ...(sameRuleText(actual, rule)
       ? []
-      : [`its rule is ${actual ?? "none"}, declared is ${rule ?? "none"}`]),
+      : [
+          `its rule is ${actual ?? "none"}, but the program declares ${rule ?? "none"}`,
+        ]),
     ...(score === undefined || hasScore(existing, score)
       ? []
       : [
-          `its score is ${existing.element.attributes.score ?? "0"}, declared is ${score}`,
+          `its score is ${existing.element.attributes.score ?? "0"}, but the program declares ${score}`,
         ]),
   ];
 }

@@ -160,7 +160,7 @@ function assertNoGroupConflict(
     }),
     ...(!existing && elementWithId !== undefined
       ? [
-          `the cluster's configuration uses this id already, for a <${elementWithId}>`,
+          `the cluster's configuration already uses this id for a <${elementWithId}>`,
         ]
       : []),
     ...members.flatMap((member) => {
@@ -170,7 +170,7 @@ function assertNoGroupConflict(
         group !== id &&
         !isMovingToGroup(cib, { id, expected }, member)
         ? [
-            `${member} is a member of the group ${group}: take it out there first ` +
+            `${member} is a member of the group ${group}: remove it from that group first ` +
               `("pcs resource group remove ${group} ${member}")`,
           ]
         : [];
@@ -180,11 +180,11 @@ function assertNoGroupConflict(
           ...(existing.members.join() === members.join()
             ? []
             : [
-                `its members are ${existing.members.join(", ")}, declared are ${members.join(", ")}`,
+                `its members are ${existing.members.join(", ")}, but the program declares ${members.join(", ")}`,
               ]),
           ...Object.entries(diffAttributes(existing.meta, meta)).map(
             ([name, value]) =>
-              `meta: its ${name} is ${existing.meta[name] ?? "not set"}, declared is ${value}`,
+              `meta: its ${name} is ${existing.meta[name] ?? "not set"}, but the program declares ${value}`,
           ),
         ]
       : []),
@@ -192,7 +192,7 @@ function assertNoGroupConflict(
   if (problems.length > 0)
     throw new PacemakerError(
       "conflict",
-      `${id} cannot be made as declared:\n${problems.map((line) => `- ${line}`).join("\n")}\nNothing was changed.`,
+      `${id} cannot be configured as declared:\n${problems.map((line) => `- ${line}`).join("\n")}\nNothing was changed.`,
     );
 }
 

@@ -277,8 +277,8 @@ function assertNotDisabled(
   if (resource && isDisabled(resource))
     throw new PacemakerError(
       "conflict",
-      `${id} cannot change how it stands by: ${resource.id} is disabled by an operator (target-role=Stopped), and goes with ` +
-        `the change. "pcs resource enable ${resource.id}" ends it; then run this again. Nothing was changed.`,
+      `${id} cannot change its standby mode: ${resource.id} was disabled by an operator (target-role=Stopped), and the change would ` +
+        `remove that setting. Run "pcs resource enable ${resource.id}" to enable it, then run this again. Nothing was changed.`,
     );
 }
 
@@ -303,43 +303,47 @@ function assertHotStandbyPossible(
   const agentOf = (member: string) => cib.primitives.get(member)?.agent ?? "";
   const problems = [
     ...(addresses.length === 0 || service === ""
-      ? [`it takes one address at least, and then the service`]
+      ? [`members must list at least one address, followed by the service`]
       : []),
     ...addresses
       .filter((member) => !["", floatingIpAgent].includes(agentOf(member)))
       .map(
         (member) =>
-          `${member} is ${agentOf(member)}: hot, there can be addresses (FloatingIp) beside the service and nothing else, ` +
-          `since what else there is would have to run on every node too. Leave it out of members, or set standby to "cold"`,
+          `${member} is ${agentOf(member)}: hot standby allows only addresses (FloatingIp) besides the service, ` +
+          `because any other member would have to run on every node too. Leave it out of members, or set standby to "cold"`,
       ),
     ...(agentOf(service) === floatingIpAgent
-      ? [`its last member ${service} is an address, and must be the service`]
+      ? [
+          `its last member ${service} is an address, but the last member must be the service`,
+        ]
       : []),
     ...(undeclaredMembers.length > 0
       ? [
-          `the group ${id} holds ${undeclaredMembers.join(", ")} as well, which cannot stand by hot: ` +
+          `the group ${id} also contains ${undeclaredMembers.join(", ")}, which cannot run in hot standby: ` +
             (wereAllDeclaredBefore
-              ? `run "pulumi up" with standby "cold" first, which takes it out, and set "hot" then`
-              : `take it out there first ("pcs resource group remove ${id} ${undeclaredMembers.join(" ")}"), or declare it and remove it`),
+              ? `run "pulumi up" with standby "cold" first, which removes it from the group, and then set "hot"`
+              : `remove it from that group first ("pcs resource group remove ${id} ${undeclaredMembers.join(" ")}"), or declare it and then remove it`),
         ]
       : []),
     ...(group && !previous
       ? [
-          `${id} is a group, declared is standby "hot": set adopt to "update" to change that`,
+          `${id} is a group in the cluster, but the program declares standby "hot": set adopt to "update" to convert it`,
         ]
       : []),
     ...(!clone && elementWithCloneId !== undefined
       ? [
-          `the cluster's configuration uses the id ${hotStandbyCloneId(service)} already, for a <${elementWithCloneId}>`,
+          `the cluster's configuration already uses the id ${hotStandbyCloneId(service)} for a <${elementWithCloneId}>`,
         ]
       : []),
     ...(clone && clone.content !== service
-      ? [`the clone ${clone.id} holds ${clone.content}, declared is ${service}`]
+      ? [
+          `the clone ${clone.id} contains ${clone.content}, but the program declares ${service}`,
+        ]
       : []),
     ...(clone?.meta.promotable !== undefined &&
     !sameValue("promotable", clone.meta.promotable, "false")
       ? [
-          `the clone ${clone.id} is promotable, and the service would be "Unpromoted"`,
+          `the clone ${clone.id} is promotable, so the service would be "Unpromoted"`,
         ]
       : []),
     ...members.flatMap((member) => {
@@ -354,7 +358,7 @@ function assertHotStandbyPossible(
         ...(problem === undefined ? [] : [problem]),
         ...(primitive?.group !== undefined && primitive.group !== id
           ? [
-              `${member} is a member of the group ${primitive.group}: take it out there first ` +
+              `${member} is a member of the group ${primitive.group}: remove it from that group first ` +
                 `("pcs resource group remove ${primitive.group} ${member}")`,
             ]
           : []),
@@ -363,14 +367,14 @@ function assertHotStandbyPossible(
     ...(clone && !previous
       ? Object.entries(diffAttributes(clone.meta, cloneMeta({ meta }))).map(
           ([name, value]) =>
-            `the clone ${clone.id}: its ${name} is ${clone.meta[name] ?? "not set"}, declared is ${value}`,
+            `the clone ${clone.id}: its ${name} is ${clone.meta[name] ?? "not set"}, but the program declares ${value}`,
         )
       : []),
   ];
   if (problems.length > 0)
     throw new PacemakerError(
       "conflict",
-      `${id} cannot stand by hot:\n${problems.map((line) => `- ${line}`).join("\n")}\nNothing was changed.`,
+      `${id} cannot run in hot standby:\n${problems.map((line) => `- ${line}`).join("\n")}\nNothing was changed.`,
     );
 }
 

@@ -93,7 +93,7 @@ export function assertMonitorUnambiguous(
     "conflict",
     `${primitive.id} has a monitor per role in the cluster, and operations.monitor names no role. Declare a list with one ` +
       `monitor per role:\n    monitor: [${entries.join(", ")}]\n` +
-      `In other languages than TypeScript, give the list as the input monitors. Nothing was changed.`,
+      `In languages other than TypeScript, pass the list as the monitors input. Nothing was changed.`,
   );
 }
 

@@ -248,7 +248,7 @@ function assertNotSetUnderRule(
   if (name !== undefined)
     throw new PacemakerError(
       "conflict",
-      `${label}: ${name} of ${node} is set under a rule by somebody else, and one would hide the other. Do not declare it, or take ` +
-        `that set out of the node. Nothing was changed.`,
+      `${label}: ${name} of ${node} is set under a rule by someone else, and one value would override the other. Do not declare it, or remove ` +
+        `that attribute set from the node. Nothing was changed.`,
     );
 }

@@ -154,7 +154,7 @@ export function operationDifferences(
         )
         .map(
           ([key, value]) =>
-            `its ${label} ${key} is ${operationAttribute(operation, key) ?? "not set"}, declared is ${value}`,
+            `its ${label} ${key} is ${operationAttribute(operation, key) ?? "not set"}, but the program declares ${value}`,
         );
     });
   });
@@ -498,7 +498,7 @@ function idForXmlOperation(
   )
     throw new PacemakerError(
       "conflict",
-      `${primitive.id}: its operations are another resource's (id-ref), and a change of its ${name} would be one of that. ` +
+      `${primitive.id}: its operations belong to another resource (id-ref), so changing its ${name} would change that resource too. ` +
         `Give it operations of its own, or change the program to the operations that the cluster has. Nothing was changed.`,
     );
   if (operation && !operation.isForeign) return undefined;

@@ -91,8 +91,8 @@ export function planPrimitive(
     if (declared.group !== undefined && previous?.group === declared.group)
       throw new PacemakerError(
         "conflict",
-        `${id} was deleted by somebody else. Run "pulumi up --refresh": it is made again then, and its group starts it in ` +
-          `its place. Nothing was changed.`,
+        `${id} was deleted by someone else. Run "pulumi up --refresh" to recreate it; its group then starts it in ` +
+          `the correct order. Nothing was changed.`,
       );
     assertGroupUsable(cib, declared);
     return planCreation(declared);
@@ -107,7 +107,9 @@ export function planPrimitive(
   const conflicts = [
     ...(isSameAgent
       ? []
-      : [`its agent is ${existing.agent}, declared is ${declared.agents[0]}`]),
+      : [
+          `its agent is ${existing.agent}, but the program declares ${declared.agents[0]}`,
+        ]),
     ...(previous ? [] : primitiveDifferences(existing, declared)),
   ];
   if (conflicts.length > 0)
@@ -115,7 +117,7 @@ export function planPrimitive(
       "conflict",
       `${id} exists in the cluster and differs from what is declared:\n` +
         conflicts.map((line) => `- ${line}`).join("\n") +
-        `\nDeclare what the cluster has, ${!previous && (isSameAgent || isUnitChange(existing, declared)) ? `choose another resourceId, or set adopt to "update" to take it over and change it` : `or choose another resourceId`}. ` +
+        `\nDeclare what the cluster has, ${!previous && (isSameAgent || isUnitChange(existing, declared)) ? `choose another resourceId, or set adopt to "update" to adopt and change it` : `or choose another resourceId`}. ` +
         `Nothing was changed.`,
     );
   return [
@@ -136,7 +138,7 @@ function assertGroupUsable(cib: Cib, { id, group }: DeclaredPrimitive): void {
   if (!existingGroup && elementWithId !== undefined)
     throw new PacemakerError(
       "conflict",
-      `${id}: the cluster's configuration uses the id of its group, ${group}, already, for a <${elementWithId}>: choose another id ` +
+      `${id}: the cluster's configuration already uses the id of its group, ${group}, for a <${elementWithId}>: choose another id ` +
         `for the group. Nothing was changed.`,
     );
 }
@@ -218,7 +220,8 @@ function primitiveDifferences(
     ...(declared.absent ?? [])
       .filter((name) => name in existing.options)
       .map(
-        (name) => `its ${name} is ${existing.options[name]}, declared is none`,
+        (name) =>
+          `its ${name} is ${existing.options[name]}, but the program declares none`,
       ),
     ...operationDifferences(existing, declared.operations),
     ...attributeDifferences(existing.meta, declared.meta, sameValue).map(
@@ -232,7 +235,7 @@ function primitiveDifferences(
     ...(existing.group === undefined || existing.group === declared.group
       ? []
       : [
-          `it is a member of the group ${existing.group}, declared is ${declared.group ?? "none"}`,
+          `it is a member of the group ${existing.group}, but the program declares ${declared.group ?? "none"}`,
         ]),
   ];
 }
@@ -248,8 +251,8 @@ function attributeDifferences(
     .map(([name, value]) => {
       const actual = existing[name];
       if (!hidesValues)
-        return `its ${name} is ${actual ?? "not set"}, declared is ${value}`;
-      return `its ${name} is ${actual === undefined ? "not set" : "another one than declared"}`;
+        return `its ${name} is ${actual ?? "not set"}, but the program declares ${value}`;
+      return `its ${name} ${actual === undefined ? "is not set" : "differs from the declared value"}`;
     });
 }
 

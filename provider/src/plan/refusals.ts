@@ -13,7 +13,7 @@ export function assertIdUnused(cib: Cib, id: string): void {
   if (elementName === undefined) return;
   throw new PacemakerError(
     "conflict",
-    `${id}: the cluster's configuration uses this id already, for a <${elementName}>. Choose another resourceId. ` +
+    `${id}: the cluster's configuration already uses this id for a <${elementName}>. Choose another resourceId. ` +
       `Nothing was changed.`,
   );
 }
@@ -33,7 +33,7 @@ export function assertNoDifferences(
     "conflict",
     `${id} exists in the cluster and differs from what is declared:\n` +
       differences.map((line) => `- ${line}`).join("\n") +
-      `\nDeclare what the cluster has, choose another resourceId, or set adopt to "update" to take it over and change it. ` +
+      `\nDeclare what the cluster has, choose another resourceId, or set adopt to "update" to adopt and change it. ` +
       `Nothing was changed.`,
   );
 }

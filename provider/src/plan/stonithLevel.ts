@@ -111,8 +111,8 @@ export function planFencingLevel(
     throw new PacemakerError(
       "conflict",
       `${id}: level ${level} of ${formatTarget(target)} exists in the cluster and differs from what is declared:\n` +
-        `- its devices are ${existing.devices.join(", ")}, declared are ${devices.join(", ")}\n` +
-        `Declare what the cluster has, or set adopt to "update" to take it over and change it. Nothing was changed.`,
+        `- its devices are ${existing.devices.join(", ")}, but the program declares ${devices.join(", ")}\n` +
+        `Declare what the cluster has, or set adopt to "update" to adopt and change it. Nothing was changed.`,
     );
   const isUpdate =
     previous && readFencingLevels(cib).some((other) => other.id === id);

@@ -67,7 +67,7 @@ export function planTag(
   const toAdd = resources.filter((resource) => !existingIds.has(resource));
   if (existing && !previous && !adopts && toAdd.length > 0)
     assertNoDifferences(id, [
-      `it names ${existing.join(", ")}, declared is ${resources.join(", ")}`,
+      `it contains ${existing.join(", ")}, but the program declares ${resources.join(", ")}`,
     ]);
   // In a preview, `resources` is empty if none of them exists yet. Remove nothing then, because an empty tag is
   // invalid.
@@ -117,8 +117,8 @@ export function planTagDeletion(
   if (named.length > 0)
     throw new PacemakerError(
       "conflict",
-      `${id} is still named by ${named.join(", ")}, which would hold of nothing ` +
-        `without the tag. Nothing was changed. Take it out there first, then run this again.`,
+      `${id} is still referenced by ${named.join(", ")}, which would not apply to any resource ` +
+        `without the tag. Nothing was changed. Remove those references first, then run this again.`,
     );
   return {
     commands: [deleteByXPath(`//tags/tag[@id="${id}"]`)],
@@ -141,8 +141,8 @@ function assertNoTagConflict(cib: Cib, declared: DeclaredTag): void {
   if (missing.length > 0)
     throw new PacemakerError(
       "conflict",
-      `${id}: ${missing.join(", ")} is not in the cluster's configuration. Give the resources themselves (resources: [spool]), ` +
-        `so that they are created before it, or fix the id. Nothing was changed.`,
+      `${id}: ${missing.join(", ")} is not in the cluster's configuration. Pass the resource objects (resources: [spool]), ` +
+        `so that they are created before the tag, or fix the id. Nothing was changed.`,
     );
   const untaggable = resources.filter(
     (resource) => !taggableElements.includes(cib.ids.get(resource) ?? ""),

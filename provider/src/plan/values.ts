@@ -74,16 +74,16 @@ export function planOwnedValues(
   if (conflicting.length > 0)
     throw new PacemakerError(
       "conflict",
-      `${declared.what}: the cluster has other values than are declared:\n` +
+      `${declared.what}: the cluster's values differ from what is declared:\n` +
         conflicting
           .map(([name, value]) =>
             declared.isSecret?.(name)
-              ? `- ${name} is another one\n`
-              : `- ${name} is ${effective[name]}, declared is ${value}\n`,
+              ? `- ${name} differs from the declared value\n`
+              : `- ${name} is ${effective[name]}, but the program declares ${value}\n`,
           )
           .join("") +
-        `Change the program to the values that the cluster has, or set adopt to "update" to change the cluster; a delete then brings ` +
-        `the old values back. Nothing was changed.`,
+        `Change the program to the values that the cluster has, or set adopt to "update" to change the cluster; deleting the resource then restores ` +
+        `the old values. Nothing was changed.`,
     );
   const noLongerDeclared = [
     ...new Set([...Object.keys(owned.values), ...Object.keys(owned.before)]),
