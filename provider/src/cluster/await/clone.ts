@@ -86,8 +86,8 @@ export async function waitForClone(
   if (disabled) {
     session.reporter.warn(
       id,
-      `${primitiveIds.join(", ")} is not started: ${disabled.id} is disabled by an operator (target-role=Stopped); left so. ` +
-        `"pcs resource enable ${disabled.id}" ends it.`,
+      `${primitiveIds.join(", ")} is not started: ${disabled.id} is disabled by an operator (target-role=Stopped); it was left stopped. ` +
+        `Run "pcs resource enable ${disabled.id}" to enable it.`,
     );
     return findCloneInstances(status, primitiveIds);
   }
@@ -135,8 +135,8 @@ export async function waitForClone(
   if (failedNodes.size > 0 && instances.nodes.length < cloneMax)
     throw new PacemakerError(
       "cluster",
-      `${id} runs on ${instances.nodes.join(", ")}, and has failed to start on ${[...failedNodes].join(", ")}:\n${formatDiagnostics(await explain(current))}\n` +
-        `Fix the cause and run this again; failures on record are cleaned up then.`,
+      `${id} runs on ${instances.nodes.join(", ")}, but failed to start on ${[...failedNodes].join(", ")}:\n${formatDiagnostics(await explain(current))}\n` +
+        `Fix the cause and run this again; the next run cleans up the recorded failures.`,
     );
   return instances;
 }

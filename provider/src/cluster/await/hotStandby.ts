@@ -46,8 +46,8 @@ export async function waitForHotStandby(
   if (disabled !== undefined) {
     session.reporter.warn(
       label,
-      `${resources.join(", ")} is not started: ${disabled} is disabled by an operator (target-role=Stopped); left so. ` +
-        `"pcs resource enable ${disabled}" ends it.`,
+      `${resources.join(", ")} is not started: ${disabled} is disabled by an operator (target-role=Stopped); it was left stopped. ` +
+        `Run "pcs resource enable ${disabled}" to enable it.`,
     );
     return undefined;
   }

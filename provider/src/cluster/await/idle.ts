@@ -47,7 +47,7 @@ export async function waitForScheduledActions(
   const ids = [...busyIds].filter((id) => resources.has(id));
   const { cib } = await observeRecent(session);
   const after = await waitFor(session, {
-    description: `${ids.join(", ")} to become as ${label} has it`,
+    description: `${ids.join(", ")} to settle after the change to ${label}`,
     resources: ids,
     timeoutSeconds: startTimeoutSeconds(cib, ids),
     reached: (current) => current,

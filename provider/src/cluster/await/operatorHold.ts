@@ -34,7 +34,7 @@ function warnChangeDeferred(
 ): void {
   session.reporter.warn(
     label,
-    `${why}, so Pacemaker neither starts nor stops it. The change is in the CIB, and waits until "${remedy}" ends that.`,
+    `${why}, so Pacemaker neither starts nor stops it. The change is in the CIB, and takes effect after you run "${remedy}".`,
   );
 }
 
@@ -89,7 +89,7 @@ export async function tolerateCheckIfHeld(
   if (!hold) return undefined;
   session.reporter.warn(
     label,
-    `is not yet as declared, and ${hold.why}. When that has ended, "pulumi refresh" checks this again:\n` +
+    `is not yet in the declared state, and ${hold.why}. Once Pacemaker manages it again, run "pulumi refresh" to recheck:\n` +
       indent((error as PacemakerError).message),
   );
   return status;

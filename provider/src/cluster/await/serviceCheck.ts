@@ -65,7 +65,7 @@ export async function checkPorts(
     if (round.isPast(listenTimeoutSeconds))
       throw new PacemakerError(
         "cluster",
-        `${resource} is Started on ${node}, but nothing listens on port ${closed}, after ${listenTimeoutSeconds} s. ` +
+        `${resource} is Started on ${node}, but nothing listens on port ${closed} after ${listenTimeoutSeconds} s. ` +
           `See "ss -lntp" and the service's log on ${node}, fix its configuration, and run this again.`,
       );
   }
@@ -112,7 +112,7 @@ export async function recheckEndpoints(
       session.reporter.warn(
         resource,
         `is Started on ${node}, but nothing listens on port ${closed}: clients are refused. See "ss -lntp" and the ` +
-          `service's log on ${node}, and fix its configuration; the next "pulumi up" looks again.`,
+          `service's log on ${node}, and fix its configuration; the next "pulumi up" checks again.`,
       );
     break;
   }
@@ -171,7 +171,7 @@ function readNetworkStateCached(
     (error: unknown) => {
       session.reporter.warn(
         resource,
-        `whether it answers on ${node} could not be checked: ${error instanceof Error ? error.message : String(error)}`,
+        `could not check whether it responds on ${node}: ${error instanceof Error ? error.message : String(error)}`,
       );
       return undefined;
     },
@@ -218,7 +218,7 @@ function findAddressMismatches(
           resource,
           text:
             `is Started on ${node}, but ${ip} is not on any interface there. Found: ${formatAddresses(actual)}. ` +
-            `"ip address show" on ${node} shows more.`,
+            `Run "ip address show" on ${node} for details.`,
         },
       ];
     const isAsDeclared =
@@ -230,8 +230,8 @@ function findAddressMismatches(
           {
             resource,
             text:
-              `is Started on ${node}, but the address there is ${formatAddresses(matching)}, declared is ` +
-              `${ip}/${cidrNetmask}. Declare the prefix that is there, or take that address off the node and run this again.`,
+              `is Started on ${node}, but the address there is ${formatAddresses(matching)}, but the program declares ` +
+              `${ip}/${cidrNetmask}. Declare the existing prefix length, or remove that address from the node and run this again.`,
           },
         ];
   });
@@ -282,7 +282,7 @@ async function connectOrWarn(
   if (!member)
     session.reporter.warn(
       resource,
-      `runs on ${node}, which none of connection.hosts reaches: whether it answers there was not checked.`,
+      `runs on ${node}, which is not reachable through connection.hosts: could not check whether it responds there.`,
     );
   return member;
 }

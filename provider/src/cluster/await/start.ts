@@ -79,7 +79,7 @@ export async function waitForStart(
     session.reporter.warn(
       label,
       `${resources.slice(resources.indexOf(firstDisabled)).join(", ")} is not started: ${disabled} is disabled by an operator ` +
-        `(target-role=Stopped); left so. "${enableResourceCommand(cib, disabled)}" ends it.`,
+        `(target-role=Stopped); it was left stopped. Run "${enableResourceCommand(cib, disabled)}" to enable it.`,
     );
   }
   while (expected.length > 0) {
@@ -146,8 +146,8 @@ function warnOfIgnoredStartFailures(
     if (isFailureIgnored && failure)
       session.reporter.warn(
         label,
-        `${id} has failed to start on ${failure.node} (${failure.exitReason || failure.exitStatus}), and counts as started, since its ` +
-          `start has on-fail=ignore.`,
+        `${id} failed to start on ${failure.node} (${failure.exitReason || failure.exitStatus}), but counts as started because its ` +
+          `start operation has on-fail=ignore.`,
       );
   }
 }
@@ -184,7 +184,7 @@ export async function waitForGroupMember(
   )
     session.reporter.warn(
       id,
-      `${failedMember}, after it in the group ${group}, did not run before the change either; not waited for:\n` +
+      `${failedMember}, a later member of the group ${group}, was not running before the change either, so it is not waited for:\n` +
         explainNotStarted(
           status,
           cib,

@@ -58,8 +58,8 @@ export async function assertNoResourceLost(
   if (lostIds.length === 0) return;
   throw new PacemakerError(
     "cluster",
-    `${label} is in place, but ${lostIds.join(", ")} ran before, and has failed to start since:\n` +
+    `${label} was applied, but ${lostIds.join(", ")}, which was running before the change, now fails to start:\n` +
       `${explainNotStarted(after, cib, lostIds, await collectEvidence(session))}\n` +
-      `Fix the cause, or take the change back.`,
+      `Fix the cause, or revert the change.`,
   );
 }

@@ -125,7 +125,7 @@ export async function waitFor<Result>(
       }
       throw new PacemakerError(
         "timeout",
-        `waited for ${wait.description}, but it did not within ${wait.timeoutSeconds} s:\n${formatDiagnostics(await wait.explain(status))}\n` +
+        `waited for ${wait.description}, but timed out after ${wait.timeoutSeconds} s:\n${formatDiagnostics(await wait.explain(status))}\n` +
           `Fix the cause and run this again.`,
       );
     }
@@ -168,7 +168,7 @@ export async function waitFor<Result>(
           throw new PacemakerError(
             "cluster",
             `waited for ${wait.description}, but the cluster has stopped trying:\n${formatDiagnostics(await wait.explain(status))}\n` +
-              `Fix the cause and run this again; failures on record are cleaned up then.`,
+              `Fix the cause and run this again; the next run cleans up the recorded failures.`,
           );
         }
       }
@@ -190,8 +190,8 @@ function acceptDespitePlans<Result>(
   if (result !== undefined)
     session.reporter.warn(
       wait.resources.join(", "),
-      `the cluster is idle, but its scheduler still plans an action for it. Pacemaker runs that with the next change or ` +
-        `recheck: "crm_simulate --live-check --run" shows it.`,
+      `the cluster is idle, but its scheduler still plans an action for it. Pacemaker will run the action at the next change or ` +
+        `recheck. Run "crm_simulate --live-check --run" to see it.`,
     );
   return result;
 }

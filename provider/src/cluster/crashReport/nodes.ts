@@ -168,7 +168,7 @@ export async function removeCrashReport(
     if (failed.length > 0)
       throw new PacemakerError(
         "cluster",
-        `${resource}: the drop-in of reportCrashes was deleted on ${at.node}, but systemd has not read that. ` +
+        `${resource}: the reportCrashes drop-in was deleted on ${at.node}, but systemd has not reloaded its configuration. ` +
           `Run "systemctl daemon-reload" there.\n${formatFailedCommands(failed)}`,
         at.target.host.address,
       );

@@ -46,6 +46,6 @@ export async function deleteFilesOnAllNodes(
   if (down.length > 0 && deletion.paths.length > 0)
     session.reporter.warn(
       resource,
-      `${down.join(", ")} is down and keeps these files: ${deletion.paths.join(", ")}. Delete them there by hand.`,
+      `${down.join(", ")} is down, so these files remain there: ${deletion.paths.join(", ")}. Delete them there manually.`,
     );
 }

@@ -125,7 +125,7 @@ export async function inspectFilesOnAllNodes(
     throw new PacemakerError(
       lost[0]!.error.kind,
       `${resource}: its files must be the same on every node, but ${lost[0]!.error.message}\n` +
-        `The cluster says that ${missingOnline.map(({ name }) => name).join(", ")} is online. Nothing was changed.`,
+        `The cluster reports that ${missingOnline.map(({ name }) => name).join(", ")} is online. Nothing was changed.`,
       lost[0]!.address,
     );
   const down = missing.map(({ name }) => name);
@@ -181,7 +181,7 @@ async function inspectAllHosts(
         address,
         error: new PacemakerError(
           "timeout",
-          `${address} has not answered yet.`,
+          `${address} has not responded yet.`,
         ),
       },
     ]),
@@ -274,7 +274,7 @@ function assertHostsAreClusterNodes(
     if (!status.nodes.some(({ name }) => name === node))
       throw new PacemakerError(
         "configuration",
-        `${resource}: ${target.host.label} is the node ${node}, and the cluster has only ` +
+        `${resource}: ${target.host.label} is the node ${node}, but the cluster's only nodes are ` +
           `${status.nodes.map(({ name }) => name).join(", ")}. Correct connection.hosts. Nothing was changed.`,
         target.host.address,
       );

@@ -172,7 +172,7 @@ export async function rollOut(
       if (failed.length > 0)
         throw new PacemakerError(
           "cluster",
-          `${resource}: the new files could not be put to use on ${node.at.node}:\n${formatFailedCommands(failed)}`,
+          `${resource}: the new files could not be activated on ${node.at.node}:\n${formatFailedCommands(failed)}`,
           node.at.target.host.address,
         );
       if (activation.byCluster) {
@@ -357,11 +357,11 @@ async function rollBack(
         return failed.length === 0
           ? []
           : [
-              `The old files are back on ${node.at.node}, and could not be put to use there:\n${formatFailedCommands(failed)}`,
+              `The old files were restored on ${node.at.node}, but could not be activated there:\n${formatFailedCommands(failed)}`,
             ];
       } catch (error) {
         return [
-          `The old files could not be put back on ${node.at.node}: ${asPacemakerError(error).message}`,
+          `The old files could not be restored on ${node.at.node}: ${asPacemakerError(error).message}`,
         ];
       }
     }),
@@ -372,8 +372,8 @@ async function rollBack(
     cause.kind,
     `${cause.message}\n` +
       (problems.length === 0
-        ? `The old files are back on every node.`
-        : `${problems.join("\n")}\nRun this again: it looks at what is there, and does what is missing.`),
+        ? `The old files were restored on every node.`
+        : `${problems.join("\n")}\nRun this again: it checks the files on each node and completes the remaining steps.`),
     cause.host,
   );
 }
@@ -386,7 +386,7 @@ export function formatFailedCommands(failed: readonly FailedCommand[]): string {
   return failed
     .map(
       ({ argv, code, words: output }) =>
-        `"${formatCommandName(argv)}" ended with exit code ${code}:\n${indent(output.trim() || "no output")}`,
+        `"${formatCommandName(argv)}" failed with exit code ${code}:\n${indent(output.trim() || "no output")}`,
     )
     .join("\n");
 }

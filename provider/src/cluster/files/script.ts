@@ -310,7 +310,7 @@ async function runFileScript<Result>(
   if (result.code === 127)
     throw new PacemakerError(
       "configuration",
-      `${resource}: there is no Python on ${host.label}, which works on the files there. Install python3 on that node.`,
+      `${resource}: Python is not installed on ${host.label}, but is required to manage the files there. Install python3 on that node.`,
       host.address,
     );
   try {
@@ -321,9 +321,9 @@ async function runFileScript<Result>(
   }
   throw new PacemakerError(
     "cluster",
-    `${resource}: the files on ${host.label} could not be worked on: Python ended with exit code ${result.code}:\n` +
+    `${resource}: the files on ${host.label} could not be processed: Python exited with code ${result.code}:\n` +
       // Show only the last line of the traceback. It names the error, and quotes no file contents.
-      `${indent(result.stderr.trim().split("\n").at(-1) ?? "")}\nRun this again; see whether that node has room on its disk.`,
+      `${indent(result.stderr.trim().split("\n").at(-1) ?? "")}\nCheck the free disk space on that node, and run this again.`,
     host.address,
   );
 }
@@ -332,22 +332,22 @@ const problemFormatters: Readonly<
   Record<string, (problem: FileProblem) => string>
 > = {
   "no-folder": ({ detail }) =>
-    `the folder ${detail} is not there: make it on each node, or correct the path`,
+    `the directory ${detail} does not exist: create it on each node, or correct the path`,
   "link-on-the-way": ({ detail }) =>
-    `${detail}, by a symbolic link: declare the real path`,
+    `${detail} through a symbolic link: declare the real path`,
   link: ({ detail }) =>
     `it is a symbolic link to ${detail}: declare the real path`,
-  folder: () => `it is a folder: declare a file`,
-  "no-file": () => `it is neither a file nor absent: choose another path`,
+  folder: () => `it is a directory: declare a file`,
+  "no-file": () => `it exists, but is not a regular file: choose another path`,
   "no-owner": ({ detail }) =>
-    `there is no user ${detail}: make it on each node, or correct "owner"`,
+    `the user ${detail} does not exist: create it on each node, or correct "owner"`,
   "no-group": ({ detail }) =>
-    `there is no group ${detail}: make it on each node, or correct "group"`,
+    `the group ${detail} does not exist: create it on each node, or correct "group"`,
   "too-large": () =>
-    `the folder has more than 5000 files or 64 MiB, too much to be copied for a check: move elsewhere what is not needed there, ` +
-    `or have "check" name a smaller one, or a file`,
-  changed: () => `it has changed meanwhile: run this again`,
-  system: ({ detail }) => `${detail}: see to it on that node`,
+    `the directory has more than 5000 files or 64 MiB, which is too much to copy for a check: move unneeded files elsewhere, ` +
+    `or name a smaller directory or a file in "check"`,
+  changed: () => `it was modified during this operation: run this again`,
+  system: ({ detail }) => `${detail}: fix this on that node`,
 };
 
 /** Throws a PacemakerError (conflict) that lists the file problems of all nodes, if there are any. */
@@ -367,6 +367,6 @@ export function assertNoFileProblems(
   if (lines.length === 0) return;
   throw new PacemakerError(
     "conflict",
-    `${resource}: its files cannot be what is declared. Nothing was changed.\n${lines.join("\n")}`,
+    `${resource}: its files cannot be written as declared. Nothing was changed.\n${lines.join("\n")}`,
   );
 }

@@ -296,7 +296,7 @@ function assertSameCluster(
   if (!names.some((name) => knownNames.includes(name)))
     throw new PacemakerError(
       "configuration",
-      `${host.label} belongs to another cluster (${names.join(", ")}) than the other hosts (${knownNames.join(", ")}). ` +
+      `${host.label} belongs to a different cluster (${names.join(", ")}) than the other hosts (${knownNames.join(", ")}). ` +
         `connection.hosts must name the nodes of one cluster.`,
       host.address,
     );
@@ -398,7 +398,7 @@ export async function runClusterCommand(
 }
 
 const quorumIgnoredNote =
-  ", and yet it goes on (no-quorum-policy=ignore): what is changed there is lost or undone once the others are back";
+  ", but keeps running (no-quorum-policy=ignore): changes made there are lost or reverted when the other nodes rejoin";
 
 /**
  * Parses the XML of crm_mon. If it shows no DC, checks for ACLs first: when they hide the configuration, crm_mon
@@ -433,14 +433,14 @@ export function parseToolOutput<Result>(
     if (error instanceof XmlDepthError)
       throw new PacemakerError(
         "cluster",
-        `what ${tool} printed on ${member.node} (${member.host.label}) is refused: ${error.message}. ` +
+        `the output of ${tool} on ${member.node} (${member.host.label}) was rejected: ${error.message}. ` +
           `Simplify or remove that element.`,
         member.host.address,
       );
     throw new PacemakerError(
       "cluster",
-      `what ${tool} printed on ${member.node} (${member.host.label}) cannot be read: ${(error as Error).message}. ` +
-        `Does the login shell there print something of its own?`,
+      `the output of ${tool} on ${member.node} (${member.host.label}) cannot be parsed: ${(error as Error).message}. ` +
+        `Check whether the login shell on that node prints extra output.`,
       member.host.address,
     );
   }

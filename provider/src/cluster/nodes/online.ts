@@ -26,7 +26,7 @@ export async function findOnlineNodes(
     if (!status.nodes.some(({ name }) => name === node))
       throw new PacemakerError(
         "configuration",
-        `${resource}: ${host.label} is the node ${node}, and the cluster has only ` +
+        `${resource}: ${host.label} is the node ${node}, but the cluster's only nodes are ` +
           `${status.nodes.map(({ name }) => name).join(", ")}. Correct connection.hosts. Nothing was changed.`,
         host.address,
       );
@@ -39,7 +39,7 @@ export async function findOnlineNodes(
       lost[0]!.error.kind,
       `${resource}: its unit must be stopped and disabled on every node, but ` +
         lost.map((host) => host.error.message).join("\n") +
-        `\nThe cluster says that ${unreached.map((node) => node.name).join(", ")} is online.`,
+        `\nThe cluster reports that ${unreached.map((node) => node.name).join(", ")} is online.`,
       lost[0]!.address,
     );
   const partitioned = members.filter(
@@ -92,7 +92,7 @@ async function reachNodes(
   for (const address of session.connection.hosts)
     lost.set(address, {
       address,
-      error: new PacemakerError("timeout", `${address} has not answered yet.`),
+      error: new PacemakerError("timeout", `${address} has not responded yet.`),
     });
   const online = nodes.filter((node) => node.online && !node.pending);
   const recordResult = async (address: string): Promise<void> => {

@@ -12,7 +12,7 @@ const exitTimeout = 124;
 const exitNotConnected = 102;
 
 const notInGroupRemedy =
-  "The ssh user may not use the cluster: put it into the group haclient, or let it use sudo.";
+  "The SSH user is not permitted to access the cluster: add it to the group haclient, or let it use sudo.";
 
 /**
  * Builds the error for a failed Pacemaker command. If permission was denied, runs `id` on the node to tell whether the
@@ -35,9 +35,9 @@ export async function commandError(
     member,
     command,
     result,
-    `${user} is in the group haclient, so it is an ACL of the cluster that forbids it ("pcs acl" shows them). ` +
-      `Give it a role that may: "pcs acl role create pulumi write xpath /cib", then "pcs acl user create ${user} pulumi" ` +
-      `("pcs acl role assign pulumi to user ${user}" where it has roles already); or let it use sudo.`,
+    `${user} is in the group haclient, so a cluster ACL is denying access ("pcs acl" lists the ACLs). ` +
+      `Give the user a role with write access: "pcs acl role create pulumi write xpath /cib", then "pcs acl user create ${user} pulumi" ` +
+      `("pcs acl role assign pulumi to user ${user}" if it already has roles); or let it use sudo.`,
   );
 }
 
@@ -75,7 +75,7 @@ function failure(
     result.code === exitNotConnected
       ? [
           "quorum",
-          `Pacemaker does not run on that node: "pcs cluster start" starts it.`,
+          `Pacemaker is not running on that node. Run "pcs cluster start" to start it.`,
         ]
       : result.code === exitInsufficientPrivileges
         ? ["rights", rightsRemedy]

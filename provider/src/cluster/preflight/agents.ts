@@ -54,15 +54,15 @@ export async function assertAgentAcceptsOptions(
   if (failures.length > 0)
     throw new PacemakerError(
       "conflict",
-      `${resource}: the agent ocf:${provider}:${type} could not start it on ` +
+      `${resource}: the agent ocf:${provider}:${type} would not be able to start it on ` +
         `${failures.map(([node]) => node).join(", ")}:\n` +
         failures
           .map(([node, validation]) =>
             indent(`${node}: ${describeValidationFailure(validation!)}`),
           )
           .join("\n") +
-        `\n${failures.some(([, validation]) => validation!.isMissing) ? "Install the agent there (the package resource-agents has it)" : remedy}, ` +
-        `or keep it from these nodes ("pcs constraint location ${pcsResourceSelector(placement, group ?? resource)} avoids NODE"). ` +
+        `\n${failures.some(([, validation]) => validation!.isMissing) ? "Install the agent there (it is in the package resource-agents)" : remedy}, ` +
+        `or ban the resource from these nodes ("pcs constraint location ${pcsResourceSelector(placement, group ?? resource)} avoids NODE"). ` +
         `Nothing was changed.`,
     );
   warnOfUncheckedNodes(session, resource, uncheckedNodes);
@@ -77,8 +77,8 @@ export function warnOfUncheckedNodes(
   if (uncheckedNodes.length > 0)
     session.reporter.warn(
       resource,
-      `whether it could start on ${uncheckedNodes.join(", ")} could not be checked: no answer by ssh. ` +
-        `Fix that, or add the node to connection.hosts.`,
+      `could not check whether it can start on ${uncheckedNodes.join(", ")}: no response over SSH. ` +
+        `Fix the connection, or add the node to connection.hosts.`,
     );
 }
 
@@ -125,7 +125,7 @@ function describeValidationFailure({
   reason,
 }: AgentValidation): string {
   if (reason !== "") return reason.replaceAll("\n", "; ");
-  return isMissing ? "it is not installed" : "it does not say why";
+  return isMissing ? "it is not installed" : "the agent reported no reason";
 }
 
 function validateCached(

@@ -66,7 +66,7 @@ export async function assertOptionsMatchMetadata(
       "conflict",
       `${resource}: the agent ${agent} cannot be used as declared:\n` +
         problems.map((line) => indent(line)).join("\n") +
-        `\n${isMissing ? `Install the agent there, or keep the resource from these nodes ("pcs constraint location ${pcsResourceSelector(placement, group ?? resource)} avoids NODE")` : `Correct "options" ("pcs ${describeSubcommand(agent)}" shows what the agent takes)`}. ` +
+        `\n${isMissing ? `Install the agent there, or ban the resource from these nodes ("pcs constraint location ${pcsResourceSelector(placement, group ?? resource)} avoids NODE")` : `Correct "options" ("pcs ${describeSubcommand(agent)}" lists the agent's options)`}. ` +
         `Nothing was changed.`,
       undefined,
       // Each node without the agent adds exactly one line, so equal counts mean that a missing agent is the only
@@ -142,8 +142,8 @@ async function readAgentMetadata(
   if (code === 105) return undefined;
   throw new PacemakerError(
     "cluster",
-    `crm_resource --show-metadata ${agent} has failed on ${host.address} (exit code ${code}):\n${indent(stderr || stdout)}\n` +
-      `Run it there by hand to see why. Nothing was changed.`,
+    `crm_resource --show-metadata ${agent} failed on ${host.address} (exit code ${code}):\n${indent(stderr || stdout)}\n` +
+      `Run it there manually to see why. Nothing was changed.`,
     host.address,
   );
 }

@@ -37,7 +37,7 @@ const defaultTimeout: PreflightTimeout = {
   late: (seconds) =>
     new PacemakerError(
       "timeout",
-      `the nodes have not all answered within ${seconds} s.`,
+      `not all nodes responded within ${seconds} s.`,
     ),
 };
 
@@ -64,10 +64,7 @@ export async function findPreflightError(
     firstObservation,
     timeoutsMs.connect,
     (seconds) =>
-      new PacemakerError(
-        "timeout",
-        `no node has answered within ${seconds} s.`,
-      ),
+      new PacemakerError("timeout", `no node responded within ${seconds} s.`),
   );
   const error =
     connectTimeoutError && !session.nodes.isReached
@@ -77,7 +74,7 @@ export async function findPreflightError(
   if (session.reporter.isFirst("preflight without answer"))
     session.reporter.warn(
       "cluster",
-      `whether it forbids what is declared could not be checked: ${error.message}`,
+      `could not check the declared resources against the cluster: ${error.message}`,
     );
 
   return undefined;

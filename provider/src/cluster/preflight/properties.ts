@@ -57,7 +57,8 @@ export async function assertValidClusterProperties(
   const mistakes = Object.entries(properties).flatMap(([name, value]) => {
     if (sameValue(name, currentValues[name], value)) return [];
     const option = options.get(name);
-    if (!option) return [`${name} is no property: check the spelling`];
+    if (!option)
+      return [`${name} is not a cluster property: check the spelling`];
     const expected = expectedOptionValue(name, option, value);
     return expected === undefined
       ? []
@@ -66,8 +67,8 @@ export async function assertValidClusterProperties(
   if (mistakes.length > 0)
     throw new PacemakerError(
       "conflict",
-      `${what}: Pacemaker on ${member.node} does not take these properties:\n` +
+      `${what}: Pacemaker on ${member.node} does not accept these properties:\n` +
         mistakes.map((line) => `- ${line}\n`).join("") +
-        `Correct "properties" ("pcs property describe", before pcs 0.11.6 "pcs property --all", shows what there is). Nothing was changed.`,
+        `Correct "properties" (list the valid ones with "pcs property describe", or "pcs property --all" before pcs 0.11.6). Nothing was changed.`,
     );
 }

@@ -131,8 +131,8 @@ export function protectDependentUnits(
     const { name, others, nodes } = bootConflict;
     throw new PacemakerError(
       "conflict",
-      `${resource}: ${name} must not start ${unit} at boot, but it is all that starts ${others.join(", ")} there (${nodes.join(", ")}). ` +
-        `Run "systemctl enable ${others.join(" ")}" and "systemctl disable ${name}" on those nodes first: that stops nothing. ` +
+      `${resource}: ${name} must not start ${unit} at boot, but it is the only unit that starts ${others.join(", ")} there (${nodes.join(", ")}). ` +
+        `Run "systemctl enable ${others.join(" ")}" and "systemctl disable ${name}" on those nodes first; these commands do not stop any service. ` +
         `Nothing was changed.`,
     );
   }
@@ -160,9 +160,9 @@ export function protectDependentUnits(
     ];
     throw new PacemakerError(
       "conflict",
-      `${resource}: Pacemaker alone must start ${unit}, so it has to be stopped on ${stopConflict.nodes.join(", ")} first, and with it ` +
-        `systemd stops ${stopConflict.others.join(", ")} there. Stop that by hand (${remedies.join(", ")}), or ` +
-        `have it depend on ${unit} no more. Nothing was changed.`,
+      `${resource}: only Pacemaker may start ${unit}, so it has to be stopped on ${stopConflict.nodes.join(", ")} first, but then ` +
+        `systemd would also stop ${stopConflict.others.join(", ")} there. Stop the dependent units manually (${remedies.join(", ")}), or ` +
+        `remove their dependency on ${unit}. Nothing was changed.`,
     );
   }
   const mustKeepRunning = (
@@ -181,7 +181,7 @@ export function protectDependentUnits(
     tell(
       resource,
       `${keptRunning.name} is left running on ${keptRunning.nodes.join(", ")}: ${keptRunning.others.join(", ")} would stop with it. ` +
-        `A restart of ${keptRunning.name}, such as an upgrade's, starts ${unit} there beside the cluster.`,
+        `A restart of ${keptRunning.name}, for example during an upgrade, starts ${unit} there outside the cluster's control.`,
     );
   return new Map(
     startersByNode.map(({ member, starters }) => [

@@ -74,19 +74,19 @@ export async function warnOfUnitSideEffects(
   if (stopped.size > 0)
     tell(
       resource,
-      `where Pacemaker starts ${unit}, systemd stops ${formatUnitNames(stopped)}, which conflicts with it and runs on ` +
-        `${formatNodeNames(stopped)}: have only one of the two enabled and in the cluster.`,
+      `when Pacemaker starts ${unit}, systemd stops ${formatUnitNames(stopped)}, which conflicts with it and runs on ` +
+        `${formatNodeNames(stopped)}: keep only one of the two enabled or managed by the cluster.`,
     );
   if (disabled.size > 0)
     tell(
       resource,
-      `disabling ${unit} disables ${formatUnitNames(disabled)} with it on ${formatNodeNames(disabled)} (Also= in its [Install] section): that ` +
-        `starts at boot no more. "systemctl enable ${formatUnitNames(disabled, " ")}" there afterwards brings it back, unless it starts ${unit}.`,
+      `disabling ${unit} also disables ${formatUnitNames(disabled)} on ${formatNodeNames(disabled)} (Also= in its [Install] section), which then ` +
+        `no longer starts at boot. Run "systemctl enable ${formatUnitNames(disabled, " ")}" there afterwards to enable it again, unless it starts ${unit}.`,
     );
   if (lostAliases.size > 0)
     tell(
       resource,
-      `while ${unit} is disabled, systemd does not know it as ${formatUnitNames(lostAliases)} (Alias= in its [Install] section): use its own ` +
+      `while ${unit} is disabled, systemd does not recognize the alias ${formatUnitNames(lostAliases)} (Alias= in its [Install] section): use the unit's real ` +
         `name in scripts and in other units on ${formatNodeNames(lostAliases)}.`,
     );
 }

@@ -92,8 +92,8 @@ export async function disableUnit(
       if (isOutsideCluster && holdReason !== undefined)
         session.reporter.warn(
           resource,
-          `${name} runs on ${member.node} without Pacemaker, which would not start it now (${holdReason}); left so. Stop it ` +
-            `there before Pacemaker acts on it again.`,
+          `${name} runs on ${member.node} outside the cluster's control. It was left running, because Pacemaker would not start it now (${holdReason}). Stop it ` +
+            `there before Pacemaker manages it again.`,
         );
       if (!before.isEnabled && !shouldStop) return;
       const argv = [
@@ -112,9 +112,9 @@ export async function disableUnit(
         if (code !== 0)
           throw new PacemakerError(
             "cluster",
-            `${resource}: ${name} on ${member.node} is linked from ${file}. To disable it takes that link away, and ` +
-              `"systemctl link ${file}", which brings it back, fails there (exit code ${code}):\n${indent(stderr || "no output")}\n` +
-              `Copy the file to /etc/systemd/system, or run "systemctl disable ${name}" and that command by hand; then run this again.`,
+            `${resource}: ${name} on ${member.node} is linked from ${file}. Disabling it removes that link, and ` +
+              `"systemctl link ${file}", which restores the link, fails there (exit code ${code}):\n${indent(stderr || "no output")}\n` +
+              `Copy the file to /etc/systemd/system, or run "systemctl disable ${name}" and that command manually; then run this again.`,
             member.host.address,
           );
       }
@@ -138,7 +138,7 @@ export async function disableUnit(
         if (code !== 0)
           session.reporter.warn(
             resource,
-            `${name} is no longer linked into systemd's folders on ${member.node}, and could not be linked again: run ` +
+            `${name} is no longer linked into systemd's unit directories on ${member.node}, and could not be linked again: run ` +
               `"systemctl link ${file}" there, or Pacemaker cannot start it.`,
           );
       }
@@ -149,7 +149,7 @@ export async function disableUnit(
           `${resource}: ${name} on ${member.node} (${member.host.label}) is still ` +
             `${after.isEnabled ? "enabled" : "active"} after "${argv.join(" ")}" (${result.code < 0 ? "no answer" : `exit code ${result.code}`}):\n` +
             `${indent(result.stderr || result.stdout || "no output")}\n` +
-            `Stop and disable it there by hand ("journalctl -u ${unit}" may say why), and run this again.`,
+            `Stop and disable it there manually ("journalctl -u ${unit}" may show the cause), and run this again.`,
           member.host.address,
         );
     }),

@@ -95,17 +95,17 @@ export async function findUnit(
   if (first.name !== shortUnitName(declared))
     tell(
       resource,
-      `its unit "${declared}" is another name of ${first.name}.service, and that is the one that Pacemaker runs. Such a name ` +
-        `may be gone while the unit is disabled: better set unit to "${first.name}".`,
+      `its unit "${declared}" is an alias of ${first.name}.service, which is the unit that Pacemaker runs. An alias ` +
+        `may not exist while the unit is disabled: consider setting unit to "${first.name}".`,
     );
   for (const { member, unit } of nodeUnits) {
     const targets = unit.startedBy.filter((name) => name.endsWith(".target"));
     if (unit.isStatic && targets.length > 0)
       tell(
         resource,
-        `${unit.name} starts on ${member.node} at every boot, beside the cluster: ${targets.join(", ")} wants it, and it is static, so ` +
-          `that "systemctl disable" does not end that. ` +
-          `"ln -s /dev/null /etc/systemd/system/${targets[0]}.wants/${fullUnitName(unit.name)}" there does.`,
+        `${unit.name} starts on ${member.node} at every boot, outside the cluster's control: ${targets.join(", ")} wants it, and it is static, so ` +
+          `"systemctl disable" has no effect. ` +
+          `Run "ln -s /dev/null /etc/systemd/system/${targets[0]}.wants/${fullUnitName(unit.name)}" there to prevent this.`,
       );
   }
   const startersByNode = await Promise.all(
@@ -197,8 +197,8 @@ function assertUnitUsable(
     throw new PacemakerError(
       "cluster",
       `${resource}: "${declared}" on ${ambiguous.member.node} is an empty wrapper for several units: ` +
-        `${ambiguous.instances.join(", ")}. It would count as running whatever became of them, so give as "unit" the one ` +
-        `that Pacemaker shall run. Nothing was changed.`,
+        `${ambiguous.instances.join(", ")}. It would count as running even if they failed, so set "unit" to the one ` +
+        `that Pacemaker should run. Nothing was changed.`,
       ambiguous.member.host.address,
     );
   const missing = nodeUnits.filter(({ unit }) => unit.loadState !== "loaded");
@@ -221,11 +221,11 @@ function assertUnitUsable(
   if (names.size > 1)
     throw new PacemakerError(
       "cluster",
-      `${resource}: the unit behind "${declared}" is not the same on every node: ` +
+      `${resource}: "${declared}" does not resolve to the same unit on every node: ` +
         nodeUnits
           .map(({ member, unit }) => `${unit.name} on ${member.node}`)
           .join(", ") +
-        `. Install the same version everywhere, or give "unit". Nothing was changed.`,
+        `. Install the same version everywhere, or set "unit". Nothing was changed.`,
     );
 }
 
@@ -299,9 +299,9 @@ async function assertOldUnitStopsAlone(
   if (conflict)
     throw new PacemakerError(
       "conflict",
-      `${resource}: to run ${unit}, Pacemaker first stops ${oldUnit} on ${conflict.node}, and with it systemd stops ` +
-        `${conflict.others.join(", ")} there. Remove ${resource} and declare a resource for each of them, or stop what shall ` +
-        `not run any more ("systemctl stop ${conflict.others.join(" ")}"). Nothing was changed.`,
+      `${resource}: to run ${unit}, Pacemaker first stops ${oldUnit} on ${conflict.node}, and systemd would then also stop ` +
+        `${conflict.others.join(", ")} there. Remove ${resource} and declare a resource for each of them, or stop the units that ` +
+        `should no longer run ("systemctl stop ${conflict.others.join(" ")}"). Nothing was changed.`,
     );
 }
 

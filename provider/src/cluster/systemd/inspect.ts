@@ -118,7 +118,7 @@ async function queryPrimaryNames(
   if (primaryNames.length !== names.length)
     throw new PacemakerError(
       "cluster",
-      `systemctl show on ${member.node} answered for ${primaryNames.length} units, asked for ${names.join(", ")}. ` +
+      `systemctl show on ${member.node} returned ${primaryNames.length} units when queried for ${names.join(", ")}. ` +
         `See "systemctl status" there.`,
       member.host.address,
     );

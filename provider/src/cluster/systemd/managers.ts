@@ -29,20 +29,22 @@ export function assertNoSecondManager(
   if (other.kind === "daemon")
     throw new PacemakerError(
       "conflict",
-      `${id}: the cluster's resource ${other.id} (${other.agent}) runs the service of ${unit} already, without its unit. ` +
-        `To have ${id} run it, remove that one first ("pcs resource delete ${other.id}": the service is down until ${id} ` +
+      `${id}: the cluster's resource ${other.id} (${other.agent}) already runs the same service as ${unit}, without using the systemd unit. ` +
+        `To have ${id} run it, remove ${other.id} first ("pcs resource delete ${other.id}": the service is down until ${id} ` +
         `starts it). Nothing was changed.`,
     );
   const otherUnit = shortUnitName(other.units[0]!);
   const isSame = otherUnit === unit;
   throw new PacemakerError(
     "conflict",
-    `${id}: the cluster's resource ${other.id} manages ${other.agent} already. ` +
-      (isSame ? "" : `That is ${unit}, or stops and starts it. `) +
+    `${id}: the cluster's resource ${other.id} already manages ${other.agent}. ` +
+      (isSame
+        ? ""
+        : `That unit is an alias of ${unit}, or stops and starts it. `) +
       (other.parent
-        ? `It is in the clone ${other.parent.id}: leave the service to that, or remove it first. `
+        ? `It is in the clone ${other.parent.id}: let the clone manage the service, or remove the clone first. `
         : other.agent.startsWith("systemd:")
-          ? `Set resourceId to "${other.id}"${isSame ? "" : ` and adopt to "update"`} to take it over, or remove it first. Where it is this one under another Pulumi name, keep its id (an SmtpStack's: idPrefix) and name the old one in aliases. `
+          ? `Set resourceId to "${other.id}"${isSame ? "" : ` and adopt to "update"`} to adopt it, or remove it first. If you renamed this resource in the program, keep its id (idPrefix for an SmtpStack) and list the old name in aliases. `
           : `Remove it first ("pcs resource delete ${other.id}" stops the service). `) +
       `Nothing was changed.`,
   );
@@ -59,7 +61,7 @@ export function warnOfLikelyManagers(
     if (other.kind === "perhaps" && other.id !== id)
       tell(
         id,
-        `the cluster's resource ${other.id} (${other.agent}) may run the service of ${unit} as well. Then each stops the ` +
-          `other's: remove one of the two, unless they have configurations, addresses and data of their own.`,
+        `the cluster's resource ${other.id} (${other.agent}) may run the same service as ${unit}. If so, each would stop the ` +
+          `other's service: remove one of the two, unless they have separate configurations, addresses and data.`,
       );
 }

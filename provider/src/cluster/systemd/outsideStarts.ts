@@ -44,14 +44,14 @@ export async function warnOfOutsideStarts(
     if (start.disable === undefined)
       tell(
         resource,
-        `systemd can still start its unit on ${nodeList}, beside the cluster: ${describeStartLink(start, unit)}. ` +
+        `systemd can still start its unit on ${nodeList}, outside the cluster's control: ${describeStartLink(start, unit)}. ` +
           startLinkRemedy(start, unit),
       );
     else
       tell(
         resource,
-        `its unit can still be started by ${start.by} on ${nodeList}, beside the cluster: ` +
-          `"systemctl disable ${start.disable}" there ends it.`,
+        `its unit can still be started by ${start.by} on ${nodeList}, outside the cluster's control. ` +
+          `Run "systemctl disable ${start.disable}" there to prevent this.`,
       );
   }
 }

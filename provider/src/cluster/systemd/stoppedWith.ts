@@ -41,8 +41,8 @@ export async function warnOfPartOfUnits(
   for (const [name, nodes] of nodesByUnit)
     tell(
       resource,
-      `systemd stops ${unit} wherever ${name} stops (PartOf= in its [Unit] section, on ` +
-        `${nodes.sort().join(", ")}), also where Pacemaker or an upgrade stops that: until Pacemaker's next monitor nobody starts it ` +
-        `again. To part them, put a copy of its unit file without that line into /etc/systemd/system on each node.`,
+      `systemd stops ${unit} whenever ${name} stops (PartOf= in its [Unit] section, on ` +
+        `${nodes.sort().join(", ")}), even if Pacemaker or an upgrade stops ${name}. It then stays stopped until Pacemaker's next monitor ` +
+        `operation. To remove this dependency, put a copy of its unit file without that line into /etc/systemd/system on each node.`,
     );
 }

@@ -200,8 +200,8 @@ function groupMemberRejectedError(
 ): PacemakerError {
   return new PacemakerError(
     "conflict",
-    `${what}: ${rejectedMember}, of the same group ${group}, could not be made, and its own error says why. Nothing was ` +
-      `changed for ${what}: what runs goes on running. Fix the cause, and run this again.`,
+    `${what}: ${rejectedMember}, another member of the group ${group}, could not be created or updated; see its error. Nothing was ` +
+      `changed for ${what}: running resources keep running. Fix the cause, and run this again.`,
   );
 }
 

@@ -39,7 +39,7 @@ export function warnOfReplayedCreate(
 ): void {
   session.reporter.warn(
     id,
-    `was taken away by somebody else's change right after it had been made, as by older pcs commands, which write the whole ` +
-      `configuration back. It was made again; "pulumi up --refresh" shows whether anything else is missing.`,
+    `was removed by someone else's change right after it was created (older pcs commands, for example, overwrite the whole ` +
+      `configuration). It was recreated. Run "pulumi up --refresh" to check whether anything else is missing.`,
   );
 }

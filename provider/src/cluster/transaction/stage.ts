@@ -247,8 +247,8 @@ export function parseStagingOutput(
       return {
         isUnable: true,
         error: refuse(
-          `${node}: pcs there is started by something else than Python, and would take the options of "${formatCommand(command)}" as ` +
-            `arguments, where everybody on the node may read them. Put the distribution's own /usr/sbin/pcs back in its place.`,
+          `${node}: pcs on this node is not run directly by Python, so it would receive the options of "${formatCommand(command)}" as ` +
+            `command line arguments, which every user on the node can read. Restore the distribution's original /usr/sbin/pcs.`,
         ),
       };
     const refused = sections.get(`command-${index}`);
@@ -281,7 +281,7 @@ export function parseStagingOutput(
         `the change could not be prepared on ${node}: the script ended early and printed\n` +
           indent(
             diff
-              ? "a part of the difference, which is left out here. Is there room in /tmp?"
+              ? "part of the CIB diff, which is omitted here. Check the free space in /tmp."
               : output,
           ),
       ),
@@ -300,7 +300,7 @@ export function parseStagingOutput(
   if (errors !== undefined)
     return {
       error: refuse(
-        `crm_verify on ${node} refuses the changed configuration (exit code ${verified.code}):\n${indent(shortenToolOutput(errors))}`,
+        `crm_verify on ${node} rejected the changed configuration (exit code ${verified.code}):\n${indent(shortenToolOutput(errors))}`,
       ),
     };
   // crm_diff exits with 1 if it found a difference, so only higher codes are failures.
@@ -351,7 +351,7 @@ function shortenToolOutput(output: string): string {
     ...before.filter((line) => !/^\s*\d*\s*<.*>\s*$/.test(line)),
     ...(last === undefined
       ? []
-      : [`it broke off by a mistake of its own: ${last}`]),
+      : [`the command crashed with an internal error: ${last}`]),
   ].join("\n");
 }
 
@@ -408,6 +408,6 @@ function redactCommandOutput(
     (value) => value.length > 2 && output.includes(value),
   );
   return containsSecret
-    ? "(its words are left out: they hold the value of an option, which may be a secret)"
+    ? "(output omitted: it contains the value of an option, which may be a secret)"
     : shortenToolOutput(output);
 }

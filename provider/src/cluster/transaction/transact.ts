@@ -330,9 +330,9 @@ async function runTransaction(
   }
   throw new PacemakerError(
     "conflict",
-    `${remaining.map(({ what }) => what).join(", ")}: the cluster's configuration was changed by somebody else each of ` +
-      `the ${maxPlanAttempts} times that this change was ready. Nothing was changed by it. See who writes ("pcs status", the ` +
-      `cluster's log) and run it again.`,
+    `${remaining.map(({ what }) => what).join(", ")}: the cluster's configuration was changed by someone else during each of ` +
+      `the ${maxPlanAttempts} attempts to apply this change. The change was not applied. Find out what else is changing the configuration ("pcs status", the ` +
+      `cluster's log) and run this again.`,
   );
 }
 
@@ -343,7 +343,7 @@ function unverifiedPushError(
 ): PacemakerError {
   return new PacemakerError(
     "unknown-outcome",
-    `${pushError.message}\nIt could not be checked again: ${error instanceof Error ? error.message : String(error)}`,
+    `${pushError.message}\nThe outcome could not be checked: ${error instanceof Error ? error.message : String(error)}`,
     pushError.host,
   );
 }
@@ -394,9 +394,9 @@ function warnOfOfflineNodes(
     const staleResourceIds = findResourcesRecordedOn(session, nodes);
     session.reporter.warn(
       "cluster",
-      `offline: ${offline}. The others do the work.` +
+      `offline: ${offline}. Continuing with the other nodes.` +
         (staleResourceIds.length > 0
-          ? ` The outputs of ${staleResourceIds.join(", ")} are of the time before: "pulumi up --refresh" looks again.`
+          ? ` The outputs of ${staleResourceIds.join(", ")} are out of date: run "pulumi up --refresh" to update them.`
           : ""),
     );
   }
