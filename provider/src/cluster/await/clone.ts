@@ -2,7 +2,7 @@
 import { PacemakerError } from "../../common/errors";
 import { clonedPrimitives } from "../../model/cib";
 import { isDisabled } from "../../model/staging";
-import type { ClusterStatus } from "../../model/status";
+import { hasOperationInProgress, type ClusterStatus } from "../../model/status";
 import { observeRecent } from "../cibReader";
 import { collectEvidence } from "../../diagnosis/collectEvidence";
 import { diagnoseNotStarted } from "../../diagnosis/explain";
@@ -110,6 +110,14 @@ export async function waitForClone(
       return instances.nodes.length > 0 && noneFailed
         ? { instances, current }
         : undefined;
+    },
+    isResourceReady: (current, primitiveId) => {
+      const resource = current.resources.get(primitiveId);
+      return (
+        findCloneInstances(current, [primitiveId]).nodes.length > 0 &&
+        !resource?.failed &&
+        !hasOperationInProgress(resource)
+      );
     },
     untilSettled: true,
     explain,

@@ -79,6 +79,10 @@ export async function waitForHotStandby(
         nodesMissingService(status, service).length === 0
           ? findStarted(status)
           : undefined,
+      isResourceReady: (status, id) =>
+        id === service
+          ? nodesMissingService(status, service).length === 0
+          : findCommonStartedNode(status, [id]) !== undefined,
       // Right after a change, a resource that is about to restart still appears as started.
       untilSettled: true,
       explain,

@@ -51,6 +51,8 @@ export async function waitForScheduledActions(
     resources: ids,
     timeoutSeconds: startTimeoutSeconds(cib, ids),
     reached: (current) => current,
+    isResourceReady: (current, id) =>
+      !hasOperationInProgress(current.resources.get(id)),
     untilSettled: true,
     explain: (current) => diagnoseNotStopped(current, cib, ids),
   });

@@ -97,6 +97,8 @@ export async function waitForStart(
             ? undefined
             : { node, cib: attemptCib, status };
         },
+        isResourceReady: (status, id) =>
+          findCommonStartedNode(status, [id]) !== undefined,
         untilSettled,
         ...(attemptCib === initialCib ? { seen } : {}),
         idleGraceMs: attributeDampeningMs(attemptCib, awaitedIds),

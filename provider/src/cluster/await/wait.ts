@@ -15,12 +15,9 @@ import {
 } from "../cibReader";
 import { isNodeLostError } from "../nodes/nodeSet";
 import type { ClusterSession } from "../../session/clusterSession";
-import {
-  type Diagnostic,
-  formatDiagnostics,
-  formatDiagnostic,
-} from "../../diagnosis/diagnostic";
+import { type Diagnostic, formatDiagnostics } from "../../diagnosis/diagnostic";
 import { poll, pollNeverEnds } from "../../common/poll";
+import { describeProgress } from "./progress";
 
 /** Describes the state that `waitFor` waits for. */
 export interface WaitOptions<Result> {
@@ -35,6 +32,8 @@ export interface WaitOptions<Result> {
    * @throws PacemakerError if the state can no longer be reached.
    */
   readonly reached: (status: ClusterStatus) => Result | undefined;
+  /** Whether one of the resources is already in the awaited state. Progress lines omit such resources. */
+  readonly isResourceReady?: (status: ClusterStatus, id: string) => boolean;
   /**
    * Whether the result counts only when no action is scheduled or running for the resources. Right after a change, a
    * resource that is about to restart still appears as started.
@@ -130,12 +129,12 @@ export async function waitFor<Result>(
       );
     }
     if (round.isProgressDue()) {
-      const [firstDiagnostic] = await wait.explain(status);
+      const diagnostics = await wait.explain(status);
       session.reporter.progress(
         wait.description,
         elapsedMs / 1000,
         wait.timeoutSeconds,
-        firstDiagnostic ? formatDiagnostic(firstDiagnostic) : "",
+        describeProgress(status, diagnostics, wait.isResourceReady),
       );
     }
     if (elapsedMs > minIdleGraceMs) {
