@@ -97,6 +97,6 @@ function omitAgentValues(
     left:
       agentValueNames.length === 0
         ? []
-        : [`${agentValueNames.join(", ")}, which an agent says itself`],
+        : [`${agentValueNames.join(", ")}, which a resource agent sets`],
   };
 }

@@ -44,17 +44,17 @@ function convertConstraint(constraint: Constraint): ConvertedObject {
       id,
       why:
         temporaryInfo.end === undefined
-          ? "is DRBD's, which takes it away itself once it has synchronized the data"
+          ? "was created by DRBD, which removes it once the data is synchronized"
           : temporaryInfo.by === "provider"
-            ? `is a hold that a failed run has left ("pulumi up" on that stack ends it)`
-            : `is an operator's move or ban ("${temporaryInfo.end}" ends it)`,
+            ? `is a temporary constraint left by a failed run (run "pulumi up" on that stack to remove it)`
+            : `is an operator's move or ban (run "${temporaryInfo.end}" to remove it)`,
     };
   const rule = child(element, "rule");
   const sets = children(element, "resource_set");
   if ("rsc-pattern" in attributes || (kind === "location" && sets.length > 0))
     return {
       id,
-      why: "is for several resources at once, by a pattern or by sets, and a LocationConstraint is for one",
+      why: "applies to several resources through a pattern or resource sets, but a LocationConstraint applies to only one",
     };
   if (sets.some((set) => "id-ref" in set.attributes))
     return { id, why: "refers to a set of another constraint" };
@@ -100,7 +100,10 @@ function convertConstraint(constraint: Constraint): ConvertedObject {
   );
   return differences.length === 0
     ? declaration
-    : { id, why: `cannot be said: ${differences.join("; ")}` };
+    : {
+        id,
+        why: `cannot be expressed exactly with the inputs of a constraint: ${differences.join("; ")}`,
+      };
 }
 
 /**

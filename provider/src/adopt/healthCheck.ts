@@ -140,7 +140,7 @@ export function createHealthCheckAdjuster(
  */
 export function withAgentFilesNote(declaration: Declaration): Declaration {
   const note =
-    "the files of its agent on the nodes, which only the input healthCheck of an SmtpStack installs and removes";
+    "its agent's files on the nodes, which are installed and removed only by the healthCheck input of an SmtpStack";
   return isHealthCheckDeclaration(declaration)
     ? { ...declaration, left: [...declaration.left, note] }
     : declaration;

@@ -48,7 +48,7 @@ export function alertDeclarations(cib: Cib): ConvertedObject[] {
       })),
     };
     const left = [
-      ...(child(element, "select") ? ["the events that it is for"] : []),
+      ...(child(element, "select") ? ["its event filter (<select>)"] : []),
       ...describeUndeclaredAlertSets(element),
       ...children(element, "recipient").flatMap((recipient) => {
         const { id, value } = recipient.attributes;
@@ -80,7 +80,9 @@ export function roleDeclarations(cib: Cib): ConvertedObject[] {
     };
     const hasAllPermissions =
       permissions.length === children(element, "acl_permission").length;
-    const left = hasAllPermissions ? [] : ["permissions for a type of element"];
+    const left = hasAllPermissions
+      ? []
+      : ["its permissions by element type (object-type)"];
     return fitDeclaration(id, [{ kind: "aclRole", inputs, left }]);
   });
 }

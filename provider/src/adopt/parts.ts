@@ -30,7 +30,7 @@ export function describeOperatorSettings(
 ): string[] {
   return names.flatMap((name) =>
     name in values
-      ? [`${name}=${values[name]}, which is the operator's to say`]
+      ? [`${name}=${values[name]}, which is controlled by the operator`]
       : [],
   );
 }
@@ -49,7 +49,9 @@ function describeSet(
     : [
         formatRedactedPairs(values) +
           ownerSuffix +
-          (isRuled ? `, which holds only while the rule of ${id} does` : ""),
+          (isRuled
+            ? `, which applies only while the rule of ${id} matches`
+            : ""),
       ];
 }
 
@@ -73,7 +75,7 @@ export function describeUndeclaredParts({
     ...(description === "" ? [] : [formatRedactedPairs({ description })]),
     ...(kind === "primitive"
       ? describeSets(optionSets.filter(isRuled))
-      : describeSets(optionSets, " of all that it holds")),
+      : describeSets(optionSets, " for all the resources that it contains")),
     ...describeSets(metaSets.filter(isRuled)),
   ];
 }

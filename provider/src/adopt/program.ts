@@ -82,7 +82,7 @@ export function printProgram(
     ...sectionTexts,
     ...(undeclaredComments.length > 0
       ? [
-          ["// Not declared, and left as it is:", ...undeclaredComments].join(
+          ["// Not declared, and left unchanged:", ...undeclaredComments].join(
             "\n",
           ),
         ]
@@ -220,7 +220,7 @@ function createStatementPrinter(
         expressionsById.set(id, `${variable}${accessPath}`);
     return [
       ...(left.length > 0
-        ? [lineComment(`Left as it is: ${left.join("; ")}.`)]
+        ? [lineComment(`Left unchanged: ${left.join("; ")}.`)]
         : []),
       printNewStatement(variable, `pacemaker.${className}`, args),
     ].join("\n");

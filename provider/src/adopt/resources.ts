@@ -54,11 +54,16 @@ function convertResourceElement(
       return [
         {
           id,
-          why: "is a template: what is made from it is declared with all that it has from there",
+          why: "is a template: the resources that use it are declared with the settings that they inherit from it",
         },
       ];
     default:
-      return [{ id, why: `is a <${name}>, which no resource declares` }];
+      return [
+        {
+          id,
+          why: `is a <${name}> element, which no resource type can declare`,
+        },
+      ];
   }
 }
 
@@ -70,7 +75,7 @@ function convertPrimitive(
 ): ConvertedObject {
   const { id, agent, group, meta } = primitive;
   if (agent === "ocf:pacemaker:remote" || "remote-node" in meta)
-    return { id, why: "makes a remote node of the cluster" };
+    return { id, why: "defines a Pacemaker Remote node" };
   const { declarable, left } = withoutOperatorMeta(primitive);
   const common = { group, meta: toTypedValues(declarable) };
   if (agent.startsWith("stonith:"))
@@ -197,7 +202,7 @@ function convertFenceDevice(
       inputs,
       left: [
         ...notes,
-        "the nodes that it is for, which are spelled in a way that hosts does not take",
+        "the nodes that it fences, which are written in a format that the hosts input does not accept",
       ],
     },
   ]);

@@ -134,7 +134,12 @@ export function defaultsDeclarations(cib: Cib): ConvertedObject[] {
         if (referencedId !== undefined)
           return [referencedSet(referencedId, section)];
         if (name !== "meta_attributes")
-          return [{ id, why: `is a <${name}>, which no resource declares` }];
+          return [
+            {
+              id,
+              why: `is a <${name}> element, which no resource type can declare`,
+            },
+          ];
         const set = findDefaultsSet(cib, of, id)!;
         const inputs = {
           values: toTypedValues(set.values),
@@ -218,7 +223,7 @@ function findUndeclarableSets(
     if (referencedId !== undefined)
       return [{ ...referencedSet(referencedId, owner), owner }];
     return isRuled
-      ? [{ id, why: "holds only while its rule does", owner }]
+      ? [{ id, why: "applies only while its rule matches", owner }]
       : [];
   });
 }
@@ -226,5 +231,5 @@ function findUndeclarableSets(
 /** Reports an attribute set that `referrer` includes through an id-ref. */
 const referencedSet = (id: string, referrer: string): Undeclared => ({
   id,
-  why: `counts for ${referrer} too, which refers to it: no resource declares that`,
+  why: `also applies to ${referrer} through an id-ref, which no resource type can declare`,
 });

@@ -48,17 +48,18 @@ import { Deployment } from "../session/deployment";
 
 export const adoptCommand = defineCommand({
   usage: "[--out FILE [--force]] [CONNECTION] [ID...]",
-  help: `adopt reads a cluster and writes the program that declares it as it stands, or what of
-it is named: "npx pulumi-pacemaker adopt --out index.ts". Secrets stand in it as Pulumi
-config, with the commands that set them. Before it writes, the handlers of this
-package take all of it over on a copy of the cluster's configuration: what "pulumi up"
-would change is said. The cluster is not touched. If adopt fails while its standard
+  help: `adopt reads a cluster and writes a program that declares its current configuration, or
+only the objects that you name: "npx pulumi-pacemaker adopt --out index.ts". The program
+reads secrets from Pulumi config, and lists the commands that set them. Before writing,
+adopt simulates the program on a copy of the cluster's configuration, and reports what
+"pulumi up" would change. The cluster is not modified. If adopt fails while its standard
 output is redirected, it prints a program that throws.
 
-  ID                   a resource, group, clone, constraint, tag, ...; with a resource
-                       come its group or clone, and what is about these alone
-  --out FILE           where the program goes (the standard output). If adopt fails,
-                       FILE is not touched
+  ID                   a resource, group, clone, constraint, tag, ... A resource
+                       includes its group or clone, and the objects that refer only
+                       to the selected resources
+  --out FILE           write the program to FILE (default: standard output). If adopt
+                       fails, FILE is left unchanged
   --force              replace FILE if it exists
 `,
   options: {
@@ -132,11 +133,11 @@ async function adopt(
   const undeclarable = unknown.filter((id) => existsInCluster(cib, id));
   if (undeclarable.length > 0)
     throw new UsageError(
-      `${undeclarable.join(", ")}: the cluster has it, but nothing of it that a program could declare by itself. Leave it out`,
+      `${undeclarable.join(", ")}: exists in the cluster, but has nothing that a program can declare separately. Remove it from the command line`,
     );
   if (unknown.length > 0)
     throw new UsageError(
-      `the cluster has no ${unknown.join(", ")}: "pcs config" shows what there is`,
+      `the cluster has no ${unknown.join(", ")}: run "pcs config" to see the existing ids`,
     );
   const selected = ids.length === 0 ? all : selectObjects(cib, all, ids);
   const { result, changes: inCluster } = await verifyByDryRun(
@@ -201,7 +202,7 @@ async function describeAgentChanges(
       return nodes.length === 0
         ? []
         : [
-            `"pulumi up" would install the agent of ${id} on ${nodes.join(", ")}: it is missing there, or differs from that of this version`,
+            `"pulumi up" would install the agent of ${id} on ${nodes.join(", ")}: it is missing there, or differs from the agent in this version of the package`,
           ];
     }),
   );
@@ -349,7 +350,7 @@ function describeChanges({ results, shadow, stopped }: DryRunResult): string[] {
     .filter(({ outcome }) => outcome !== "taken over")
     .map(({ operation, outcome, why }) =>
       [
-        `${operation.name} ${outcome === "not looked at" ? "could not be checked" : `would be ${outcome}`}`,
+        `${operation.name} ${outcome === "not looked at" ? "could not be checked" : outcome === "not reached" ? "would not be reached" : `would be ${outcome}`}`,
         ...(why === undefined ? [] : [why]),
       ].join(": "),
     );
@@ -361,7 +362,7 @@ function describeChanges({ results, shadow, stopped }: DryRunResult): string[] {
     .filter(([id]) => !isDisabledByOperator(cib, id))
     .map(
       ([id, why]) =>
-        `${id} does not run. "pulumi up" tries to start it, and takes it over as it is if that fails: ${why.join("; ")}`,
+        `${id} is not running. "pulumi up" will try to start it, and will adopt it as it is if that fails: ${why.join("; ")}`,
     );
   return [...changed, ...notRunning, ...new Set(nodeCommands)];
 }

@@ -74,7 +74,9 @@ export function defineCommand<const CommandOptions extends Options>({
         definition.options,
       );
       if (!takesWords && positionals.length > 0)
-        throw new UsageError(`${name} takes no "${positionals[0]}"`);
+        throw new UsageError(
+          `${name} does not accept the argument "${positionals[0]}"`,
+        );
       return run({ values, output, words: positionals, cli });
     },
   };

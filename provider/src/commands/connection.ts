@@ -26,20 +26,20 @@ export const connectionOptions = {
   cwd: { type: "string" },
 } as const;
 
-export const connectionHelp = `  --host HOST          the ssh address of a node; once for each node. Without it, the
-                       connection is that of the Pulumi stack in this folder:
-                       its pacemaker:connection, or else the one in its state.
+export const connectionHelp = `  --host HOST          the ssh address of a node; repeat it for each node. Without it,
+                       the connection comes from the Pulumi stack in this folder: from
+                       its pacemaker:connection setting, or else from its state.
                        The next four options override that connection
-  --port PORT          the ssh port (22)
-  --user USER          the login user (root)
-  --identity FILE      a private key without a passphrase (those of the agent)
-  --known-hosts FILE   the hosts' keys (the user's and the system's files)
+  --port PORT          the ssh port (default: 22)
+  --user USER          the login user (default: root)
+  --identity FILE      a private key without a passphrase (default: the agent's keys)
+  --known-hosts FILE   the known_hosts file (default: the user's and the system's)
   --ssh-config [FILE]  resolve each --host as ssh does: host name, user, port, keys and
-                       jump hosts (ssh's own configuration files). The four options
-                       above take precedence
-  --connection FILE    all of a connection, as JSON; "-" reads it from the standard input
-  --stack STACK        another stack than the selected one
-  --cwd FOLDER         where Pulumi.yaml is (this folder)
+                       jump hosts (default: ssh's own configuration files). The four
+                       options above take precedence
+  --connection FILE    a complete connection as JSON; "-" reads it from standard input
+  --stack STACK        the stack to use (default: the selected stack)
+  --cwd FOLDER         the folder that contains Pulumi.yaml (default: this folder)
 `;
 
 export interface ConnectionValues {
@@ -188,7 +188,7 @@ function parseJson(text: string, source: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    throw new UsageError(`what ${source} holds is no JSON`);
+    throw new UsageError(`the input from ${source} is not valid JSON`);
   }
 }
 
@@ -215,9 +215,9 @@ async function readStackConnection(values: ConnectionValues): Promise<unknown> {
     ...new Set([configured, exported].flatMap(({ problem }) => problem ?? [])),
   ];
   throw new UsageError(
-    `there is no connection: give --host for each node, or run this in the folder of a Pulumi project whose stack has one` +
+    `no connection was found: give --host for each node, or run this in the folder of a Pulumi project whose stack has one` +
       (problems.length > 0
-        ? `.\nPulumi could not be asked: ${problems.join("\n")}`
+        ? `.\nPulumi could not be queried: ${problems.join("\n")}`
         : ""),
   );
 }
@@ -247,7 +247,7 @@ function findConnectionInState(state: unknown): unknown {
   if (clusters.length > 1)
     throw new UsageError(
       `the stack has resources in ${clusters.length} clusters: ` +
-        `${clusters.map(({ hosts }) => `that of ${hosts.join(", ")}`).join(", and ")}. ` +
+        `${clusters.map(({ hosts }) => `one with the hosts ${hosts.join(", ")}`).join(", and ")}. ` +
         `Choose one: give its nodes with --host`,
     );
   return clusters[0];

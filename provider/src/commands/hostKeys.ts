@@ -20,19 +20,19 @@ import { UsageError } from "./usage";
 
 export const hostKeysCommand = defineCommand({
   usage: "[--port PORT] [--ssh-config [FILE]] HOST...",
-  help: `host-keys asks the hosts of a cluster for their ssh host keys and prints them as
-the \`hostKeys\` of a connection: for a program, and as \`pulumi config set\`
-commands. It ends each connection within the key exchange, before any login: no
-user name and no identity is sent.
+  help: `host-keys fetches the ssh host keys of a cluster's hosts and prints them as the
+\`hostKeys\` of a connection: as code for a program, and as \`pulumi config set\`
+commands. It closes each connection during the key exchange, before any login, so no
+user name or identity is sent.
 
-What a host says of itself over the network proves nothing. Compare each
-fingerprint with what the node's own console shows before you use its key.
+A key that is received over the network is not verified. Before you use a key,
+compare its fingerprint with the one shown on the node's own console.
 
   HOST                 an address, as in the connection's \`hosts\`
-  --port PORT          the ssh port of every host (22)
+  --port PORT          the ssh port of every host (default: 22)
   --ssh-config [FILE]  resolve each HOST as ssh does. This also reaches hosts behind a
-                       jump host: it logs in there, so that host's key must be known
-  --help               this text
+                       jump host. It logs in to the jump host, whose key must be known
+  --help               show this help
 `,
   options: { port: { type: "string" }, ...sshConfigOption },
   takesWords: true,
@@ -143,7 +143,7 @@ function formatAsConfigCommands(keys: HostKeyList): string {
 function formatVerificationWarning(keys: HostKeyList): string {
   const width = Math.max(...keys.map(({ host }) => host.length));
   return [
-    "NOT VERIFIED: this is what the hosts, or something on the way to them, said of themselves just now. Compare each",
+    "NOT VERIFIED: these keys were received over the network, and could come from a man in the middle. Compare each",
     "fingerprint with the one that the node's own console shows (its screen, the hypervisor's or the provider's console,",
     "or a login that you trust already) before you use the key:",
     ...keys.map(

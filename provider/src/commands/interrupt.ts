@@ -11,7 +11,7 @@ export async function withInterruptSignal<Result>(
 ): Promise<Result> {
   const controller = new AbortController();
   const onSignal = () => {
-    err("Ending: what was changed is put back first.\n");
+    err("Ending: undoing the changes before exiting.\n");
     controller.abort();
   };
   for (const name of signals) process.on(name, onSignal);

@@ -25,16 +25,17 @@ import { UsageError } from "./usage";
 
 export const lintCommand = defineCommand({
   usage: "[--json] [--ignore NAME]... [--longest-outage TIME] [CONNECTION]",
-  help: `lint says what an expert would remark about the cluster: each finding with its name,
-what it is about, why it matters, and what ends it. It only looks. docs/lint.md has a
-part for each name. Recommendations do not count for the exit code.
+  help: `lint checks the cluster for configuration problems. Each finding shows the name of its
+rule, the affected object, why it matters, and how to fix it. lint changes nothing.
+docs/lint.md describes each rule. Recommendations do not affect the exit code.
 
-  --ignore NAME        do not look for it; may be given several times. In the folder of
-                       a project, the stack's pacemaker:ignore counts as well
+  --ignore NAME        skip this rule; may be given several times. In the folder of a
+                       project, the stack's pacemaker:ignore also applies
   --longest-outage TIME
-                       what is promised to the users, such as 60s: each failure must be
-                       noticed within it. Else the stack's pacemaker:longestOutage counts
-  --json               for programs
+                       the longest outage promised to users, such as 60s. Each failure
+                       must be detected within this time (default: the stack's
+                       pacemaker:longestOutage)
+  --json               print the result as JSON
 `,
   options: {
     ...connectionOptions,
@@ -81,7 +82,7 @@ async function lint(
     );
   else out(formatLintFindings(findings, recommendations));
   for (const { node, error } of uncheckedNodes)
-    err(`${node} was not looked at: ${error.message}\n`);
+    err(`${node} was not checked: ${error.message}\n`);
   return findings.length > 0 || uncheckedNodes.length > 0 ? 1 : 0;
 }
 
@@ -105,7 +106,7 @@ async function readIgnoredRules(
   const names = z.array(z.string()).safeParse(parseConfigObject(text));
   if (!names.success)
     throw new UsageError(
-      `pacemaker:ignore is ${JSON.stringify(parseConfigObject(text))}, but must be a list of names: pulumi config rm pacemaker:ignore, then ` +
+      `pacemaker:ignore is ${JSON.stringify(parseConfigObject(text))}, but must be a list of names: run pulumi config rm pacemaker:ignore, then ` +
         `pulumi config set --path 'pacemaker:ignore[0]' NAME`,
     );
   assertKnownRules("pacemaker:ignore", names.data);
@@ -134,7 +135,7 @@ async function readLongestOutageMs(
 function parseOutageMs(source: string, text: string): number {
   const outage = parsePromisedOutage(text);
   if (outage === undefined)
-    throw new UsageError(`${source} ${text}: must be a time, such as 60s`);
+    throw new UsageError(`${source} ${text}: must be a duration, such as 60s`);
   return outage;
 }
 
@@ -142,7 +143,7 @@ function assertKnownRules(source: string, names: readonly string[]): void {
   const unknown = names.find((name) => !Object.hasOwn(lintRules, name));
   if (unknown !== undefined)
     throw new UsageError(
-      `${source} ${unknown}: there is no such finding. There are ${Object.keys(lintRules).join(", ")}`,
+      `${source} ${unknown}: there is no such lint rule. The rules are ${Object.keys(lintRules).join(", ")}`,
     );
 }
 
@@ -158,7 +159,7 @@ export function formatLintFindings(
       object: `${recommendation.object} (a recommendation)`,
     })),
   ];
-  if (all.length === 0) return "Nothing to remark.\n";
+  if (all.length === 0) return "No problems found.\n";
   return all
     .map(({ name, object, why, command, on, otherwise }) =>
       [

@@ -70,7 +70,7 @@ const resolveTarget = (file: string): string =>
 
 const alreadyExistsError = (file: string): UsageError =>
   new UsageError(
-    `--out ${file} exists already: name another file, or add --force to replace it`,
+    `--out ${file} already exists: name another file, or add --force to replace it`,
   );
 
 function withUsageError(file: string, work: () => void): void {

@@ -64,7 +64,7 @@ function explainExecError(
 ): string {
   if (code !== "ENOENT") return message.split("\n")[0]!;
   return existsSync(cwd)
-    ? `there is no program "pulumi" in the PATH`
+    ? `the "pulumi" command was not found in the PATH`
     : `there is no folder ${cwd}`;
 }
 

@@ -29,15 +29,15 @@ import { formatTable } from "./format/table";
 
 export const queuesCommand = defineCommand({
   usage: "[--json] [--drain NODE [--seconds N]] [CONNECTION]",
-  help: `queues shows the mail queue of each node, also where Postfix does not run.
+  help: `queues shows the mail queue of each node, including nodes where Postfix is stopped.
 
-  --drain NODE         delivers what lies on a node where Postfix does not run.
-                       Postfix runs there for that, and listens nowhere; where
-                       Pacemaker starts it meanwhile, it makes room at once.
+  --drain NODE         deliver the mail queued on a node where Postfix is stopped.
+                       This runs Postfix there temporarily, without listening on any
+                       port. If Pacemaker starts Postfix there, the drain ends at once.
                        Each message is tried once; none is deleted or copied
-  --seconds N          how long that may take (300)
-  --instance NAME      another instance of Postfix than the first (-)
-  --json               for programs
+  --seconds N          the time limit for --drain (default: 300)
+  --instance NAME      the Postfix instance (default: "-", the primary instance)
+  --json               print the result as JSON
 `,
   options: {
     ...connectionOptions,
@@ -49,7 +49,9 @@ export const queuesCommand = defineCommand({
   run: ({ values, output, cli }) => {
     const { drain: node, json = false, instance = "-" } = values;
     if (!isValidInstanceName(instance))
-      throw new UsageError(`--instance ${instance}: is no instance of Postfix`);
+      throw new UsageError(
+        `--instance ${instance}: is not a valid Postfix instance name`,
+      );
     const secondsOption = values.seconds ?? "300";
     const seconds = parseIntegerOption("seconds", secondsOption, 1, 86_400);
     return withConnection(cli, values, (connection) =>
@@ -124,7 +126,7 @@ export function formatQueueTable({ instance, found, unknown }: Queues): string {
     .filter(([, queue]) => !queue.runs && countQueuedMessages(queue) > 0)
     .map(
       ([node]) =>
-        `Mail lies on ${node}, where Postfix does not run: npx pulumi-pacemaker queues --drain ${node}${instanceOption(instance)}\n`,
+        `Mail is queued on ${node}, where Postfix is not running. To deliver it, run: npx pulumi-pacemaker queues --drain ${node}${instanceOption(instance)}\n`,
     );
   return (
     formatTable([...header, "OLDEST"], rows) +
@@ -170,8 +172,8 @@ async function drainNode(
 }
 
 const earlyEndReasons = {
-  time: "the time was up",
-  postfix: "Postfix was started there, which goes on with it",
+  time: "the time limit was reached",
+  postfix: "Postfix was started on the node and continues the delivery",
   person: "it was interrupted",
 };
 
@@ -195,13 +197,13 @@ function formatDrainResult(
     `${delivered} delivered`,
     ...(bounced > 0 ? [`${bounced} returned to the sender`] : []),
     remaining > 0 && countQueuedMessages(after) > 0
-      ? `what remains: ${describeQueue(after)}`
+      ? `still queued: ${describeQueue(after)}`
       : `${remaining} left`,
   ];
   const end = endedBy ? ` Ended early: ${earlyEndReasons[endedBy]}.` : "";
   const held =
     after.hold > 0
-      ? ` What is on hold waits until "${releaseCommand}" there.`
+      ? ` Run "${releaseCommand}" on that node to release the messages on hold.`
       : "";
   return `${node}: ${parts.join(", ")}.${end}${held}\n`;
 }

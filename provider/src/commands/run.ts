@@ -35,12 +35,14 @@ const findCommand = (name: string): Command | undefined =>
 
 const helpFooter = `CONNECTION:
 ${connectionHelp}
-Exit code: 0 when every host has answered and, after --drain, nothing is left; 1
-when some have not (what the others said is printed all the same), or mail
-remains, or something that explain was asked about does not run, or a change of
-the preview would be refused, or lint has found something, or "pulumi up" of what
-adopt writes would not leave all as it is; 2 when the command is wrong;
-3 when the preview is beyond --max-disruption or --survives.
+Exit code:
+  0  every host answered and, after --drain, no mail is left
+  1  a host did not answer (the results of the others are still printed), mail is left
+     after --drain, a resource that explain was asked about is not running, a previewed
+     change would be refused, lint found a problem, or "pulumi up" of the program that
+     adopt wrote would change something or could not adopt everything
+  2  the command line is invalid
+  3  the previewed change violates --max-disruption or --survives
 `;
 
 /** Returns the help text for the given commands. */
@@ -85,7 +87,7 @@ export async function run(
       throw new UsageError(`a command is missing: ${joinWithOr(commandNames)}`);
     }
     const command = findCommand(name);
-    if (!command) throw new UsageError(`there is no command "${name}"`);
+    if (!command) throw new UsageError(`unknown command "${name}"`);
     const deployment = new Deployment({ transport: pool, resourceTypes });
     return await command.run(name, rest, output, { pool, deployment });
   } catch (error) {

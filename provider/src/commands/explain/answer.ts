@@ -261,7 +261,7 @@ function leftoverBanRemarks(
           .filter(({ constraint }) => constraint?.startsWith("cli-ban-"))
           .map((ban) => {
             if (!preference) return ban;
-            const warning = `; it may move there at once when that is deleted (${preference.id} prefers it)`;
+            const warning = `; it may move there immediately when that constraint is deleted (${preference.id} prefers it)`;
             return {
               ...ban,
               details: [...(ban.details ?? []), preference.id],
@@ -291,8 +291,8 @@ function orphanRemarks({ status, evidence }: ClusterInspection): Diagnostic[] {
       nodes,
       ...subjectIs(
         id,
-        `no longer in the configuration, and still active on ${joinWithAnd(nodes)}: stop it there by hand, and then ` +
-          `Pacemaker has to forget it`,
+        `no longer in the configuration, and still active on ${joinWithAnd(nodes)}: stop it there manually, and then ` +
+          `clear its history in Pacemaker`,
       ),
       remedy: commandRemedy(`pcs resource refresh ${id}`, ""),
     }));
@@ -332,7 +332,7 @@ function pastFailureRemarks(
           )
         : [];
     const failbackWarning = preference
-      ? `, and may move back to ${node} at once when that is forgotten (${preference.id} prefers it)`
+      ? `, and may move back to ${node} immediately when the failure is cleaned up (${preference.id} prefers it)`
       : "";
     const time = operation
       ? `at ${formatTimestamp(operation.began, evidence.now)} `
@@ -341,7 +341,7 @@ function pastFailureRemarks(
     return {
       ...diagnostic,
       code: "past-failure",
-      text: `${time}${formatDiagnostic(diagnostic)}; ${runsAgain(node) ? `it runs again${failbackWarning}` : "it does not run there now"}`,
+      text: `${time}${formatDiagnostic(diagnostic)}; ${runsAgain(node) ? `it is running again${failbackWarning}` : "it is not running there now"}`,
       remedy: commandRemedy(
         `${pcsCommandFor(evidence.placement, resource)} cleanup ${resource}`,
         "",

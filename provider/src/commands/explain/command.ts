@@ -14,12 +14,13 @@ import { UsageError } from "../usage";
 
 export const explainCommand = defineCommand({
   usage: "[RESOURCE...] [--json] [CONNECTION]",
-  help: `explain says why something does not run: the cause, what else there is to see, and
-the commands that end it. Of what runs, it says why it is on that node. It
-connects to the address of each Postfix stack, from a node.
+  help: `explain shows why a resource is not running: the cause, related observations, and the
+commands that fix it. For a running resource, it shows why it is on its node. It also
+connects from a node to the address of each Postfix stack.
 
-  RESOURCE             the id of a resource, group, clone, fencing device or tag (all)
-  --json               for programs
+  RESOURCE             the id of a resource, group, clone, fencing device or tag
+                       (default: all resources)
+  --json               print the result as JSON
 `,
   options: { ...connectionOptions, json: { type: "boolean" } },
   takesWords: true,
@@ -56,7 +57,7 @@ async function explain(
   );
   if (ids.length > 0 && explanation.answers.length === 0)
     throw new UsageError(
-      `${ids.join(", ")} holds no resource: there is nothing that could run`,
+      `${ids.join(", ")} does not contain any resources: there is nothing to explain`,
     );
   out(
     json

@@ -28,7 +28,7 @@ export function formatExplanation(
     notRunning.length > 0
       ? "All other resources run"
       : remarks.length > 0
-        ? "All of it runs"
+        ? "All resources run"
         : "All is well";
   const common = groupSharedCauses(notRunning);
   const commonKeys = new Set(
@@ -66,7 +66,7 @@ export function formatExplanation(
           : ["The cluster has no resources.", ""]),
     ...(remarks.length > 0
       ? [
-          "Worth knowing:",
+          "Notes:",
           ...remarks.flatMap((remark) => wrapDiagnostic(remark, "  - ")),
           "",
         ]
@@ -85,8 +85,8 @@ function formatUnexplained(notRunning: readonly Answer[]): string[] {
   return ids.length > 0
     ? [
         ...wrapText(
-          `${joinWithAnd(ids)} ${ids.length > 1 ? "do" : "does"} not run as ${ids.length > 1 ? "they" : "it"} should, and nothing was found ` +
-            `that forbids it: the cluster may be about to act, look again`,
+          `${joinWithAnd(ids)} ${ids.length > 1 ? "do" : "does"} not run as ${ids.length > 1 ? "they" : "it"} should, and no cause was ` +
+            `found: the cluster may be about to act, so run this command again`,
           "",
           "  ",
         ),
@@ -153,12 +153,12 @@ function formatHeadline({
   nodes,
   isUnderWay,
 }: Answer): string {
-  const progress = isUnderWay ? "; the cluster is at work on it" : "";
+  const progress = isUnderWay ? "; the cluster is working on it" : "";
   switch (state) {
     case "not promoted":
-      return `${id} runs on ${joinWithAnd(nodes)}, and is promoted nowhere${progress}`;
+      return `${id} runs on ${joinWithAnd(nodes)}, but is not promoted on any node${progress}`;
     case "partly stopped":
-      return `${id} does not run as a whole, without ${joinWithAnd(wrong)}${progress}`;
+      return `${id} runs only partially, without ${joinWithAnd(wrong)}${progress}`;
     case "failed":
       return `${id} does not run as it should${progress}`;
     default:

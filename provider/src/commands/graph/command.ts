@@ -8,10 +8,10 @@ import { writeText } from "../files";
 
 export const graphCommand = defineCommand({
   usage: "[--svg FILE] [CONNECTION]",
-  help: `graph draws the cluster: nodes as columns, what runs there, and the constraints that
-order it and keep it together or apart.
+  help: `graph draws the cluster: a column for each node with the resources that run on it, and
+arrows for the order and colocation constraints.
 
-  --svg FILE           where the picture goes (the standard output)
+  --svg FILE           write the picture to FILE (default: standard output)
 `,
   options: { ...connectionOptions, svg: { type: "string" } },
   run: ({ values, output, cli }) =>

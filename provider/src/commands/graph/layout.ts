@@ -86,7 +86,7 @@ export function computeLayout(inspection: ClusterInspection): GraphLayout {
   const columns = [
     ...nodes,
     ...(hasStoppedColumn
-      ? [{ node: undefined, label: "runs nowhere", isReady: false }]
+      ? [{ node: undefined, label: "not running", isReady: false }]
       : []),
   ].map((column, index) => ({
     ...column,

@@ -34,7 +34,7 @@ export function runOpenSsh(
           ),
         );
       const problem = error.killed
-        ? `it did not end within ${timeoutSeconds} s`
+        ? `it did not finish within ${timeoutSeconds} s`
         : stderr.replaceAll("\r", "").trim() || error.message;
       resolve({ stdout, problem });
     }),

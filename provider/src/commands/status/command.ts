@@ -32,13 +32,13 @@ import type { Deployment } from "../../session/deployment";
 
 export const statusCommand = defineCommand({
   usage: "[--watch | --json] [CONNECTION]",
-  help: `status shows the nodes, what runs where, the addresses, the last failovers as far as
-Pacemaker remembers them, failures, and Postfix's queues; in the folder of a
-Pulumi project also how the cluster differs from the stack's state. It connects to
-the address of each Postfix stack, from a node.
+  help: `status shows the nodes, where each resource runs, the addresses, the recent failovers in
+Pacemaker's history, failures, and the Postfix queues. In the folder of a Pulumi
+project, it also shows how the cluster differs from the stack's state. It connects from
+a node to the address of each Postfix stack.
 
-  --watch              looks every 2 s, until Ctrl-C
-  --json               for programs
+  --watch              refresh every 2 s, until Ctrl-C
+  --json               print the result as JSON
 `,
   options: {
     ...connectionOptions,

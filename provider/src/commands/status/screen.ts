@@ -21,7 +21,7 @@ export function renderScreen(
     lines.length > maxLines
       ? [
           ...lines.slice(0, maxLines - 1),
-          `... and ${lines.length - maxLines + 1} lines more: without --watch`,
+          `... and ${lines.length - maxLines + 1} more lines: run without --watch to see them`,
         ]
       : lines;
   return `\x1b[H${shown.map((line) => `${renderLine(line, width)}\n`).join("")}\x1b[J`;

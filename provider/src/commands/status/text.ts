@@ -33,7 +33,7 @@ export function formatStatusReport(report: StatusReport): string {
       : ["  The cluster has no resources."]),
     ...formatSection("Last failovers", formatFailovers(report)),
     ...formatSection(
-      "Worth knowing",
+      "Notes",
       remarks.map((remark) => truncateLine(`  - ${formatSummary(remark)}`)),
     ),
     ...formatSection("Differs from the stack", formatDrift(drift)),
@@ -172,11 +172,11 @@ function describeDrift({
     ...(isGone ? [`${resourceId} is not in the cluster`] : []),
     ...inputs.map((difference) =>
       "found" in difference || "declared" in difference
-        ? `${resourceId}: ${difference.input} is ${formatValue(difference.found)}, declared ${formatValue(difference.declared)}`
-        : `${resourceId}: ${difference.input} is another one (a secret)`,
+        ? `${resourceId}: ${difference.input} is ${formatValue(difference.found)}, but the program declares ${difference.declared === undefined ? "none" : formatValue(difference.declared)}`
+        : `${resourceId}: ${difference.input} differs from the declared value (a secret)`,
     ),
     ...(unfinishedOn
-      ? [`${resourceId}: not done yet${nodes}: run "pulumi up"`]
+      ? [`${resourceId}: changes are still pending${nodes}: run "pulumi up"`]
       : []),
   ];
 }
