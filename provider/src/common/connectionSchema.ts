@@ -14,9 +14,8 @@ function hostProblem(host: string): string | undefined {
   if (isIP(host) !== 0) return undefined;
   if (host.startsWith("["))
     return `${expected}; write an IPv6 address without brackets, and the port in \`port\``;
-  if (host.includes("@")) return `${expected}; the user goes into \`user\``;
-  if (/^[^:]+:\d+$/.test(host))
-    return `${expected}; the port goes into \`port\``;
+  if (host.includes("@")) return `${expected}; put the user name in \`user\``;
+  if (/^[^:]+:\d+$/.test(host)) return `${expected}; put the port in \`port\``;
   const lastLabel = host.replace(/\.$/, "").split(".").at(-1) ?? "";
   if (!hostnamePattern.test(host) || /^\d+$/.test(lastLabel)) return expected;
   return undefined;
@@ -35,7 +34,7 @@ const hostKeySchema = z
         ? parseHostKeyPin(value)
         : {
             problem:
-              "must be the text of a key line or of a fingerprint, or a list of such texts",
+              "must be a string with a key line or a fingerprint, or a list of such strings",
           };
     if ("problem" in parsed)
       context.addIssue({ code: "custom", message: parsed.problem });
@@ -49,7 +48,7 @@ const hostKeysSchema = z
     const parsed = Array.isArray(value)
       ? z
           .array(hostKeySchema)
-          .min(1, "must be at least one key line or fingerprint")
+          .min(1, "must contain at least one key line or fingerprint")
           .safeParse(value)
       : hostKeySchema.safeParse(value);
     for (const issue of parsed.error?.issues ?? []) {
@@ -88,7 +87,7 @@ function checkHostsAndKeys(
         (other) => other.toLowerCase() === address.toLowerCase(),
       )
     ) {
-      const message = `"${address}" is not in hosts (${connection.hosts.join(", ")}); name it as it is written there`;
+      const message = `"${address}" is not in hosts (${connection.hosts.join(", ")}); use the same spelling as in hosts`;
       context.addIssue({
         code: "custom",
         path: ["hostKeys", address],
@@ -104,7 +103,7 @@ function checkHostsAndKeys(
  */
 export const connectionSchema: z.ZodType<Connection> = z
   .strictObject({
-    hosts: z.array(hostSchema).min(1, "must be at least one address"),
+    hosts: z.array(hostSchema).min(1, "must contain at least one address"),
     port: z
       .int("must be a whole number from 1 to 65535")
       .min(1, "must be a port from 1 to 65535")
@@ -112,7 +111,7 @@ export const connectionSchema: z.ZodType<Connection> = z
       .optional(),
     user: z
       .string()
-      .regex(/^[^\s\0]+$/, "must be a login name without blanks")
+      .regex(/^[^\s\0]+$/, "must be a login name without whitespace")
       .optional(),
     privateKey: z
       .string()

@@ -76,7 +76,7 @@ export class Reporter {
 
   /** Reports what a change will do to the cluster, before it is made. */
   preview(resource: string, text: string): void {
-    this.send(false, resource, `foreseen: ${resource}: ${text}`);
+    this.send(false, resource, `expected: ${resource}: ${text}`);
   }
 
   /** Like `preview`, but drops repeats: Pulumi checks a resource a second time when it replaces it. */
@@ -93,7 +93,7 @@ export class Reporter {
     readonly otherwise?: string;
   }): void {
     const { name, object, why, command, otherwise } = finding;
-    const remedies = [command && `"${command}" ends it.`, otherwise];
+    const remedies = [command && `Run "${command}" to fix it.`, otherwise];
     const remedy = remedies.filter(Boolean).join(" ");
     this.send(false, object, `lint: ${object}: ${why} ${remedy} (${name})`);
   }

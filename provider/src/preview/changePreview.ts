@@ -84,8 +84,8 @@ export function previewChange(
     if (totalMs > simulationBudgetMs)
       session.reporter.preview(
         formatNames(changes),
-        `looking at single changes has taken ${Math.round(totalMs / 1000)} s. ` +
-          `"npx pulumi-pacemaker preview" tells what the others do.`,
+        `simulating individual changes has taken ${Math.round(totalMs / 1000)} s. ` +
+          `Run "npx pulumi-pacemaker preview" to see the effects of the remaining changes.`,
       );
   });
   preview.nextBatch = { changes, done };
@@ -124,7 +124,7 @@ async function previewBatch(
     if (session.reporter.isFirst("preview failed"))
       session.reporter.warn(
         formatNames(changes),
-        `what the change will do to the cluster cannot be foreseen: ${errorMessage(error)}`,
+        `the effects of the change on the cluster cannot be predicted: ${errorMessage(error)}`,
       );
   }
 }
@@ -199,7 +199,7 @@ async function reportActions(
   session.reporter.previewOnce(
     formatNames(changes),
     `${changes.length > 1 ? "these changes" : "this change"} ${description}` +
-      `${startsReplacement ? "; the new one then starts in its place, and with it what had to stop" : ""}.`,
+      `${startsReplacement ? "; the replacement then starts, along with any resources that had to stop" : ""}.`,
   );
   await warnOfPostfixMoves(session, cib, { before, after });
 }
@@ -211,7 +211,7 @@ function reportRefusal(
 ): void {
   session.reporter.previewOnce(
     change.what,
-    `as things stand, this change will be refused: ${errorMessage(error)}`,
+    `in the cluster's current state, this change will be refused: ${errorMessage(error)}`,
   );
 }
 

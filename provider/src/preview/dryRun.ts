@@ -157,7 +157,7 @@ export async function dryRun(
         return {
           operation,
           outcome: "not reached",
-          why: `${failed.operation.name} comes first, and is ${failed.outcome}`,
+          why: `${failed.operation.name} must be applied first, but is ${failed.outcome}`,
         };
       const unsimulated = earlierResults.find(
         (other) =>
@@ -174,7 +174,7 @@ export async function dryRun(
         return {
           operation,
           outcome: "not looked at",
-          why: `it needs ${unsimulated.operation.name}, which is not looked at either`,
+          why: `it depends on ${unsimulated.operation.name}, which is not simulated either`,
           unseen: "stop",
         };
       if (
@@ -391,7 +391,7 @@ async function simulateOperation(
         ? { outcome: "deleted" }
         : {
             outcome: "not looked at",
-            why: "it is about files on the nodes, and what it has the cluster do shows when it is done",
+            why: "it manages files on the nodes, and its effects on the cluster are known only when it is applied",
             unseen:
               type.estimateDisruption?.(now().status, given, previous) ??
               "stop",
@@ -409,13 +409,13 @@ async function simulateOperation(
   if (isHiddenPassive)
     return {
       outcome: "not looked at",
-      why: "it holds a secret, or what is not known before other resources are made",
+      why: "it contains a secret, or a value that is unknown until other resources are created",
       unseen: "none",
     };
   if (unknown)
     return {
       outcome: "not looked at",
-      why: `its ${unknown[0]} is a secret, or not known before other resources are made`,
+      why: `its ${unknown[0]} is a secret, or is unknown until other resources are created`,
       unseen: "stop",
     };
 

@@ -183,6 +183,13 @@ export function exceedsLimit(
   return disruptions.indexOf(disruptionOf(effect)) > disruptions.indexOf(limit);
 }
 
+/** Returns the printed words for `Effect.what`, whose values are part of the JSON output. */
+export function formatEffectVerb(what: Effect["what"]): string {
+  return what === "is lost from sight"
+    ? "is no longer tracked by Pacemaker"
+    : what;
+}
+
 /** Formats an effect, for example "restarts on node-01 (its last stop and start took 2.1 s)". */
 export function formatEffect(effect: Effect): string {
   const { what, from, to, orTo, times, lastTook, isStartAlone } = effect;
@@ -208,32 +215,34 @@ export function formatEffect(effect: Effect): string {
       : [
           `or ${orTo.map((node) => (from.includes(node) ? `back to ${node}` : node)).join(" or ")}`,
         ]),
-    ...(times === undefined ? [] : [`stopped ${times} times on the way`]),
+    ...(times === undefined
+      ? []
+      : [`stopped ${times} times during the update`]),
     ...(lastTook === undefined
       ? []
       : [
           `its last ${isStartAlone ? "" : "stop and "}start took ${(lastTook / 1000).toFixed(1)} s`,
         ]),
   ];
-  return `${what}${place}${details.length > 0 ? ` (${details.join("; ")})` : ""}`;
+  return `${formatEffectVerb(what)}${place}${details.length > 0 ? ` (${details.join("; ")})` : ""}`;
 }
 
-/** Counts the effects by type, the most disruptive first: ["3 move", "2 start"]. */
+/** Counts the effects by type, the most disruptive first: ["3 moves", "1 start"]. */
 export function formatEffectCounts(effects: readonly Effect[]): string[] {
   const labels = [
-    ["is blocked", "blocked"],
-    ["is lost from sight", "lost from sight"],
+    ["is blocked", "blocked resource"],
+    ["is lost from sight", "untracked resource"],
     ["stops", "stop"],
     ["moves", "move"],
     ["restarts", "restart"],
-    ["is demoted", "demoted"],
+    ["is demoted", "demotion"],
     ["reloads", "reload"],
-    ["is promoted", "promoted"],
+    ["is promoted", "promotion"],
     ["starts", "start"],
   ] as const;
   return labels.flatMap(([what, label]) => {
     const count = effects.filter((effect) => effect.what === what).length;
-    return count > 0 ? [`${count} ${label}`] : [];
+    return count > 0 ? [`${count} ${label}${count === 1 ? "" : "s"}`] : [];
   });
 }
 

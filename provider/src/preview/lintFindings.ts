@@ -17,7 +17,7 @@ export function readLintSettings(
     if (!Object.hasOwn(lintRules, name))
       reporter.warnOnce(
         "pacemaker:ignore",
-        `there is no finding "${name}": "npx pulumi-pacemaker lint" shows the names.`,
+        `there is no lint rule "${name}". "npx pulumi-pacemaker lint" shows the rule name of each finding.`,
       );
   if (longestOutage === undefined) return;
   const milliseconds = parsePromisedOutage(longestOutage);
@@ -25,7 +25,7 @@ export function readLintSettings(
   else
     reporter.warnOnce(
       "pacemaker:longestOutage",
-      `"${longestOutage}" is no time: "pulumi config set pacemaker:longestOutage 60s" is one.`,
+      `"${longestOutage}" is not a duration. Set one with, for example, "pulumi config set pacemaker:longestOutage 60s".`,
     );
 }
 

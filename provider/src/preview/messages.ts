@@ -199,12 +199,12 @@ function describeExisting(
   const { operation, replaced, id } = resourceOutcome;
   const effectsText = formatEffects(resourceOutcome);
   if (replaced && replaced.effects.length > 0)
-    return `takes the place of ${replaced.id}, which ${formatEffects(replaced)}${effectsText === "" ? "" : `; it ${effectsText}`}.`;
+    return `replaces ${replaced.id}, which ${formatEffects(replaced)}${effectsText === "" ? "" : `; it ${effectsText}`}.`;
   if (!changesCluster(operation))
     return effectsText === ""
       ? undefined
       : `is not changed, but ${effectsText}.`;
-  const change = operation.isReplacement ? "is made anew" : "is changed";
+  const change = operation.isReplacement ? "is recreated" : "is changed";
   if (effectsText !== "") return `${change}, and ${effectsText}.`;
   const runs =
     allSimulated &&
@@ -218,8 +218,8 @@ function describeUnsimulated({
   why: reasons,
 }: ResourceOutcome): string {
   return outcome === "not looked at"
-    ? `what becomes of it cannot be foreseen: ${reasons}.`
-    : `as things stand, this will be refused: ${reasons}`;
+    ? `its outcome cannot be predicted: ${reasons}.`
+    : `in the cluster's current state, this will be refused: ${reasons}`;
 }
 
 /** Warns about each resource that the program creates, changes or stops, and that would not run afterwards. */
@@ -241,7 +241,7 @@ function warnOfStopped(
       const { group } = operation.inputs;
       const isWaiting = group !== undefined && !appliedIds.has(group);
       if (outcome !== "taken over" && !isWaiting)
-        warn(id, `would not run once it is made:\n${indented(reasons)}`);
+        warn(id, `would not run after it is created:\n${indented(reasons)}`);
     } else if (
       // An unchanged resource that was already stopped is unrelated to this run, so it gets no warning.
       ["changed", "created"].includes(outcome) ||
@@ -297,7 +297,7 @@ function reportSummary(
       : unsimulatedIds),
   ]);
   session.reporter.previewOnce(
-    `altogether${clusterSuffix}, ${omitted} left out`,
+    `in total${clusterSuffix}, not counting ${omitted}`,
     `${parts.join("; ") || `nothing ${hasCommands ? "else " : ""}starts, stops or moves`}.`,
   );
 }
@@ -318,16 +318,16 @@ function describeNew(
   switch (outcome) {
     case "taken over":
       return (
-        `is there as it is declared, and is taken over${effectsText === "" ? " untouched" : `; it ${effectsText}`}.` +
+        `already exists as declared, and is adopted${effectsText === "" ? " unchanged" : `; it ${effectsText}`}.` +
         (whyStopped === undefined
           ? ""
-          : ` It does not run:\n${indented(whyStopped)}`)
+          : ` It is not running:\n${indented(whyStopped)}`)
       );
     case "changed":
       // A resource without its own CIB element, such as cluster properties, shares a section with others. That the
       // section exists does not mean that the resource does.
       if (operation.type.hasCibId === false) return undefined;
-      return `is there, and is changed to what is declared${effectsText === "" ? "" : `; it ${effectsText}`}.`;
+      return `already exists, and is updated to match the program${effectsText === "" ? "" : `; it ${effectsText}`}.`;
     default:
       return effectsText === "" || whyStopped !== undefined
         ? undefined
@@ -359,8 +359,8 @@ export async function warnOfUnsurvivedLosses(
       ];
       session.reporter.warn(
         String(resourceId),
-        `would not survive the loss of ${lost.join(" and ")}, though survives is ${String(survives)}: ` +
-          `${stoppedMembers.map(([id]) => id).join(", ")} would run nowhere${noQuorum === undefined ? "" : ` (no quorum: ${noQuorum})`}:\n` +
+        `would not survive the loss of ${lost.join(" and ")}, although survives is ${String(survives)}: ` +
+          `${stoppedMembers.map(([id]) => id).join(", ")} would not run on any node${noQuorum === undefined ? "" : ` (no quorum: ${noQuorum})`}:\n` +
           indented(reasons),
       );
     }

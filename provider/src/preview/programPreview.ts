@@ -60,7 +60,7 @@ const programPreviewTimeout: PreflightTimeout = {
   late: (seconds) =>
     new PacemakerError(
       "timeout",
-      `the simulation of the whole program has not ended within ${seconds} s. Run "npx pulumi-pacemaker preview", which has no such limit.`,
+      `the simulation of the whole program did not finish within ${seconds} s. Run "npx pulumi-pacemaker preview", which has no such limit.`,
     ),
 };
 
@@ -312,7 +312,7 @@ async function previewCluster(
           throw error;
         session.reporter.warn(
           "preview",
-          `what comes of the whole program cannot be foreseen: ${error.message}`,
+          `the effects of the whole program cannot be predicted: ${error.message}`,
         );
         return [];
       });

@@ -33,8 +33,8 @@ export async function* simulateNodeLosses(
     if (nodeVotes) return nodeVotes;
     throw new PacemakerError(
       "cluster",
-      `what "corosync-quorumtool -s" says of the votes on ${clusterNode.node} cannot be read, so that nobody knows which loss ` +
-        `leaves a quorum. Run it there as the login user, and give that user the rights that it lacks.`,
+      `the votes could not be read from "corosync-quorumtool -s" on ${clusterNode.node}, so quorum after a node loss ` +
+        `cannot be predicted. Run that command on the node as the login user, and grant that user any missing permissions.`,
       clusterNode.host.address,
     );
   });

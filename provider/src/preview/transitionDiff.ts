@@ -67,7 +67,7 @@ function formatLastDurations(cib: string, diff: TransitionDiff): string {
   const seconds = (time: number): string => `${(time / 1000).toFixed(1)} s`;
   const summary =
     times.length > 3
-      ? `${seconds(times.reduce((sum, { time }) => sum + time, 0))} in all`
+      ? `${seconds(times.reduce((sum, { time }) => sum + time, 0))} in total`
       : times.map(({ id, time }) => `${id} ${seconds(time)}`).join(", ");
   return summary === "" ? "" : ` (last time: ${summary})`;
 }
@@ -81,7 +81,7 @@ const actionByEffect = {
   "is promoted": "promote",
   "is demoted": "demote",
   "is blocked": "stop",
-  "is lost from sight": "lose sight of",
+  "is lost from sight": "make Pacemaker lose track of",
 } as const satisfies Record<Effect["what"], string>;
 
 /** Converts the net effects of a dry run to the actions of a single transition. */

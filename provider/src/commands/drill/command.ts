@@ -27,27 +27,27 @@ interface DrillArguments extends Omit<DrillOptions, "tell" | "signal"> {
 
 export const drillCommand = defineCommand({
   usage: "[--kind KIND] [--group ID] [--svg FILE] [CONNECTION]",
-  help: `drill makes one fault on the node that runs the stack, has a client connect to its
-address every 20 ms, and reports how long nobody was served, and why. The fault is
-taken back, whatever happens; the node takes it back by itself where it is lost.
-It is refused where Pacemaker's simulation says that the stack would not survive.
+  help: `drill injects one fault on the node that runs the stack, connects to the stack's
+address every 20 ms, and reports how long the outage lasted, and why. The fault is
+always reverted; if the connection to the node is lost, the node reverts it itself.
+A drill is refused if Pacemaker's simulation shows that the stack would not survive.
 
-  --kind KIND          standby: the node is sent into standby (the default)
-                       kill: the service's process is killed; Pacemaker finds out
-                       hang: its processes are stopped by SIGSTOP; the stack's
-                       healthCheck finds out. Without one, only with --seconds
-                       stop-node: Pacemaker and corosync are stopped in order
-                       cut: corosync's traffic is dropped; not where fencing is on,
-                       nor where the node would go on alone (a cluster of two)
-  --group ID           the group, or the address (the only one)
-  --client-port PORT   where the client connects (25)
-  --no-greeting        a connection is enough: for what is no mail server
-  --mail-to ADDRESS    messages are sent meanwhile, and looked for in the queues
-  --mail-from ADDRESS  (the same)
-  --mails N            how many, one every quarter of a second (20)
-  --seconds N          how long the failover may take, and the way back (120)
-  --svg FILE           a picture of it
-  --json               for programs
+  --kind KIND          standby: the node is put in standby (the default)
+                       kill: the service's process is killed; Pacemaker detects it
+                       hang: its processes are stopped with SIGSTOP; the stack's
+                       healthCheck detects it. Without one, --seconds is required
+                       stop-node: Pacemaker and corosync are shut down cleanly
+                       cut: corosync's traffic is dropped; refused if fencing is on,
+                       or if the node would keep running alone (a two-node cluster)
+  --group ID           the group or address to test (default: the only one)
+  --client-port PORT   the port that the client connects to (default: 25)
+  --no-greeting        does not wait for an SMTP greeting; for non-mail services
+  --mail-to ADDRESS    sends test messages, and searches the queues for them
+  --mail-from ADDRESS  their sender (default: the --mail-to address)
+  --mails N            the number of messages, one every 250 ms (default: 20)
+  --seconds N          time limit for the failover, and for recovery (default: 120)
+  --svg FILE           draws a timeline of the drill
+  --json               prints the report as JSON
 `,
   options: {
     ...connectionOptions,

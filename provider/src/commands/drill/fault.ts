@@ -29,7 +29,7 @@ const lockFile = `/run/${drillName}.lock`;
  */
 const withDrillLock = (script: string): string => `${prelude}
 (
-flock -w 30 9 || { echo "another script of a drill has not ended within 30 s" >&2; exit 6; }
+flock -w 30 9 || { echo "another drill script did not finish within 30 s" >&2; exit 6; }
 ${script}
 ) 9>>${lockFile}
 `;
@@ -136,7 +136,7 @@ export function injectFaultScript(
     ...[`--on-active=${revertAfterSeconds}`, "--timer-property=AccuracySec=1s"],
     ...["/bin/sh", "-c", revertCommand],
   ]);
-  return withDrillLock(`if grep -qx ${drillId} ${lockFile}; then echo "the drill was ended before" >&2; exit 6; fi
+  return withDrillLock(`if grep -qx ${drillId} ${lockFile}; then echo "the drill has already ended" >&2; exit 6; fi
 ${cancelRevertTimer}
 ${isServiceFault(kind) ? "" : revertCommand}
 ${prerequisiteCheck(kind)}
@@ -148,7 +148,7 @@ ${faultCommand(kind, target)}`);
 /** Returns shell code that exits before any fault is injected if the node lacks a required tool. */
 function prerequisiteCheck(kind: DrillKind): string {
   return kind === "cut"
-    ? `command -v nft >/dev/null || { echo "there is no nft: apt-get install nftables" >&2; exit 5; }`
+    ? `command -v nft >/dev/null || { echo "nft is not installed: run apt-get install nftables" >&2; exit 5; }`
     : "";
 }
 

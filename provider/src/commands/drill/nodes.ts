@@ -33,7 +33,7 @@ export async function runDrillScript(
     "cluster",
     `the drill could not ${action} on ${node.node} (${node.host.label}), exit code ${result.code}:\n` +
       `${indent(result.stderr || result.stdout || "no output")}\n` +
-      `What was begun is taken back by the node itself ("systemctl list-timers" there shows pulumi-pacemaker-drill).`,
+      `If a fault was injected, the node reverts it itself ("systemctl list-timers" on the node shows pulumi-pacemaker-drill).`,
     node.host.address,
   );
 }
@@ -50,7 +50,7 @@ export async function assertUnitIsNotWrapper(
   if (unit === undefined) return;
   const { stdout } = await runDrillScript(
     node,
-    "ask systemd for the unit",
+    "query systemd for the unit",
     quoteArgv([
       ...["systemctl", "show", `--property=${unitProperties.join(",")}`],
       `${unit}.service`,
@@ -62,13 +62,13 @@ export async function assertUnitIsNotWrapper(
   if (kind === "hang")
     throw new PacemakerError(
       "conflict",
-      `${id}: no drill "hang": ${service} runs ${unit}, which is an empty wrapper: it has no process that could hang. ` +
-        `Have it run ${realUnits} first. Nothing was done.`,
+      `${id}: cannot run the drill "hang": ${service} runs ${unit}, which is only a wrapper unit: it has no process that could hang. ` +
+        `Change the resource to run ${realUnits} first. Nothing was done.`,
     );
   throw new PacemakerError(
     "conflict",
-    `${id}: no drill "kill": ${service} runs ${unit}, which is an empty wrapper: it counts as running when its service has died, so ` +
-      `that Pacemaker would never start that again. Have it run ${realUnits} first. ` +
+    `${id}: cannot run the drill "kill": ${service} runs ${unit}, which is only a wrapper unit: it stays active after the real service dies, so ` +
+      `Pacemaker would never restart the service. Change the resource to run ${realUnits} first. ` +
       `Nothing was done.`,
   );
 }
@@ -83,7 +83,7 @@ export async function hasMainProcess(
   if (unit === undefined) return undefined;
   const { stdout } = await runDrillScript(
     node,
-    "ask systemd for the main process",
+    "query systemd for the main process",
     quoteArgv([
       ...["systemctl", "show", "--property=MainPID", "--value"],
       `${unit}.service`,
@@ -100,7 +100,7 @@ export async function hasCrashReport(
   if (service === undefined || unit === undefined) return false;
   const { stdout } = await runDrillScript(
     await findNode(session, node),
-    "ask systemd for the unit's drop-ins",
+    "query systemd for the unit's drop-ins",
     quoteArgv([
       ...["systemctl", "show", "--property=DropInPaths", "--value"],
       `${unit}.service`,

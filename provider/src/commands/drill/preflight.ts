@@ -41,9 +41,9 @@ function findKillRefusal(
   const { service, monitorIntervalMs: intervalMs } = target;
   if (reportsCrashes) return undefined;
   if (intervalMs === undefined)
-    return `${service} has no monitor that is enabled, so Pacemaker would never notice, and never start it again`;
+    return `${service} has no enabled monitor, so Pacemaker would never detect the failure or restart the service`;
   if (intervalMs >= seconds * 1000)
-    return `the monitor of ${service} comes every ${intervalMs / 1000} s: give more than that by --seconds`;
+    return `the monitor of ${service} runs every ${intervalMs / 1000} s: set --seconds to more than that`;
   return undefined;
 }
 
@@ -60,18 +60,18 @@ function findHangRefusal(
     if (request.allowsUncheckedHang) return undefined;
     const [cause, advice] = healthCheck
       ? [
-          `the health check ${healthCheck.id} does not run on ${node}`,
-          `See "pcs status" for why`,
+          `the health check ${healthCheck.id} is not running on ${node}`,
+          `See "pcs status" for the reason`,
         ]
       : [`${service} has no health check`, "Set healthCheck on the SmtpStack"];
     return (
       `${cause}, so nothing would fail over, and clients would get no answer for ${request.seconds} s. ${advice}. ` +
-      `To make the hang anyway, give its length by --seconds`
+      `To run the drill anyway, set the duration of the hang with --seconds`
     );
   }
   const detectionMs = hangDetectionMs(healthCheck.settings);
   if (detectionMs >= request.seconds * 1000)
-    return `the health check ${healthCheck.id} needs up to ${detectionMs / 1000} s to notice a hang: give more than that by --seconds`;
+    return `the health check ${healthCheck.id} needs up to ${detectionMs / 1000} s to detect a hang: set --seconds to more than that`;
   if (stopTimeoutMs < minStopTimeoutMs)
     return (
       `the stop of ${service} times out after ${stopTimeoutMs / 1000} s, and a hung Postfix needs longer to stop. After a failed stop, ` +
@@ -96,19 +96,19 @@ export async function assertDrillIsSafe(
   const refuse = (reason: string): never => {
     throw new PacemakerError(
       "conflict",
-      `${target.id}: no drill "${kind}": ${reason}. Nothing was done.`,
+      `${target.id}: cannot run the drill "${kind}": ${reason}. Nothing was done.`,
     );
   };
   const operatorHold = findOperatorHold(status, cib, target.members);
   if (operatorHold)
-    refuse(`${operatorHold.why} ("${operatorHold.remedy}" ends it)`);
+    refuse(`${operatorHold.why} (run "${operatorHold.remedy}" to clear this)`);
   const unavailableNodes = status.nodes.filter(
     ({ online, pending, standby, maintenance }) =>
       !online || pending || standby || maintenance,
   );
   if (unavailableNodes.length > 0)
     refuse(
-      `${unavailableNodes.map(({ name }) => name).join(", ")} is offline, in standby or in maintenance: a drill is for a cluster at rest`,
+      `${unavailableNodes.map(({ name }) => name).join(", ")} is offline, in standby or in maintenance: a drill requires all nodes to be available`,
     );
   if (isServiceFault(kind) && target.service === undefined)
     refuse(`there is no systemd service among ${target.members.join(", ")}`);
@@ -131,14 +131,14 @@ export async function assertDrillIsSafe(
     );
   if (kind === "cut" && status.fencing)
     refuse(
-      `fencing is on, and would power ${target.node} off; to see that, pull its cable`,
+      `fencing is on, and would power ${target.node} off; to test fencing, unplug the node's network cable`,
     );
   if (
     kind === "stop-node" &&
     isTrue(parsePlacement(cib.text).properties["shutdown-lock"])
   )
     refuse(
-      `shutdown-lock is true: what runs on ${target.node} waits for that node, and starts nowhere else`,
+      `shutdown-lock is true: the resources on ${target.node} would wait for that node to return instead of failing over`,
     );
   if (kind === "stop-node" || kind === "cut") {
     const votes = await readVotes(member);
@@ -146,8 +146,8 @@ export async function assertDrillIsSafe(
     if (reason !== undefined) refuse(reason);
     if (kind === "cut" && keepsRunningWhenIsolated(status, votes, target.node))
       refuse(
-        `${target.node} would go on by itself, and the stack would run twice: one vote is a quorum in a cluster of two, and ` +
-          `no-quorum-policy may say so as well. A drill "stop-node" has the others take over`,
+        `${target.node} would keep running its resources while isolated, so the stack would run twice: one vote is a quorum in a two-node cluster, and ` +
+          `no-quorum-policy can have the same effect. Use the drill "stop-node" to make the other nodes take over`,
       );
   }
   // Simulate the loss of the node by putting it in standby in a copy of the CIB. With `--node-down`, crm_simulate 3.0
@@ -173,8 +173,8 @@ ${simulateCommand('"$file"', { program: crmSimulatePath, execute: true })}`;
   );
   if (unplacedMembers.length > 0)
     refuse(
-      `by Pacemaker's own simulation ${unplacedMembers.join(", ")} would run nowhere without ${target.node}. "pcs constraint" and ` +
-        `"pcs resource failcount" show bans and failures, which may be why`,
+      `Pacemaker's simulation shows that ${unplacedMembers.join(", ")} would not run on any node without ${target.node}. "pcs constraint" and ` +
+        `"pcs resource failcount" show bans and failures, which may be the cause`,
     );
   // A `kill` or `hang` affects only the service. The other faults remove the whole node, so its other resources must
   // also be able to move.
@@ -189,8 +189,8 @@ ${simulateCommand('"$file"', { program: crmSimulatePath, execute: true })}`;
   );
   if (unplacedOthers.length > 0)
     refuse(
-      `${unplacedOthers.map(({ id }) => id).join(", ")} runs on ${target.node} too, and by Pacemaker's own simulation would run nowhere without ` +
-        `it. A drill "kill" is about the stack's service alone`,
+      `${unplacedOthers.map(({ id }) => id).join(", ")} runs on ${target.node} too, and Pacemaker's simulation shows that it would not run without ` +
+        `that node. The drill "kill" affects only the stack's service`,
     );
 }
 

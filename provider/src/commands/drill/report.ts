@@ -129,14 +129,17 @@ export function formatDrillReport(report: DrillReport): string {
   const { kind, target, address, port, mail } = report;
   const rows = [
     [
-      "outage, as a client saw it",
+      "outage seen by the client",
       formatSeconds(outageDurationMs(report.outage)),
     ],
     ...report.phases.map(({ name, from: begin, to: end }) => [
       `  ${name}`,
       formatSeconds((end - begin) * 1000),
     ]),
-    ["after it was put back", formatSeconds(outageDurationMs(report.onReturn))],
+    [
+      "outage after reverting the fault",
+      formatSeconds(outageDurationMs(report.onReturn)),
+    ],
     ["sessions reset", String(report.sessionsReset)],
     ...(mail ? mailRows(mail) : []),
     ...detectionRows(report),
@@ -154,7 +157,7 @@ function mailRows(mail: MailReport): string[][] {
       `${mail.sent} sent, ${mail.accepted} accepted, ${mail.refused} refused, ${mail.unanswered} without an answer`,
     ],
     [
-      "  delivered, or on its way",
+      "  delivered or in transit",
       mail.unread.length === 0
         ? String(mail.delivered)
         : `${mail.delivered}, or in the queue of ${mail.unread.join(", ")}, which could not be read`,
@@ -183,7 +186,7 @@ function detectionRows({ kind, bounds }: DrillReport): string[][] {
             ? [
                 [
                   "  once systemd sees it",
-                  "when the last of its processes has ended: the unit knows no main process (PIDFile=, see docs/postfix.md)",
+                  "when the last of its processes has exited: systemd does not know the unit's main process (PIDFile=, see docs/postfix.md)",
                 ],
               ]
             : []),
@@ -197,7 +200,7 @@ function detectionRows({ kind, bounds }: DrillReport): string[][] {
             `${formatSeconds(bounds.tokenMs + (bounds.consensusMs ?? 0))}: corosync's token and consensus (pcs cluster config update totem token=MS)`,
           ],
         ];
-  return [["detected", "at once: the cluster itself is told"]];
+  return [["detected", "at once: the cluster is notified directly"]];
 }
 
 function hangDetectionRow(check: HangDetectionSettings | undefined): string[] {

@@ -115,8 +115,8 @@ export async function performDrill(
     )
       throw new PacemakerError(
         "connect",
-        `${target.ip}:${port} does not answer this machine: ${client.probes.length} attempts, ${client.served(0)} answers. Run the ` +
-          `drill where clients are, and see the port (--client-port). Nothing was done.`,
+        `${target.ip}:${port} does not answer from this machine: ${client.probes.length} attempts, ${client.served(0)} answers. Run the ` +
+          `drill on a machine that can reach the address, and check the port (--client-port). Nothing was done.`,
       );
     if (signal.aborted) throw interruptedError(target);
     tell(`${kind} on ${target.node}, where ${target.id} runs`);
@@ -129,7 +129,7 @@ export async function performDrill(
     try {
       const injection = await runDrillScript(
         faultNode,
-        `make the fault "${kind}"`,
+        `inject the fault "${kind}"`,
         injectFaultScript(kind, faultTarget, drillId, 2 * seconds + 30),
       );
       // The script prints the exact time of the fault. Use it if it is plausible by the local clock.
@@ -151,11 +151,11 @@ export async function performDrill(
       drillError = error;
     }
     const revertedAt = Date.now();
-    tell("taking it back");
+    tell("reverting the fault");
     const revertFault = () =>
       runDrillScript(
         faultNode,
-        "take the fault back",
+        "revert the fault",
         endFaultScript(kind, faultTarget, drillId),
       );
     const killedService = kind === "kill" ? target.service : undefined;
@@ -232,6 +232,6 @@ export async function performDrill(
 function interruptedError({ id }: DrillTarget): PacemakerError {
   return new PacemakerError(
     "timeout",
-    `${id}: the drill was interrupted. What it had done is taken back.`,
+    `${id}: the drill was interrupted. Its changes were reverted.`,
   );
 }

@@ -81,7 +81,7 @@ export async function findDrillTarget(
   if (targetId === undefined || !members || addressId === undefined)
     throw new PacemakerError(
       "conflict",
-      `${id ?? "the drill"}: name a group with an address, or an address, by --group. The cluster has these: ` +
+      `${id ?? "the drill"}: use --group to select an IP address resource, or a group that contains one. The cluster has these: ` +
         `${candidates.join(", ") || "none"}. Nothing was done.`,
     );
   const nodes = new Set(
@@ -96,8 +96,8 @@ export async function findDrillTarget(
   if (nodes.size !== 1 || !status.nodes.some(({ name }) => name === node))
     throw new PacemakerError(
       "conflict",
-      `${targetId}: ${members.join(", ")} must run on one node, and are on ${[...nodes].join(", ")}. Fix that first ("pcs ` +
-        `status" says what is wrong). Nothing was done.`,
+      `${targetId}: ${members.join(", ")} must run on the same node, but their locations are ${[...nodes].join(", ")}. Fix that first ("pcs ` +
+        `status" shows what is wrong). Nothing was done.`,
     );
   const services = members.filter(
     (memberId) => findSystemdUnitName(cib, memberId) !== undefined,

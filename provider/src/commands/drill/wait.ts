@@ -78,14 +78,14 @@ export async function waitForFailover(
   if (isServiceFault(kind) && failureTimes().length === 0)
     throw new PacemakerError(
       "timeout",
-      `${target.id}: ${target.service} was ${kind === "kill" ? "killed" : "made to hang"}, and clients of ${target.ip} were served all the time, for ${seconds} s: another ` +
-        `service answers at that port. Give the port of ${target.service} by --client-port.`,
+      `${target.id}: ${target.service} was ${kind === "kill" ? "killed" : "made to hang"}, but clients of ${target.ip} were served without interruption for ${seconds} s: another ` +
+        `service answers on that port. Specify the port of ${target.service} with --client-port.`,
     );
   if (kind === "hang" && !target.healthCheck?.isRunning) return undefined;
   throw new PacemakerError(
     "timeout",
-    `${target.id}: no other node has served ${target.ip} within ${seconds} s of the fault. It was taken back; see "pcs status" ` +
-      `and "journalctl -t pacemaker-controld" on the nodes for why.`,
+    `${target.id}: no other node served ${target.ip} within ${seconds} s of the fault. The fault was reverted; see "pcs status" ` +
+      `and "journalctl -t pacemaker-controld" on the nodes for the reason.`,
   );
 }
 
@@ -148,7 +148,7 @@ export async function waitForDrillRecovery(
   if (!isInTime)
     throw new PacemakerError(
       "timeout",
-      `${target.id}: the fault was taken back, and the cluster is not at rest ${seconds} s later. See "pcs status"; ` +
+      `${target.id}: the fault was reverted, but the cluster did not settle within ${seconds} s. See "pcs status"; ` +
         `${target.node} must be online and not in standby.`,
     );
 }

@@ -3,6 +3,7 @@ import type { Connection } from "../../common/connection";
 import {
   disruptions,
   exceedsLimit,
+  formatEffectVerb,
   type Disruption,
 } from "../../preview/effects";
 import {
@@ -55,21 +56,20 @@ interface PreviewOptions extends StackChoice {
 
 export const previewCommand = defineCommand({
   usage: "[--json | --markdown] [--svg FILE] [CONNECTION]",
-  help: `preview runs "pulumi preview" and shows the whole of what the cluster would do: the
-handlers of this package make the changes on a copy of the cluster's
-configuration, and Pacemaker's own simulation carries them out there. The cluster is
-not touched.
+  help: `preview runs "pulumi preview" and shows everything that the cluster would do. It
+applies the changes to a copy of the cluster's configuration, and runs Pacemaker's
+simulation on that copy. The cluster is not changed.
 
-  --plan FILE          what "pulumi preview --json" has printed; "-" reads it from the
+  --plan FILE          the saved output of "pulumi preview --json"; "-" reads it from
                        standard input
-  --json, --markdown   for programs; for a comment on a pull request
-  --svg FILE           draws what runs where, before and after
-  --max-disruption D   exit code 3 where a resource would suffer more than that:
-                       none, reload, restart, move or stop (stop)
-  --survives N         loses each node in turn on the copy, and with 2 each pair too;
-                       exit code 3 where something that is declared would run
-                       nowhere then. What the program's own "survives" asks for is
-                       shown without that
+  --json, --markdown   prints JSON, or Markdown for a comment on a pull request
+  --svg FILE           draws where each resource runs, before and after
+  --max-disruption D   exit code 3 if a resource would be disrupted more than D:
+                       none, reload, restart, move or stop (default: stop)
+  --survives N         simulates the loss of each node, and with 2 also of each pair;
+                       exit code 3 if a declared resource would then not run on any
+                       node. The program's own "survives" is simulated and shown
+                       even without this option
 `,
   options: {
     ...connectionOptions,
@@ -83,7 +83,7 @@ not touched.
   run: ({ values, output, cli }) => {
     const { json, markdown, plan, svg, stack, cwd } = values;
     if (json && markdown)
-      throw new UsageError("give one of --json and --markdown");
+      throw new UsageError("--json and --markdown cannot be used together");
     const maxDisruption = parseDisruption(values["max-disruption"] ?? "stop");
     const survives = parseIntegerOption(
       "survives",
@@ -143,7 +143,7 @@ async function runPreview(
   }
   if (preview.hiding.length > 0)
     output.err(
-      `The secrets of ${preview.hiding.join(", ")} count as those that the cluster has: Pulumi hides them. Run "pulumi preview" to see what a changed secret does.\n`,
+      `The secrets of ${preview.hiding.join(", ")} are assumed to match the cluster's values, because Pulumi hides them. Run "pulumi preview" to see the effects of a changed secret.\n`,
     );
   const { operations } = preview.lacksSames
     ? parsePlan(text, options.plan, await readStackStates(options, output))
@@ -167,7 +167,7 @@ async function runPreview(
             // A failed simulation is an error only with `--survives`. Otherwise continue, as `pulumi preview` does.
             if (options.survives > 0) throw error;
             output.err(
-              `what the loss of a node would stop cannot be foreseen: ${(error as Error).message}\n`,
+              `the effects of losing a node cannot be predicted: ${(error as Error).message}\n`,
             );
             return undefined;
           },
@@ -193,14 +193,14 @@ async function runPreview(
   );
   if (unchecked.length > 0)
     output.err(
-      `not looked at, and perhaps beyond --max-disruption ${options.maxDisruption}:\n` +
+      `not simulated, and may exceed --max-disruption ${options.maxDisruption}:\n` +
         unchecked
           .map(({ operation, why }) => `    ${operation.name}: ${why}\n`)
           .join(""),
     );
   if (excessiveEffects.length > 0) {
     output.err(
-      `beyond --max-disruption ${options.maxDisruption}: ${excessiveEffects.map(({ resource, what }) => `${resource} ${what}`).join(", ")}\n`,
+      `the plan exceeds --max-disruption ${options.maxDisruption}: ${excessiveEffects.map(({ resource, what }) => `${resource} ${formatEffectVerb(what)}`).join(", ")}\n`,
     );
     return limitExceededExitCode;
   }
@@ -223,7 +223,7 @@ async function runPreview(
   );
   if (options.survives > 0 && newlyStopped.length > 0) {
     output.err(
-      `beyond --survives ${options.survives}: ${newlyStopped.join(", ")} would run nowhere even without a loss\n`,
+      `the plan fails --survives ${options.survives}: ${newlyStopped.join(", ")} would not run even if no node is lost\n`,
     );
     return limitExceededExitCode;
   }
@@ -234,7 +234,7 @@ async function runPreview(
   const fatal = harmfulLosses({ ...report, losses });
   if (fatal.length > 0) {
     output.err(
-      `beyond --survives ${options.survives}: after ${fatal.length} of ${losses.length} losses something that is declared would run nowhere\n`,
+      `the plan fails --survives ${options.survives}: after ${fatal.length} of ${losses.length} simulated node losses, a declared resource would not run on any node\n`,
     );
     return limitExceededExitCode;
   }
@@ -253,7 +253,7 @@ function warnAboutOtherClusters(
   );
   for (const clusterHosts of hosts)
     output.err(
-      `This says nothing of the cluster of ${clusterHosts}, which the program changes too: run the same with --host for it.\n`,
+      `This preview does not cover the cluster of ${clusterHosts}, which the program also changes. Run the command again with --host for that cluster.\n`,
     );
 }
 
@@ -286,7 +286,7 @@ function parsePlan(
     return parsePulumiPreview(text, known);
   } catch (error) {
     throw new UsageError(
-      `what ${source ?? "pulumi preview --json"} holds cannot be read: ${(error as Error).message}`,
+      `the plan from ${source ?? "pulumi preview --json"} cannot be read: ${(error as Error).message}`,
     );
   }
 }

@@ -1,6 +1,7 @@
 /** Formats the preview report as Markdown, for a comment on a pull request. */
 import { indent } from "../../common/reporter";
 import {
+  formatOutcome,
   harmfulLosses,
   notableResults,
   summarizeReport,
@@ -17,7 +18,7 @@ export function formatPreviewMarkdown(report: DryRunReport): string {
       ...describeEffectsOn(report, result),
       ...(why ? [why] : []),
     ];
-    return `| \`${resourceId}\` | ${kind} | ${outcome} | ${escapeInline(details.join("; "))} |`;
+    return `| \`${resourceId}\` | ${kind} | ${formatOutcome(outcome)} | ${escapeInline(details.join("; "))} |`;
   });
   const undeclaredEffects = effects.filter(
     ({ declared, isUnit }) => !declared && !isUnit,
@@ -47,7 +48,7 @@ export function formatPreviewMarkdown(report: DryRunReport): string {
       units.map((unit) => `\`${unit}\``),
     ),
     ...formatList(
-      "Declared, and would not run afterwards:",
+      "Declared resources that would not run afterwards:",
       formatStopReasons(stopped),
     ),
     ...harmfulLosses(report).flatMap((loss) =>
@@ -57,7 +58,7 @@ export function formatPreviewMarkdown(report: DryRunReport): string {
     ...(pending === undefined
       ? []
       : [
-          `The cluster itself is about to ${pending}, whatever is done here.`,
+          `Regardless of this program, the cluster is about to ${pending}.`,
           "",
         ]),
   ].join("\n");

@@ -131,6 +131,12 @@ export function buildPreviewReport(
   };
 }
 
+/** Returns the printed words for an outcome, whose values are part of the JSON output. */
+export function formatOutcome(outcome: Outcome): string {
+  if (outcome === "taken over") return "adopted";
+  return outcome === "not looked at" ? "not simulated" : outcome;
+}
+
 /** Returns the descriptions of the effects on one resource. */
 export function describeEffectsOn(
   { effects }: DryRunReport,
@@ -167,7 +173,7 @@ export function harmfulLosses({
   return losses
     .filter(({ stopped }) => Object.keys(stopped).length > 0)
     .map(({ lost, noQuorum, stopped }) => ({
-      title: `After the loss of ${lost.join(" and ")}${noQuorum === undefined ? "" : ` (no quorum: ${noQuorum})`} these would run nowhere:`,
+      title: `After the loss of ${lost.join(" and ")}${noQuorum === undefined ? "" : ` (no quorum: ${noQuorum})`}, these resources would not run on any node:`,
       stopped,
     }));
 }
@@ -185,8 +191,8 @@ export function survivalMessage({
     return undefined;
   const maxNodesLost = Math.max(0, ...losses.map(({ lost }) => lost.length));
   return maxNodesLost === 1
-    ? "Whichever node is lost, what runs goes on running."
-    : `Whichever ${maxNodesLost} nodes are lost at once, what runs goes on running.`;
+    ? "The declared resources survive the loss of any one node."
+    : `The declared resources survive the loss of any ${maxNodesLost} nodes at once.`;
 }
 
 /** Returns the nodes on which each resource is active. Orphaned resources are skipped. */
@@ -202,7 +208,7 @@ function nodesByResource({
   );
 }
 
-/** Returns a one-line summary, such as "2 start, 1 restarts, 3 move" or "nothing stops, moves or starts". */
+/** Returns a one-line summary, such as "3 moves, 1 restart, 2 starts" or "nothing stops, moves or starts". */
 export function summarizeReport({ effects, results }: DryRunReport): string {
   const counts = formatEffectCounts(effects.filter(({ isUnit }) => !isUnit));
   // Units that stop on the same nodes are reported together.

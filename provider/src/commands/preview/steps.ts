@@ -93,7 +93,7 @@ export function parsePulumiPreview(
     );
   const parsed = previewSchema.safeParse(JSON.parse(text));
   if (!parsed.success)
-    throw new Error(`it is not what "pulumi preview --json" prints`);
+    throw new Error(`it is not in the format of "pulumi preview --json"`);
   const { steps: listedSteps, diagnostics, changeSummary } = parsed.data;
   const sameCount = listedSteps.filter(({ op }) => op === "same").length;
   const lacksSames = (changeSummary?.same ?? 0) > sameCount;
@@ -104,7 +104,7 @@ export function parsePulumiPreview(
   );
   if (lacksSames && stackStates && states.length === 0)
     throw new Error(
-      `it lacks the resources that stay the same: run this beside its Pulumi project (--cwd, --stack), or make it by "pulumi preview --json --show-sames"`,
+      `it does not list the unchanged resources: run this command in the plan's Pulumi project (--cwd, --stack), or create the plan with "pulumi preview --json --show-sames"`,
     );
   const steps = [...listedSteps, ...inferSameSteps(states, listedSteps)];
   // A single "replace" step stands for a delete and a create. If the preview also lists those steps separately, use
@@ -308,7 +308,7 @@ function dependenciesOf(state: ResourceState | undefined): string[] {
 /** Stands for a resource type that only a newer version of this package has. The dry run refuses every operation on it. */
 function unknownResourceType(name: string, urn: string): ResourceType {
   const refuse = (): never => {
-    throw new Error(`${urn}: there is no kind "${name}"`);
+    throw new Error(`${urn}: unknown resource type "${name}"`);
   };
   return {
     name,

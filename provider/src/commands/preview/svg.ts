@@ -43,7 +43,7 @@ export function formatPreviewSvg(report: DryRunReport): string {
     const y = headerHeight + row * rowHeight;
     const resourceEffects = effects.filter(({ resource }) => resource === id);
     const title =
-      resourceEffects.map(({ words }) => words).join("; ") || "stays as it is";
+      resourceEffects.map(({ words }) => words).join("; ") || "not affected";
     const restarts = resourceEffects.some(({ what }) => what === "restarts");
     return [
       svgLabel(labelWidth - 10, y + 15, id, labelWidth - padding, "end"),

@@ -1,5 +1,6 @@
 /** Formats the preview report as plain text for a terminal. */
 import {
+  formatOutcome,
   harmfulLosses,
   notableResults,
   summarizeReport,
@@ -28,9 +29,10 @@ export function formatPreviewTable(report: DryRunReport): string {
   );
   const lines = shown.map((result) => {
     const { resourceId, outcome, why } = result;
-    const description = [outcome, ...describeEffectsOn(report, result)].join(
-      "; ",
-    );
+    const description = [
+      formatOutcome(outcome),
+      ...describeEffectsOn(report, result),
+    ].join("; ");
     return `  ${outcomeSymbols[outcome] ?? " "} ${resourceId.padEnd(idWidth)}  ${description}${why === undefined ? "" : `\n${indent(why)}`}`;
   });
   const undeclaredEffects = effects
@@ -51,7 +53,7 @@ export function formatPreviewTable(report: DryRunReport): string {
       units.map((unit) => `    ${unit}`),
     ),
     ...formatSection(
-      "Declared, and would not run afterwards:",
+      "Declared resources that would not run afterwards:",
       formatStopReasons(stopped),
     ),
     ...harmfulLosses(report).flatMap((loss) =>
@@ -60,8 +62,8 @@ export function formatPreviewTable(report: DryRunReport): string {
     ...(survives === undefined ? [] : [survives]),
     ...(pending === undefined
       ? []
-      : [`The cluster itself is about to ${pending}, whatever is done here.`]),
-    `Altogether: ${summarizeReport(report)}.`,
+      : [`Regardless of this program, the cluster is about to ${pending}.`]),
+    `In total: ${summarizeReport(report)}.`,
     "",
   ].join("\n");
 }

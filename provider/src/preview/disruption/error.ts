@@ -61,7 +61,7 @@ export function disruptionError(
   });
   return new PacemakerError(
     "conflict",
-    `this change would disturb more than is declared of ${plans.join("\nand of ")}\nNothing was changed. To let it through once, run ` +
-      `it with ${overrideVariable}=${disruptions[worstRank]} in the environment; for good, set maxDisruption to "${disruptions[worstRank]}".`,
+    `this change would exceed the disruption limit of ${plans.join("\nand of ")}\nNothing was changed. To allow it once, run ` +
+      `it with ${overrideVariable}=${disruptions[worstRank]} in the environment; to allow it permanently, set maxDisruption to "${disruptions[worstRank]}".`,
   );
 }

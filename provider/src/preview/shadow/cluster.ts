@@ -329,7 +329,7 @@ async function runScheduler(
   if (!result)
     throw new PacemakerError(
       "cluster",
-      `what the cluster would do could not be computed on ${clusterNode.node}: the script ended early and printed\n` +
+      `the cluster's actions could not be simulated on ${clusterNode.node}: the script ended early and printed\n` +
         `${indent(`${stdout}${stderr}`.slice(-2000))}\nNothing was changed.`,
       clusterNode.host.address,
     );
