@@ -113,17 +113,23 @@ export function subjectIs(
   return { subject, text: `${subject} is ${predicate}`, shortText: predicate };
 }
 
-/** Returns a remedy that is worded as the command followed by its effect. */
-export function commandRemedy(command: string, effect = "ends it"): Remedy {
+/** Returns a remedy that is worded as "run COMMAND to ...", or as the command alone if `effect` is empty. */
+export function commandRemedy(
+  command: string,
+  effect = "to undo this",
+): Remedy {
   return {
     commands: [command],
-    text: `: "${command}"${effect && ` ${effect}`}`,
+    text: effect ? `: run "${command}" ${effect}` : `: "${command}"`,
   };
 }
 
 /** Returns a remedy for an operator's setting. Its wording points out that the provider leaves the setting in place. */
 export function operatorRemedy(command: string): Remedy {
-  return { commands: [command], text: `; left so. "${command}" ends it` };
+  return {
+    commands: [command],
+    text: `; left unchanged. Run "${command}" to undo this`,
+  };
 }
 
 /** Returns a remedy that is worded as the command in parentheses. */

@@ -276,7 +276,7 @@ function diagnoseState(status: ClusterStatus, id: string): Diagnostic {
   if (!resource)
     return {
       code: "resource-state",
-      ...subjectIs(id, "unknown to the cluster's status"),
+      ...subjectIs(id, "not listed in the cluster's status"),
     };
   const { role, nodes } = resource;
   const flags = [

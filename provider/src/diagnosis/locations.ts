@@ -30,7 +30,7 @@ export function diagnoseOnOfflineNode(
     code: "on-offline-node",
     subject: id,
     nodes,
-    text: `${id} counts as active on ${joinWithAnd(nodes)}, which ${nodes.length > 1 ? "are" : "is"} offline`,
+    text: `${id} is still considered active on ${joinWithAnd(nodes)}, which ${nodes.length > 1 ? "are" : "is"} offline`,
   };
 }
 

@@ -37,8 +37,8 @@ export function diagnoseNotInstalled(
     subject: id,
     nodes: affected,
     text:
-      `${id} lacks something on ${joinWithAnd(affected)} that it needs (not installed, exit code 5); once that is ` +
-      `there, Pacemaker has to look again`,
+      `${id} needs something that is missing on ${joinWithAnd(affected)} (not installed, exit code 5); install it, ` +
+      `then have Pacemaker probe the resource again`,
     remedy: commandRemedy(
       `${pcsCommandFor(inspection.evidence.placement, id)} refresh ${id}`,
       "",

@@ -56,7 +56,9 @@ export async function explainNoEligibleNode(
     .filter(({ code }) => code !== "stopped" && code !== "resource-state")
     .map((cause) => formatDiagnostic(withPatternRemedy(cause, cib)));
   const reasons = [...explainUnmanaged(evidence, id), ...causes];
-  return reasons.length > 0 ? reasons : [`crm_simulate says no more than that`];
+  return reasons.length > 0
+    ? reasons
+    : [`crm_simulate reports no specific reason`];
 }
 
 /**
@@ -78,7 +80,7 @@ function explainUnmanaged({ placement, now }: Evidence, id: string): string[] {
     const setting = resolveMeta(placement, id, name, now);
     if (setting && makesUnmanaged(setting.value))
       return [
-        `${setting.holder} says ${name}=${setting.value}, so Pacemaker neither starts nor stops it`,
+        `${setting.holder} sets ${name}=${setting.value}, so Pacemaker neither starts nor stops it`,
       ];
   }
   return [];

@@ -179,10 +179,10 @@ function suggestCleanup(
     (id) => ({
       code: "cleanup-needed",
       subject: id,
-      text: "once that is fixed, Pacemaker tries again where its failures are forgotten",
+      text: "once that is fixed, Pacemaker tries again after the failures are cleared",
       remedy: commandRemedy(
         `${pcsCommandFor(evidence.placement, id)} cleanup ${id}`,
-        "forgets them",
+        "to clear them",
       ),
     }),
   );
@@ -297,7 +297,7 @@ function diagnoseMultipleActive(
       nodes,
       ...subjectIs(
         id,
-        `active on ${joinWithAnd(nodes)} at the same time, and is to run on one node alone`,
+        `active on ${joinWithAnd(nodes)} at the same time, but should run on only one node`,
       ),
     },
   ];

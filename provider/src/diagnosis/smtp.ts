@@ -61,7 +61,7 @@ export function diagnoseHealthChecks(
     if (node !== nodes[0]) return [];
     const consequence =
       result === "failing"
-        ? `is failing on ${joinWithAnd(nodes)}: if that goes on, the address moves to a node where ${service} answers`
+        ? `is failing on ${joinWithAnd(nodes)}: if that continues, the address moves to a node where ${service} answers`
         : result === "failed"
           ? `has failed on ${joinWithAnd(nodes)}, and no other node is better: ${service} stays where it is`
           : undefined;
@@ -150,7 +150,7 @@ function describeNotableOutcome(probe: SmtpProbe): string | undefined {
     case "declined":
       return `${service} greets at ${formatEndpoint(probe)} with "${probe.reply}"`;
     case "not configured":
-      return `${service} takes no mail at ${address}: Postfix's configuration on ${from} has no SMTP service there`;
+      return `${service} does not accept mail at ${address}: Postfix's configuration on ${from} has no SMTP service there`;
     case "unknown":
       return `whether ${service} answers at ${address} could not be checked from ${from}: ${probe.error}`;
     default:

@@ -65,7 +65,8 @@ export function nodeHealthCauses(evidence: Evidence, id: string): NodeCause[] {
           [
             `crm_attribute --node ${node.name} --name '${name}' --delete${isTransient ? " --lifetime reboot" : ""}`,
           ],
-          (command) => `. Fix what it watches, or ${command} ends it`,
+          (command) =>
+            `. Fix the condition that it monitors, or run ${command} to clear it`,
         ),
       }),
     }));
@@ -82,12 +83,12 @@ export function diagnoseMisconfiguration(
     code: "misconfigured",
     ...subjectIs(
       id,
-      `started nowhere, since its agent finds its parameters wrong (exit code 6); once they are right, Pacemaker tries again ` +
-        `where that is forgotten`,
+      `not started on any node, because its agent reports invalid parameters (exit code 6); once they are fixed, Pacemaker tries again ` +
+        `after the failure is cleared`,
     ),
     remedy: commandRemedy(
       `${pcsCommandFor(placement, id)} cleanup ${id}`,
-      "forgets it",
+      "to clear it",
     ),
   };
 }
@@ -120,12 +121,12 @@ export function failCountCauses(
             nodes,
             ...subjectIs(
               id,
-              `kept from ${joinWithAnd(nodes)} by its failures there (fail-count ${formatScore(count)}` +
+              `excluded from ${joinWithAnd(nodes)} because it failed there (fail-count ${formatScore(count)}` +
                 `${threshold < infinityScore ? `, migration-threshold ${threshold}` : ""})`,
             ),
             remedy: commandRemedy(
               `${pcsCommandFor(placement, id)} cleanup ${id}`,
-              "forgets them",
+              "to clear the failures",
             ),
           }),
         };
@@ -171,7 +172,7 @@ export function utilizationCauses(evidence: Evidence, id: string): NodeCause[] {
                 "pcs resource utilization",
               ],
               (raise, lower) =>
-                `: ${raise} raises it, ${lower} lowers the need`,
+                `: run ${raise} to raise the capacity, or ${lower} to lower the requirement`,
             ),
             overridesPlacement: true,
           },

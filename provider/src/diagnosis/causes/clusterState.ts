@@ -17,8 +17,8 @@ import {
 
 /** Describes the effect of each `no-quorum-policy` that does not stop all resources. */
 const noQuorumEffects: Readonly<Record<string, string>> = {
-  freeze: "starts nothing that ran on the others",
-  demote: "runs nothing but instances that are not promoted",
+  freeze: "starts nothing that ran on the other nodes",
+  demote: "runs only unpromoted instances",
 };
 
 /**
@@ -75,7 +75,7 @@ function noQuorumDiagnostic(status: ClusterStatus): Diagnostic {
     code: "no-quorum",
     subject: "",
     text:
-      `the nodes that are left have no quorum, and without it the cluster ` +
+      `the remaining nodes have no quorum, and without it the cluster ` +
       `${noQuorumEffects[policy] ?? "runs nothing"} (no-quorum-policy is ${policy})`,
   };
   const peer = findAwaitedPeer(status);
@@ -83,8 +83,8 @@ function noQuorumDiagnostic(status: ClusterStatus): Diagnostic {
   const remedy = inlineRemedy(
     ["pcs quorum unblock"],
     (unblock) =>
-      `. Two nodes that start wait for each other: start ${peer}; or, where it is surely off, ` +
-      `${unblock} on the other one goes on without it`,
+      `. In a two-node cluster, a starting node waits for the other: start ${peer}; or, if you are sure that it is powered off, ` +
+      `run ${unblock} on the other node to continue without it`,
   );
   return { ...diagnostic, remedy };
 }

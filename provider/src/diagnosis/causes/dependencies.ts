@@ -106,15 +106,15 @@ export function findUnmetDependencies(
         const state = describeUnavailable(evidence, requiredId, role);
         if (state === undefined) return [];
         const isOrder = code === "ordered-after-stopped";
-        const rest = `, and ${state} (constraint ${id})`;
+        const rest = `, ${state} (constraint ${id})`;
         const wording =
           targetAction === "promote"
             ? subjectIs(
                 subject,
-                `promoted only ${isOrder ? `after ${requiredId}` : `where ${requiredId} runs`}${rest}`,
+                `promoted only ${isOrder ? `after ${requiredId}` : `on the same node as ${requiredId}`}${rest}`,
               )
             : {
-                text: `${subject} ${isOrder ? `starts only after ${requiredId}` : `runs only where ${requiredId} does`}${rest}`,
+                text: `${subject} ${isOrder ? `starts only after ${requiredId}` : `runs only on the same node as ${requiredId}`}${rest}`,
               };
         const diagnostic: Diagnostic = {
           code,
@@ -133,7 +133,10 @@ export function findUnmetDependencies(
 /** Returns the remedy that deletes a constraint between two resources. */
 function separationRemedy(constraint: string): Remedy {
   return {
-    ...commandRemedy(`pcs constraint delete ${constraint}`, "parts them"),
+    ...commandRemedy(
+      `pcs constraint delete ${constraint}`,
+      "to remove the dependency",
+    ),
     isLastResort: true,
   };
 }
@@ -150,7 +153,7 @@ export function colocationCauses(
   const { placement } = evidence;
   const [excludedPhrase, onlyWherePhrase, actionPhrase] =
     targetAction === "start"
-      ? ["kept from", "runs only where", "run"]
+      ? ["excluded from", "runs only where", "run"]
       : ["not promoted on", "is promoted only where", "be promoted"];
   const index = placement.memo(indexDependencies, placement)[targetAction];
   return index
@@ -163,13 +166,13 @@ export function colocationCauses(
           if (nodes.length === 0 || (score >= 0 && !isMandatory)) return [];
           const allNodes = placement.nodes.map(({ name }) => name);
           const reason = isMandatory
-            ? `it ${onlyWherePhrase} ${primaryId} does, on ${joinWithAnd(nodes)}`
+            ? `it ${onlyWherePhrase} ${primaryId} runs, on ${joinWithAnd(nodes)}`
             : `${primaryId} runs there`;
           const remedy = isMandatory
             ? separationRemedy(id)
             : commandRemedy(
                 `pcs constraint delete ${id}`,
-                `lets it ${actionPhrase} beside it`,
+                `to let it ${actionPhrase} on the same node`,
               );
           return {
             key: `${subject} ${id} ${primaryId}`,
@@ -225,7 +228,7 @@ export function diagnoseFreezingTickets(
       constraint,
       ...subjectIs(
         subject,
-        `left as it is (loss-policy=freeze of the constraint ${constraint}) without the ticket ${ticket}, ${clause}`,
+        `frozen in its current state (loss-policy=freeze in the constraint ${constraint}) because it needs the ticket ${ticket}, ${clause}`,
       ),
       remedy,
     }));
@@ -287,7 +290,7 @@ function findMissingTickets(
               `crm_ticket --ticket ${ticket} --grant --force`,
             ],
             (booth, force) =>
-              `: ${booth} brings it here; without booth, revoke it at the site that has it, and only then ${force}`,
+              `: run ${booth} to grant it to this site; without booth, revoke it at the site that has it, and only then run ${force}`,
           );
       const missing = {
         constraint: id,
@@ -314,10 +317,10 @@ function describeUnavailable(
   const part = findStoppedPart(evidence, id);
   if (part)
     return part.id === id
-      ? `that is ${part.role}`
-      : `${part.id} in it is ${part.role}`;
+      ? `which is ${part.role}`
+      : `and ${part.id} in it is ${part.role}`;
   return isPromotion(role) && activeNodesOf(evidence, id, role).length === 0
-    ? "that is promoted nowhere"
+    ? "which is not promoted on any node"
     : undefined;
 }
 

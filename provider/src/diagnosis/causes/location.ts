@@ -109,15 +109,15 @@ export function diagnosePromotionBans(
         ...ban,
         ...subjectIs(
           clone,
-          `not promoted on ${joinWithAnd(banned)}, because the data there are outdated (DRBD's constraint ${id}): ` +
-            `DRBD takes that away itself once it has synchronized them`,
+          `not promoted on ${joinWithAnd(banned)}, because the data there is outdated (DRBD's constraint ${id}): ` +
+            `DRBD removes the constraint itself once the data is synchronized`,
         ),
       };
     return {
       ...ban,
       ...subjectIs(
         clone,
-        `not promoted on ${joinWithAnd(banned)} by the constraint ${id}`,
+        `not promoted on ${joinWithAnd(banned)} because of the constraint ${id}`,
       ),
       remedy: commandRemedy(`pcs constraint delete ${id}`),
     };
@@ -148,7 +148,7 @@ export function optInCauses(
         nodes: excluded,
         ...subjectIs(
           topLevelId,
-          `kept from ${joinWithAnd(excluded)} because symmetric-cluster is false and no location constraint lets it run there`,
+          `excluded from ${joinWithAnd(excluded)} because symmetric-cluster is false and no location constraint lets it run there`,
         ),
         remedy: optInRemedy(topLevelId),
       }),
@@ -165,7 +165,7 @@ export function optInRemedy(target: string): Remedy {
   return {
     ...commandRemedy(
       `pcs constraint location ${target} prefers NODE=0`,
-      "does",
+      "to allow it",
     ),
     overridesPlacement: true,
   };
@@ -312,7 +312,7 @@ function banCauses(
           ...(rule ? [formatRule(rule)] : []),
           ...(score > -infinityScore ? [`score ${formatScore(score)}`] : []),
         ];
-        const verb = score > -infinityScore ? "kept" : "banned";
+        const verb = score > -infinityScore ? "excluded" : "banned";
         const source = rule ? "the rule of the constraint" : "the constraint";
         const suffix =
           qualifiers.length > 0 ? ` (${qualifiers.join("; ")})` : "";
@@ -404,7 +404,7 @@ function exclusiveDiscoveryCauses(
         constraint: constraint.attributes.id ?? "",
         ...subjectIs(
           subject,
-          `kept from ${joinWithAnd(excluded)} because resource-discovery is exclusive in ${ids.join(", ")}`,
+          `excluded from ${joinWithAnd(excluded)} because resource-discovery is exclusive in ${ids.join(", ")}`,
         ),
         remedy: deleteLocationsRemedy(ids),
       }),

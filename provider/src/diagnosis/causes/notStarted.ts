@@ -165,7 +165,7 @@ function findStoppedPredecessor(
   const diagnostic: Diagnostic = {
     code: "earlier-member-stopped",
     subject: id,
-    text: `${id} comes after ${requiredId} in the group ${parent}, and that is ${role}`,
+    text: `${id} comes after ${requiredId} in the group ${parent}, and ${requiredId} is ${role}`,
   };
   return [{ requiredId, diagnostic }];
 }
@@ -254,14 +254,14 @@ function diagnoseUnexplainedNodes(
         nodes,
         ...subjectIs(
           id,
-          `kept from ${joinWithAnd(nodes)} for a reason that is not known here`,
+          `excluded from ${joinWithAnd(nodes)} for an unknown reason`,
         ),
         remedy: inlineRemedy(
           [
             `crm_resource --why --resource ${id}`,
             "crm_simulate --live-check --show-scores",
           ],
-          (why, scores) => `: ${why} and ${scores} on a node show more`,
+          (why, scores) => `: run ${why} and ${scores} on a node for details`,
         ),
       },
     ];
@@ -274,14 +274,20 @@ function diagnoseUnexplainedNodes(
       nodes,
       ...subjectIs(
         id,
-        `kept from ${joinWithAnd(nodes)}, because the group ${parent} runs on ${groupNode}` +
+        `excluded from ${joinWithAnd(nodes)}, because the group ${parent} runs on ${groupNode}` +
           (isNonCritical
             ? " and does not move for a member that is not critical (critical=false)"
             : ""),
       ),
       remedy: isNonCritical
-        ? commandRemedy(commandToRemoveMeta(critical, "critical"), "lets it")
-        : commandRemedy(`pcs resource move ${parent} NODE`, "moves it"),
+        ? commandRemedy(
+            commandToRemoveMeta(critical, "critical"),
+            "to let the group move",
+          )
+        : commandRemedy(
+            `pcs resource move ${parent} NODE`,
+            "to move the group",
+          ),
     },
   ];
 }
@@ -311,13 +317,13 @@ export function diagnoseUnusableNodes({
       return {
         code: "node-unclean",
         subject: name,
-        text: `${name} has to be fenced first (UNCLEAN), and nothing that may run there starts before`,
+        text: `${name} has to be fenced first (UNCLEAN), and nothing that may run there starts until then`,
         // Without a terminal, "pcs stonith confirm" needs --force or --yes depending on its version, so use
         // stonith_admin.
         remedy: inlineRemedy(
           ["pcs stonith history", `stonith_admin --confirm ${name}`],
           (history, confirm) =>
-            `: see ${history}; where ${name} is surely off, ${confirm} says so`,
+            `: see ${history}; if you are sure that ${name} is powered off, run ${confirm} to confirm it`,
         ),
       };
     if (!node.online) return [];

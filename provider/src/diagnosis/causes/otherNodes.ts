@@ -97,13 +97,10 @@ function diagnoseAvoidedNode(
       {
         code: "unknown-reason",
         nodes: [node],
-        ...subjectIs(
-          id,
-          `kept from ${node} for a reason that is not known here`,
-        ),
+        ...subjectIs(id, `excluded from ${node} for an unknown reason`),
         remedy: commandRemedy(
           "crm_simulate --live-check --show-scores",
-          "on a node shows more",
+          "on a node for details",
         ),
       },
     ];
@@ -114,7 +111,7 @@ function diagnoseAvoidedNode(
   const limits = isCloned ? diagnoseCloneLimits(evidence, first) : [];
   if (limits.length > 0) return limits;
   const text = isCloned
-    ? `${node} may run an instance of ${id}, and runs none now`
+    ? `${node} may run an instance of ${id}, but currently runs none`
     : describePreference(evidence, id, activeNodes, node);
   return [{ code: "node-allowed", subject: id, nodes: [node], text }];
 }
@@ -132,7 +129,7 @@ function describePreference(
   const preferences = activeNodes.flatMap((name) =>
     findPreferences(evidence, subjects, name).map(
       (preference) =>
-        `${preference.id} prefers ${name} by ${formatScore(preference.score)}`,
+        `${preference.id} prefers ${name} with score ${formatScore(preference.score)}`,
     ),
   );
   const stickiness = resolveMeta(placement, first, "resource-stickiness", now);
@@ -145,5 +142,5 @@ function describePreference(
   ];
   return reasons.length > 0
     ? `${node} may run ${id} too, but ${reasons.join(", and ")}`
-    : `${node} may run ${id} too, and nothing prefers one of them`;
+    : `${node} may run ${id} too, and no node is preferred`;
 }

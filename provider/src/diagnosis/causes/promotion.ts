@@ -80,7 +80,7 @@ export function diagnoseNotPromoted(
       code: "no-promotion-score",
       subject: primitive,
       nodes,
-      text: `the agent of ${primitive} proposes none of ${joinWithAnd(nodes)} (no promotion score above 0): see the cluster's log there`,
+      text: `the agent of ${primitive} has not set a promotion score above 0 on ${joinWithAnd(nodes)}: see the cluster's log there`,
     });
   return diagnostics;
 }
@@ -107,7 +107,7 @@ function diagnosePromotionSettings(
       diagnostics.push({
         code: "promotion-limit",
         details: [name],
-        ...subjectIs(clone, `promoted on no node (${name}=0)`),
+        ...subjectIs(clone, `not promoted on any node (${name}=0)`),
         remedy: commandRemedy(commandToRemoveMeta(limit, name)),
       });
   }

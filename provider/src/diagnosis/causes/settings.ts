@@ -54,11 +54,11 @@ function diagnoseTargetRole(
         code: "held-stopped",
         ...subjectIs(
           id,
-          `stopped until its own program starts it (${stagedMark}=${mark.value})`,
+          `stopped until the Pulumi program that declares it starts it (${stagedMark}=${mark.value})`,
         ),
         remedy: inlineRemedy(
           ["pulumi up", release],
-          (up, manual) => `: run ${up} there, or ${manual}`,
+          (up, manual) => `: run ${up} for that program, or ${manual}`,
         ),
       },
     ];
@@ -154,7 +154,7 @@ function diagnoseShutdownLock(
           remedy: inlineRemedy(
             [`crm_resource --refresh --resource ${id} --node ${lockedTo}`],
             (refresh) =>
-              `: start that node, or ${refresh} lets it run elsewhere`,
+              `: start that node, or run ${refresh} to let the resource run elsewhere`,
           ),
         },
   );
@@ -177,11 +177,12 @@ export function diagnoseMultipleActiveBlock(
       nodes,
       ...subjectIs(
         id,
-        `active on ${joinWithAnd(nodes)}, and ${describeMetaSource(policy)} says multiple-active=block`,
+        `active on ${joinWithAnd(nodes)}, and ${describeMetaSource(policy)} sets multiple-active=block`,
       ),
       remedy: inlineRemedy(
         [`pcs resource refresh ${id}`],
-        (refresh) => `: stop it by hand on all but one, then ${refresh}`,
+        (refresh) =>
+          `: stop it manually on all nodes but one, then run ${refresh}`,
       ),
     },
   ];
@@ -215,7 +216,7 @@ export function unmanagedDiagnostic(
     code: "unmanaged",
     ...subjectIs(
       ids.join(", "),
-      holder === undefined ? "unmanaged" : `unmanaged by ${holder}`,
+      holder === undefined ? "unmanaged" : `unmanaged because of ${holder}`,
     ),
     remedy: commandRemedy(command),
   };

@@ -115,7 +115,7 @@ async function inspectNode(
   if (!member)
     throw new PacemakerError(
       "connect",
-      `${node} is reached by none of connection.hosts. Add its address, or see whether ssh answers there.`,
+      `${node} cannot be reached through any host in connection.hosts. Add its address, or check that it accepts SSH connections.`,
     );
   const { code, stdout, stderr } = await member.host.exec(pythonCommand("-"), {
     reads: true,
@@ -125,10 +125,10 @@ async function inspectNode(
   if (code !== 0)
     throw new PacemakerError(
       "cluster",
-      `${node} could not be asked about its units, addresses and files, exit code ${code}:\n${indent(stderr)}`,
+      `${node} could not be queried for its units, addresses and files, exit code ${code}:\n${indent(stderr)}`,
       member.host.address,
     );
-  return parseToolOutput(member, "the look at the node", stdout, (text) =>
+  return parseToolOutput(member, "the inspection script", stdout, (text) =>
     parseNodeSnapshot(targets, JSON.parse(text) as JobResults),
   );
 }

@@ -25,7 +25,7 @@ export const clusterRules = {
         {
           object: "cluster",
           why:
-            `A node that is not heard of any more is not switched off (${name}=false): the others start its resources ` +
+            `A node that stops responding is not fenced (${name}=false): the other nodes start its resources ` +
             "while they may still run there, and both write to the same data.",
           ...(devices.length > 0
             ? { command: `pcs property set ${name}=true` }
@@ -41,7 +41,7 @@ export const clusterRules = {
       ? [
           {
             object: "cluster",
-            why: "Every fencing device is disabled: a node that is lost cannot be switched off, and what ran there starts nowhere else.",
+            why: "Every fencing device is disabled: a lost node cannot be fenced, and its resources do not start on another node.",
             command: `pcs stonith enable ${devices.map(({ id }) => id).join(" ")}`,
           },
         ]
@@ -66,8 +66,8 @@ export const clusterRules = {
       .filter((node) => !fenced.includes(node.toLowerCase()))
       .map((node) => ({
         object: node,
-        why: `No fencing device is for ${node}: once it is lost, the cluster waits for its fencing, and starts nothing that may run there.`,
-        otherwise: `Name ${node} in the device's pcmk_host_list or pcmk_host_map ("pcs stonith update"); of a StonithDevice, in its input "hosts".`,
+        why: `No fencing device can fence ${node}: if it is lost, the cluster waits for it to be fenced, and starts nothing that may run there.`,
+        otherwise: `Add ${node} to the device's pcmk_host_list or pcmk_host_map ("pcs stonith update"); for a StonithDevice, add it to the input "hosts".`,
       }));
   },
 
@@ -78,8 +78,8 @@ export const clusterRules = {
           {
             object: "cluster",
             why:
-              "Nodes that do not hear each other all go on (no-quorum-policy=ignore), and each runs every resource. Of two nodes, the " +
-              "one that is left has quorum by corosync's two_node, without this.",
+              "Nodes that lose contact with each other all keep running (no-quorum-policy=ignore), and each runs every resource. A two-node " +
+              "cluster does not need this setting: corosync's two_node gives the remaining node quorum.",
             command: "pcs property set no-quorum-policy=stop",
           },
         ]
@@ -94,7 +94,7 @@ export const clusterRules = {
       : [
           {
             object: "cluster",
-            why: "Both nodes are needed for quorum: where one is lost, the other one stops everything.",
+            why: "Both nodes are needed for quorum: if one is lost, the other one stops all resources.",
             otherwise:
               `Set "two_node: 1" in the section "quorum" of /etc/corosync/corosync.conf on one node, and run "pcs cluster sync corosync" and ` +
               `"pcs cluster reload corosync" there; or add a third vote ("pcs quorum device add").`,
@@ -108,7 +108,7 @@ export const clusterRules = {
           {
             object: "cluster",
             why:
-              "A node that starts and does not hear the other one has quorum at once (wait_for_all is off): it fences the other one, which " +
+              "A node that starts and cannot reach the other one has quorum immediately (wait_for_all is off): it fences the other one, which " +
               "does the same when it is back, and so on.",
             otherwise: `While the cluster is stopped on both nodes, run "pcs quorum update wait_for_all=1".`,
           },
@@ -149,7 +149,7 @@ const fencingProperty = ({ placement }: LintEvidence) =>
   findProperty(placement.properties, "stonith-enabled");
 
 const fencingRemedy = (name: string): string =>
-  `Declare a StonithDevice, and "${name}": true in ClusterProperties; by hand, "pcs stonith create", then "pcs property set ` +
+  `Declare a StonithDevice, and "${name}": true in ClusterProperties; or run "pcs stonith create", then "pcs property set ` +
   `${name}=true".`;
 
 const allFencingDevices = ({ cib }: LintEvidence) =>
@@ -197,7 +197,7 @@ function findClusterMaintenance({ placement }: LintEvidence): LintProblem[] {
     ? [
         {
           object: "cluster",
-          why: `The cluster is in maintenance: ${noRecoveryPhrase} what fails.`,
+          why: `The cluster is in maintenance: ${noRecoveryPhrase} resources that fail.`,
           command: "pcs property set maintenance-mode=false",
         },
       ]
@@ -209,7 +209,7 @@ function findNodesInMaintenance({ placement }: LintEvidence): LintProblem[] {
     .filter(({ attributes }) => isTrue(attributes.get("maintenance")?.value))
     .map(({ name }) => ({
       object: name,
-      why: `${name} is in maintenance: ${noRecoveryPhrase} what fails there.`,
+      why: `${name} is in maintenance: ${noRecoveryPhrase} resources that fail there.`,
       command: `pcs node unmaintenance ${name}`,
     }));
 }
@@ -233,7 +233,7 @@ function findUnmanagedResources({
       const object = setting.by === "itself" ? id : setting.holder;
       problems.set(`${object} ${name}`, {
         object,
-        why: `${noRecoveryPhrase} it when it fails: ${describeMetaSource(setting)} says ${name}=${setting.value}.`,
+        why: `${noRecoveryPhrase} it when it fails: ${describeMetaSource(setting)} sets ${name}=${setting.value}.`,
         command: commandToRemoveMeta(setting, name),
       });
     }

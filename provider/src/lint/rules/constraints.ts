@@ -42,7 +42,7 @@ export const constraintRules = {
       if (by === "provider")
         return {
           object: rsc,
-          why: `It is held in place by the constraint ${id}, which a failed "pulumi up" or "pulumi destroy" has left. The next run removes it.`,
+          why: `It is held in place by the constraint ${id}, which a failed "pulumi up" or "pulumi destroy" left behind. The next run removes it.`,
           command: end,
         };
       // In pcs 0.12, `pcs resource clear` does not accept a fencing device.
@@ -53,8 +53,8 @@ export const constraintRules = {
       return {
         object: rsc,
         why: isBan
-          ? `It cannot run on ${node} any more, whatever happens: a move or a ban by hand has left the constraint ${id}.`
-          : `It goes back to ${node} whenever it can: a move by hand has left the constraint ${id}.`,
+          ? `It can no longer run on ${node}, even if all other nodes fail: a manual move or ban left the constraint ${id} behind.`
+          : `It moves back to ${node} whenever it can: a manual move left the constraint ${id} behind.`,
         command,
       };
     }),
@@ -68,7 +68,7 @@ export const constraintRules = {
         ? []
         : {
             object: id,
-            why: `It does nothing: it says on which node ${rsc} may run, and there is no node ${node}.`,
+            why: `It has no effect: it controls where ${rsc} may run, but the node ${node} does not exist.`,
             command: `pcs constraint delete ${id}`,
           };
     }),
@@ -126,10 +126,10 @@ export const constraintRules = {
         why:
           `${address} and ${service} are on one node, but start and stop there in any order: ` +
           (isCloned
-            ? `the address may be there before the service answers.`
+            ? `the address may be active before the service answers.`
             : `the service may start without its address, and lose it before it has stopped.`),
         command: `pcs constraint order ${first} then ${then}`,
-        otherwise: `Or declare an OrderConstraint, or "after" of ${then}.`,
+        otherwise: `Or declare an OrderConstraint, or "after" on ${then}.`,
       };
     }),
 
@@ -154,7 +154,7 @@ export const constraintRules = {
       if (!hasOnlyAddresses || isColocated(evidence, address)) return [];
       return {
         object: constraint.id,
-        why: `${service} starts after ${address}, but on any node: an order does not keep them together, and no other service is with that address.`,
+        why: `${service} starts after ${address}, but may run on a different node: an order constraint does not keep them together, and no other service is colocated with that address.`,
         command: `pcs constraint colocation add ${service} with ${address}`,
         otherwise: `Or declare a ColocationConstraint, or a ResourceGroup of both.`,
       };
@@ -190,9 +190,9 @@ export const constraintRules = {
           ? [
               {
                 object: id,
-                why: `${first} may be taken away while ${then} still uses it: with symmetrical=false, the order holds for starts only.`,
+                why: `${first} may be stopped while ${then} still uses it: with symmetrical=false, the order applies only to starts.`,
                 command: `cibadmin --modify --xml-text '<rsc_order id="${id}" symmetrical="true"/>'`,
-                otherwise: `Or take "symmetrical" out of the OrderConstraint.`,
+                otherwise: `Or remove "symmetrical" from the OrderConstraint.`,
               },
             ]
           : [];

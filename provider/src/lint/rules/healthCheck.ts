@@ -14,7 +14,7 @@ export const healthCheckRules = {
       .filter(({ service }) => !healthCheckOf(evidence.cib, service.id))
       .map(({ service }) => ({
         object: service.id,
-        why: "Pacemaker does not notice when Postfix hangs, and notices a crash only at the next monitor: no mail is taken meanwhile.",
+        why: "Pacemaker does not notice when Postfix hangs, and notices a crash only at the next monitor: no mail is accepted in the meantime.",
         otherwise: `Declare "healthCheck: {}" on its SmtpStack.`,
       })),
 } satisfies Record<string, LintRule>;

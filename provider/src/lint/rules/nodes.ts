@@ -77,7 +77,7 @@ export const nodeRules = {
         const [name, command] = JSON.parse(value) as [string, string];
         return {
           object: manager.id,
-          why: `Its unit ${name} is enabled on ${on.join(", ")}: it starts there at boot, beside the one that the cluster runs.`,
+          why: `Its unit ${name} is enabled on ${on.join(", ")}: it starts there at boot, in addition to the instance that the cluster runs.`,
           command,
           on,
         };
@@ -111,14 +111,14 @@ export const nodeRules = {
         {
           object: primitive.id,
           why:
-            `A slow stop gets its node fenced, or leaves it blocked where there is no fencing: Pacemaker gives up after ${timeout}, and ` +
-            `systemd would have ended it after ${seconds} s.`,
+            `A slow stop gets its node fenced, or leaves it blocked if there is no fencing: Pacemaker gives up after ${timeout}, and ` +
+            `systemd would kill it only after ${seconds} s.`,
           ...updateOperationCommand(
             primitive,
             primitive.operations.find((operation) => operation.name === "stop"),
             `op stop timeout=${seconds + 10}s`,
           ),
-          otherwise: `Or declare it ("timeouts", "operations"); or have systemd end it earlier, by TimeoutStopSec= in a drop-in of the unit.`,
+          otherwise: `Or declare the timeout in "timeouts" or "operations"; or have systemd kill it earlier, with TimeoutStopSec= in a drop-in of the unit.`,
         },
       ];
     }),
@@ -152,7 +152,7 @@ export const nodeRules = {
       return [
         {
           object: primitive.id,
-          why: `${ip} is in no network of ${names.join(", ")}, so it cannot start there, or nobody reaches it there.`,
+          why: `${ip} is not in any network of ${names.join(", ")}, so it cannot start there, or is unreachable there.`,
           otherwise: `Correct the address ("ip"), or give its interface and prefix ("nic", "cidrNetmask").`,
         },
       ];
@@ -219,7 +219,7 @@ export const nodeRules = {
         return [
           {
             object: duplicate.id,
-            why: `${kept.id} has the address ${ip} too: on two nodes, clients reach now the one and now the other.`,
+            why: `${kept.id} also has the address ${ip}: if they run on different nodes, clients reach either node unpredictably.`,
             // Do not suggest deleting a running resource: its stop would remove the address, even if the other resource
             // uses it on the same node.
             ...(isRunning(duplicate)
@@ -257,14 +257,14 @@ export const nodeRules = {
         ];
         return {
           object: primitive.id,
-          why: `On ${on.join(", ")}, nobody answers at the address: ${reason}.`,
+          why: `On ${on.join(", ")}, Postfix does not answer at the address: ${reason}.`,
           command: formatPostfixCommand(
             instance,
             folder,
             `postconf -e ${parameter}=all`,
           ),
           on,
-          otherwise: `It counts once Postfix is started again ("pcs resource restart ${primitive.id}"). Or declare it ("postfix").`,
+          otherwise: `The change takes effect when Postfix is restarted ("pcs resource restart ${primitive.id}"). Or declare the parameter in "postfix".`,
         };
       });
     }),
@@ -361,8 +361,8 @@ function isHostRoute({ options }: Primitive, ip: string): boolean {
 export function addressInUseProblem(object: string, ip: string): LintProblem {
   return {
     object,
-    why: `${ip} answers, though the cluster runs it nowhere: another machine has it, and both would once it starts.`,
-    otherwise: `Take it away there ("ip neighbour show ${ip}" on a node shows whose it is), or correct "ip".`,
+    why: `${ip} responds, although the cluster does not run it on any node: another machine has this address, and starting it would cause an address conflict.`,
+    otherwise: `Remove it from that machine ("ip neighbour show ${ip}" on a node shows its MAC address), or correct "ip".`,
   };
 }
 
@@ -373,10 +373,10 @@ function strayAddressProblem(
 ): LintProblem {
   return {
     object,
-    why: `${node} holds ${address.ip} on ${address.nic}, and the cluster does not run it there: clients may reach the wrong node.`,
+    why: `${node} has ${address.ip} on ${address.nic}, but the cluster does not run it there: clients may reach the wrong node.`,
     command: `ip address delete ${address.ip}/${address.prefix} dev ${address.nic}`,
     on: [node],
-    otherwise: `Take it out of that node's network configuration too, where it stands there.`,
+    otherwise: `Also remove it from that node's network configuration, if it is configured there.`,
   };
 }
 
@@ -408,10 +408,10 @@ function findVersionDifferences(evidence: LintEvidence): LintProblem[] {
       ? []
       : {
           object: item,
-          why: `It is not the same on every node, so that a failover changes it: ${values
+          why: `It differs between the nodes, so behavior may change after a failover: ${values
             .map(([value, on]) => `${value} on ${on.join(", ")}`)
             .join("; ")}.`,
-          otherwise: `Install the same package on each; of a file that somebody has changed, declare SynchronizedFiles.`,
+          otherwise: `Install the same package on each node; for a file that someone has changed, declare SynchronizedFiles.`,
         };
   });
 }
@@ -447,8 +447,8 @@ function findPostfixDifferences({
       ? []
       : {
           object: service?.id ?? "postfix",
-          why: `Postfix is not set up alike on the nodes, so that a failover changes it: ${lines.join(". ")}.`,
-          otherwise: `Make it the same by hand, or declare it ("postfix").`,
+          why: `Postfix's configuration differs between the nodes, so behavior may change after a failover: ${lines.join(". ")}.`,
+          otherwise: `Make the configurations identical manually, or declare the settings in "postfix".`,
         };
   });
 }

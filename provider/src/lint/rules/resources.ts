@@ -58,7 +58,7 @@ export const resourceRules = {
       )
       .map(([topLevelId = ""]) => ({
         object: topLevelId,
-        why: `A node that comes back may pull ${topLevelId} back to it, and that is a second outage: its resource-stickiness is 0.`,
+        why: `${topLevelId} may move back to a node that rejoins the cluster, which causes a second outage: its resource-stickiness is 0.`,
         command: `pcs resource meta ${topLevelId} resource-stickiness=100`,
         otherwise: `Or declare ResourceDefaults with "resource-stickiness": 100, for all resources.`,
       }));
@@ -78,8 +78,8 @@ export const resourceRules = {
       problems.set(object, {
         object,
         why:
-          `${limit === 1 ? "One failure on a node keeps" : `${limit} failures on a node, however long ago, keep`} it away from there for ever: ` +
-          `migration-threshold is ${limit}, and no failure-timeout has them forgotten.`,
+          `${limit === 1 ? "One failure on a node bans" : `${limit} failures on a node, however far apart, ban`} it from that node permanently: ` +
+          `migration-threshold is ${limit}, and no failure-timeout is set to expire failures.`,
         command:
           by === "defaults" && !isRuled
             ? `pcs resource defaults set update ${object} meta failure-timeout=10min`
@@ -166,8 +166,8 @@ export const resourceRules = {
           {
             object: id,
             why: checksPromoted
-              ? "Nobody notices when an unpromoted instance fails: its monitor is for the promoted one only."
-              : `Nobody notices when it fails: ${explainMissingMonitor(monitors, active)}.`,
+              ? "Pacemaker does not notice when an unpromoted instance fails: only the promoted instance is monitored."
+              : `Pacemaker does not notice when it fails: ${explainMissingMonitor(monitors, active)}.`,
             ...addMonitorCommand(""),
           },
         ];
@@ -175,7 +175,7 @@ export const resourceRules = {
         ? [
             {
               object: id,
-              why: "Nobody notices when its promoted instance fails: its monitor is for the others only.",
+              why: "Pacemaker does not notice when its promoted instance fails: only the unpromoted instances are monitored.",
               ...addMonitorCommand(" role=Promoted"),
             },
           ]
@@ -209,8 +209,8 @@ export const resourceRules = {
               {
                 object: primitive.id,
                 why:
-                  `Its monitor comes every ${monitor.interval}, but one that hangs is noticed after ${timeoutOf(monitor)} ` +
-                  `only, and none comes meanwhile.`,
+                  `Its monitor runs every ${monitor.interval}, but a monitor that hangs is noticed only after ${timeoutOf(monitor)}, ` +
+                  `and no other monitor runs in the meantime.`,
                 ...(isQuick &&
                   updateOperationCommand(
                     primitive,
@@ -218,7 +218,7 @@ export const resourceRules = {
                     `op monitor interval=${monitor.interval} timeout=60s`,
                   )),
                 otherwise: isQuick
-                  ? `Or declare it ("timeouts", "operations").`
+                  ? `Or declare the timeout in "timeouts" or "operations".`
                   : `Declare in "operations" a timeout that fits the interval, if the agent answers in time.`,
               },
             ]
@@ -226,18 +226,18 @@ export const resourceRules = {
       if (isInTime) return [];
       const { interval } = monitor;
       const why =
-        `A failure may stay unnoticed for ${formatSeconds(monitorDetectionMs(monitor))}: its monitor comes every ${interval}, and has a ` +
+        `A failure may stay unnoticed for ${formatSeconds(monitorDetectionMs(monitor))}: its monitor runs every ${interval}, and has a ` +
         `timeout of ${timeoutOf(monitor)}.` +
         (longestOutage === undefined
           ? ""
-          : ` The longest outage that is promised is ${formatSeconds(longestOutage)}.`);
+          : ` The longest promised outage is ${formatSeconds(longestOutage)}.`);
       // Only the user knows how long the monitor of any other agent needs, so no command is suggested.
       if (!isQuick)
         return [
           {
             object: primitive.id,
             why,
-            otherwise: `Declare in "operations" a monitor whose interval and timeout are at most ${formatSeconds(limitMs)} together, if the agent answers in time.`,
+            otherwise: `Declare in "operations" a monitor whose interval and timeout add up to at most ${formatSeconds(limitMs)}, if the agent answers in time.`,
           },
         ];
       return [
@@ -249,7 +249,7 @@ export const resourceRules = {
             monitor,
             `op monitor ${suggestMonitorTimes(limitMs)}`,
           ),
-          otherwise: `Or declare "monitorInterval"; of a Primitive, "operations".`,
+          otherwise: `Or declare "monitorInterval" (for a Primitive, "operations").`,
         },
       ];
     }),
@@ -280,7 +280,7 @@ function findSlowHealthCheck(
         `A hang may stay unnoticed for ${formatSeconds(detectionMs)}: its health check takes that long.` +
         (longestOutage === undefined
           ? ""
-          : ` The longest outage that is promised is ${formatSeconds(longestOutage)}.`),
+          : ` The longest promised outage is ${formatSeconds(longestOutage)}.`),
       otherwise: `Declare a "healthCheck" in which interval plus failures times timeout is at most ${formatSeconds(limitMs)}.`,
     },
   ];

@@ -75,7 +75,7 @@ function formatProblem(
 ): LintProblem {
   return {
     object,
-    why: `systemd can start it beside the cluster on ${on.join(", ")}: ${describeStartLink(start, unit)}.`,
+    why: `systemd can start it outside the cluster's control on ${on.join(", ")}: ${describeStartLink(start, unit)}.`,
     ...(start.disable === undefined
       ? { otherwise: startLinkRemedy(start, unit) }
       : { command: `systemctl disable ${start.disable}`, on }),
