@@ -23,7 +23,7 @@ export function constructComponent(
 ): ConstructResult {
   if (type !== "pacemaker:index:SmtpStack")
     throw new Error(
-      `${type} is no component of this version of pacemaker: update the plugin`,
+      `${type} is not a component of this version of pacemaker: update the plugin`,
     );
   const args = {
     ...inputs,

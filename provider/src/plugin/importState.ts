@@ -121,8 +121,8 @@ export async function readImportedState(
   if (traits.managesFiles)
     throw new PacemakerError(
       "validation",
-      `${id}: resources of the type ${className} cannot be imported. The nodes have its files, and the cluster's configuration does not ` +
-        `name them. Write them into the program with the content that the nodes have: "pulumi up" takes them over.`,
+      `${id}: resources of the type ${className} cannot be imported. Their files are on the nodes, and the cluster's configuration does not ` +
+        `list them. Declare the files in the program with the content that they have on the nodes, and "pulumi up" adopts them.`,
     );
   const { cib } = await observeShared(session);
   const primitive = cib.primitives.get(id);
@@ -158,7 +158,7 @@ function findDeclaration(
     throw new PacemakerError(
       "validation",
       match
-        ? `${className} ${id} is in the cluster's configuration more than once. A program declares one: take the others out there.`
+        ? `${className} ${id} is in the cluster's configuration more than once. A program can declare only one: remove the duplicates from the cluster.`
         : formatNotFound(
             className,
             id,
@@ -186,12 +186,12 @@ function formatNotFound(
   const other = objectsWithId[0];
   if (!other) {
     const ids = objectsOfType.map((object) => object.id).join(", ");
-    return `the cluster's configuration has no ${subject}. What it has of that type: ${ids || "nothing"}.`;
+    return `the cluster's configuration has no ${subject}. Existing ids of that type: ${ids || "none"}.`;
   }
   if (!isDeclaration(other))
     return `${subject} cannot be declared by a program. ${other.id} ${other.why}.`;
   const actualClassName = typeNameToClassName(other.kind);
-  return `${id} is no ${className}, but a resource of the type ${actualClassName}. So it can be imported: pulumi import pacemaker:index:${actualClassName} NAME ${id}`;
+  return `${id} is a resource of the type ${actualClassName}, not ${className}. To import it, run: pulumi import pacemaker:index:${actualClassName} NAME ${id}`;
 }
 
 /**

@@ -219,8 +219,8 @@ export function createProvider(
         .session(given.connection as Connection)
         .reporter.warn(
           String(given.resourceId),
-          `it was to be replaced, and stays as it was: the new resource has its id, and was made before the old one was deleted. ` +
-            `Give it the option deleteBeforeReplace, and replace it again.`,
+          `it was not replaced and is unchanged: the new resource has the same id, and was created before the old one was deleted. ` +
+            `Set the deleteBeforeReplace option on it, and replace it again.`,
         );
       await deployment.log.flush();
     },

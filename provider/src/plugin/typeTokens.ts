@@ -34,7 +34,7 @@ export function resourceTypeFor(className: string): {
   const facts = classFacts((classes as Record<string, unknown>)[className]);
   if (!type || !facts)
     throw new Error(
-      `${className} is no resource of this version of pacemaker: update the plugin`,
+      `${className} is not a resource of this version of pacemaker: update the plugin`,
     );
   return { type, secrets: facts.secrets };
 }

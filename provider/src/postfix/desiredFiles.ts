@@ -134,7 +134,7 @@ export function declaredPostfixFiles(declared: DeclaredPostfix): DesiredFile[] {
  */
 const remedyForMissingType = (type: string): string =>
   ["btree", "cdb", "dbm", "hash", "lmdb", "sdbm"].includes(type)
-    ? `"$default_database_type:..." takes the one that each node has.`
+    ? `Write "$default_database_type:..." to use each node's default type.`
     : `Install the package postfix-${type} there.`;
 
 const withFinalNewline = (text: string): string => `${text.trimEnd()}\n`;
@@ -166,7 +166,7 @@ export function planPostfixFiles(
       if (!node.types.includes(type) && isKnownTableType(type))
         throw new PacemakerError(
           "conflict",
-          `${resource}: ${name} names a map of the type "${type}", and the Postfix of ${node.name} has only ` +
+          `${resource}: ${name} refers to a map of the type "${type}", but Postfix on ${node.name} supports only ` +
             `${node.types.join(", ")}. ${remedyForMissingType(type)} Nothing was changed.`,
         );
   const ineffective = findIneffectiveParameters(node.effective, values);
@@ -210,8 +210,8 @@ export function planPostfixFiles(
     if (build && isBuiltSniTable(newMain, file.path))
       throw new PacemakerError(
         "conflict",
-        `${resource}: ${file.path} is the table of tls_server_sni_maps, which finds no paths of certificates in a table that is ` +
-          `built in the ordinary way. Set its type to "texthash", and write "texthash:${file.path}" in main. Nothing was changed.`,
+        `${resource}: ${file.path} is used in tls_server_sni_maps, where certificate paths do not work in a table that is ` +
+          `built with plain postmap. Set its type to "texthash", and write "texthash:${file.path}" in main. Nothing was changed.`,
       );
   return {
     files: [...editedFiles, ...tables.map(({ file }) => file)],

@@ -80,7 +80,7 @@ export function findDialogueProblems(
     ...(expected.banner !== undefined &&
     !greeting.join("\n").includes(expected.banner)
       ? [
-          `the greeting is "${greeting.at(-1)!.slice(4)}", and must hold "${expected.banner}"`,
+          `the greeting is "${greeting.at(-1)!.slice(4)}", but must contain "${expected.banner}"`,
         ]
       : []),
     ...(isEhloAccepted
@@ -90,7 +90,7 @@ export function findDialogueProblems(
       ? [
           usesImplicitTls(expected.port)
             ? `no TLS: ${error}`
-            : `no TLS by STARTTLS: ${error ?? "it is not offered"}`,
+            : `STARTTLS failed: ${error ?? "it is not offered"}`,
         ]
       : []),
     ...(dialogue.isEncrypted && expected.certificate
@@ -113,7 +113,7 @@ function findCertificateProblems(
   { name, days }: { name: string; days: number },
   now: Date,
 ): string[] {
-  if (base64 === undefined) return ["it shows no certificate"];
+  if (base64 === undefined) return ["the server presented no certificate"];
   let certificate: X509Certificate;
   try {
     certificate = new X509Certificate(Buffer.from(base64, "base64"));
@@ -128,7 +128,7 @@ function findCertificateProblems(
     : certificate.checkHost(name);
   return [
     ...(matchedName === undefined
-      ? [`the certificate is made out for ${issuedFor}, and not for ${name}`]
+      ? [`the certificate is issued for ${issuedFor}, not for ${name}`]
       : []),
     ...(daysLeft < 0
       ? [`the certificate has expired: ${validTo}`]

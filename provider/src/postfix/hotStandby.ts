@@ -79,8 +79,8 @@ export function findHotStandbyProblems(
       ? []
       : [
           interfaces.some((entry) => matchesAddress(entry, ip))
-            ? `inet_interfaces names ${ip}, and where that is not, Postfix cannot bind to it and does not start: set inet_interfaces = all`
-            : `inet_interfaces is "${interfaces.join(" ")}", so it would not listen at ${ip} when that comes: set inet_interfaces = all`,
+            ? `inet_interfaces contains ${ip}, so on a node without that address Postfix cannot bind to it and does not start: set inet_interfaces = all`
+            : `inet_interfaces is "${interfaces.join(" ")}", so Postfix would not listen at ${ip} when that address moves to the node: set inet_interfaces = all`,
         ]),
     ...(protocols.includes("all") || protocols.includes(requiredProtocol)
       ? []
@@ -89,7 +89,7 @@ export function findHotStandbyProblems(
       .filter((name) => matchesAddress(parameters.get(name) ?? "", ip))
       .map(
         (name) =>
-          `${name} is ${ip}, from which it cannot send where that is not: set it to nothing`,
+          `${name} is ${ip}, so Postfix cannot send from a node without that address: set it to an empty value`,
       ),
     ...services.flatMap((line) => findServiceProblems(line, ip, expandedNames)),
   ];
@@ -109,11 +109,11 @@ function findServiceProblems(
     matchesAddress(name.slice(0, name.lastIndexOf(":")), ip)
   )
     return [
-      `${subject} is bound to ${ip}, and where that is not, Postfix does not start: leave the address out there`,
+      `${subject} is bound to ${ip}, so Postfix does not start on a node without that address: remove the address from the service name`,
     ];
   if (serviceType === "inet" && service.includes("$"))
     return [
-      `${subject} has a parameter in its name, with which Postfix does not start: leave the parameter out there`,
+      `${subject} has a parameter in its name, which prevents Postfix from starting: remove the parameter from the service name`,
     ];
   const overrides = parseServiceOverrides(line);
   const namesAddress = (parameter: string): boolean =>
@@ -125,11 +125,11 @@ function findServiceProblems(
       .filter(namesAddress)
       .map(
         (parameter) =>
-          `${subject} sends from ${ip} (${parameter}), which fails where that is not: leave it out there`,
+          `${subject} sends from ${ip} (${parameter}), which fails on a node without that address: remove the address from the service`,
       ),
     ...(namesAddress("inet_interfaces")
       ? [
-          `${subject} names ${ip} (inet_interfaces), and does not start where that is not: leave it out there`,
+          `${subject} has ${ip} in inet_interfaces, so it does not start on a node without that address: remove the address from the service`,
         ]
       : []),
   ];
@@ -145,9 +145,9 @@ export function hotStandbyError(
   );
   return new PacemakerError(
     "conflict",
-    `${resource}: Postfix cannot stand by hot:\n` +
+    `${resource}: Postfix cannot run as a hot standby:\n` +
       lines.join("\n") +
-      `\nOr set standby to "cold". Nothing was changed.`,
+      `\nAlternatively, set standby to "cold". Nothing was changed.`,
   );
 }
 
@@ -178,7 +178,7 @@ export function findListeningProblems(
       : [
           {
             parameter: "inet_interfaces",
-            text: `inet_interfaces is "${interfaces.join(" ")}", which leaves out ${ip}: set it to all, or name the address`,
+            text: `inet_interfaces is "${interfaces.join(" ")}", which does not include ${ip}: set it to all, or add the address`,
           },
         ]),
     ...(protocols.includes("all") || protocols.includes(requiredProtocol)
@@ -230,8 +230,8 @@ export const parseInterfaceAddresses = (interfaces: string): string[] =>
  * address can change first.
  */
 export const addressChangeAdvice =
-  `Change it in three steps, each by a "pulumi up" of its own: have Postfix name no address (inet_interfaces = all), change the ` +
-  `address, then name the new one. Nothing was changed.`;
+  `Change it in three steps, each with its own "pulumi up": remove the address from the Postfix configuration (inet_interfaces = all), change the ` +
+  `address, then add the new one to the configuration. Nothing was changed.`;
 
 const formatProtocolProblem = (
   protocols: readonly string[],

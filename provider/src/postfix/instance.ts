@@ -95,7 +95,7 @@ export const instanceShellFunctions = `configOf() {
       case "$name" in "$1"|"postfix-$1") echo "$folder"; return;; esac
     done
   done
-  echo "There is no instance $1 of Postfix here: \\"postmulti -l\\" lists those that there are." >&2
+  echo "There is no instance $1 of Postfix here: \\"postmulti -l\\" lists the existing instances." >&2
   return 1
 }
 queueOf() { postconf -c "$(configOf "$1")" ${emptyMynetworksOption} -hx queue_directory; }

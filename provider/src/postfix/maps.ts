@@ -87,7 +87,7 @@ export function planTableBuild(
   if (!node.types.includes(type))
     throw new PacemakerError(
       "conflict",
-      `${resource}: the map ${file.path} is to be of the type "${type}", and the Postfix of ${node.name} has only ` +
+      `${resource}: the map ${file.path} has the type "${type}", but Postfix on ${node.name} supports only ` +
         `${node.types.join(", ")}. Install the package postfix-${type} there, or choose another type. Nothing was changed.`,
     );
   const extension = extensionByType[type];

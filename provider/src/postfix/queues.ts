@@ -126,7 +126,9 @@ export function parseQueue(text: string): QueueStatus {
     folder === undefined ||
     lines.at(-1) !== "end"
   )
-    throw new Error(`no count of a queue: ${JSON.stringify(text)}`);
+    throw new Error(
+      `the output is not a complete queue count: ${JSON.stringify(text)}`,
+    );
   const count = (name: string): number => values.get(name) ?? 0;
   const oldest = values.get("arrived") || (values.get("oldest") ?? 0);
   return {

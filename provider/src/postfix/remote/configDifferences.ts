@@ -43,14 +43,14 @@ export async function warnOfPostfixDifferences(
   if (readErrors.length > 0)
     session.reporter.warn(
       resource,
-      `whether Postfix is set up alike everywhere could not be checked on every node:\n${indent(readErrors.sort().join("\n"))}`,
+      `the Postfix configuration could not be compared on all nodes:\n${indent(readErrors.sort().join("\n"))}`,
     );
   const differences = describeSetupDifferences(setups);
   if (differences.length > 0)
     session.reporter.warn(
       resource,
-      `Postfix is not set up alike on the nodes, so that a failover changes it:\n${indent(differences.join("\n"))}\n` +
-        `Make it the same by hand, or declare it ("postfix").`,
+      `the Postfix configuration differs between the nodes, so a failover would change its behavior:\n${indent(differences.join("\n"))}\n` +
+        `Make it identical by hand, or declare it with the "postfix" input.`,
     );
 }
 
@@ -76,7 +76,7 @@ async function readPostfixSetup(
     );
   throw new PacemakerError(
     "cluster",
-    `postconf fails there with exit code ${code}:\n${indent(stderr)}`,
+    `postconf failed with exit code ${code}:\n${indent(stderr)}`,
     member.host.address,
   );
 }

@@ -175,7 +175,7 @@ function createReplyReader(
         wire.push(`< ${reply.at(-1)}`);
         if (reply.at(-1)![3] !== "-") return reply;
       }
-      throw new Error("an answer without an end");
+      throw new Error(`the SMTP reply has more than ${mostLines} lines`);
     },
     leave() {
       socket.off("data", onData);

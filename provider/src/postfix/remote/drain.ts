@@ -70,7 +70,7 @@ export async function drainQueue(
   if (startReport.words.has("busy"))
     throw new PacemakerError(
       "conflict",
-      `${node}: another drain is under way there. It ends by itself; "systemctl status ${drainUnit(instance)}" there shows it.`,
+      `${node}: another drain is already running on this node. It stops automatically. Run "systemctl status ${drainUnit(instance)}" on the node to see its status.`,
       member.host.address,
     );
   let endedBy: DrainResult["endedBy"];
@@ -137,8 +137,8 @@ function postfixRunningError(
 ): PacemakerError {
   return new PacemakerError(
     "conflict",
-    `${node}: Postfix runs there, and delivers its queue itself: "${formatPostfixCommand(instance, folder, "postqueue -f")}" there tries all of it at once. ` +
-      `A drain is for a node where it does not run. Nothing was changed.`,
+    `${node}: Postfix is running on this node and delivers its own queue. Run "${formatPostfixCommand(instance, folder, "postqueue -f")}" on the node to retry all queued mail now. ` +
+      `Only a node where Postfix is stopped can be drained. Nothing was changed.`,
   );
 }
 
@@ -160,10 +160,10 @@ async function runDrainScript(
   if (result.code === 0) return result.stdout;
   throw new PacemakerError(
     "cluster",
-    `the drain on ${member.node} (${member.host.label}) did not ${step}, exit code ${result.code}:\n` +
+    `the drain on ${member.node} (${member.host.label}) failed to ${step}, exit code ${result.code}:\n` +
       `${indent(result.stderr || result.stdout || "no output")}\n` +
-      `"journalctl -u 'pulumi-pacemaker-drain*'" there says more. Nothing of the queue was deleted; what it needed is taken ` +
-      `away by itself, at the latest by the next drain there.`,
+      `Run "journalctl -u 'pulumi-pacemaker-drain*'" on that node for details. No queued mail was deleted. The drain's temporary ` +
+      `unit and files are removed automatically, at the latest by the next drain on that node.`,
     member.host.address,
   );
 }

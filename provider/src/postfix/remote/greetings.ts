@@ -138,7 +138,7 @@ async function readGreeting(
     if (code === 0)
       return parseToolOutput(
         member,
-        "the test of the greeting",
+        "the SMTP greeting test",
         stdout,
         (text) => JSON.parse(text) as Greeting,
       );

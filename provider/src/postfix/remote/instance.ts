@@ -71,7 +71,7 @@ export function missingPostfixInstanceError(
   const name = `postfix-${shortInstanceName(instance)}`;
   return new PacemakerError(
     "conflict",
-    `${resource}: there is no instance "${instance}" of Postfix on ${nodes.join(", ")}. Make it there ("postmulti -e init", ` +
+    `${resource}: there is no instance "${instance}" of Postfix on ${nodes.join(", ")}. Create it there ("postmulti -e init", ` +
       `"postmulti -I ${name} -e create", "postmulti -i ${name} -e enable"), or correct "unit". Nothing was changed.`,
   );
 }
@@ -145,7 +145,7 @@ export async function assertPostfixNotBoundTo(
       const { message } = asPacemakerError(error);
       session.reporter.warn(
         resource,
-        `whether Postfix on ${node} names ${ip}, and would not start without it, is not known: ${message}`,
+        `could not check whether Postfix on ${node} is bound to ${ip} and would fail to start without it: ${message}`,
       );
       return undefined;
     });
@@ -153,7 +153,7 @@ export async function assertPostfixNotBoundTo(
     if (boundSettings.length > 0)
       throw new PacemakerError(
         "conflict",
-        `${resource}: ${id} would not start again without ${ip}, which its Postfix names on ${node} (${boundSettings.join(", ")}). ${addressChangeAdvice}`,
+        `${resource}: ${id} would not start again without ${ip}, because Postfix on ${node} is bound to that address (${boundSettings.join(", ")}). ${addressChangeAdvice}`,
       );
   }
 }
@@ -195,8 +195,8 @@ export async function readPostfixSettings(
     if (code === 0) return stdout;
     throw new PacemakerError(
       "cluster",
-      `"${formatPostfixCommand(instance, postfixConfigFolder(instance), ["/usr/sbin/postconf", ...args].join(" "))}" on ${member.node} ended with exit code ${code}: ${(stderr || stdout).trim()}. What Postfix ` +
-        `works with there is not known without it. Fix it ("${formatPostfixCommand(instance, postfixConfigFolder(instance), "postfix check")}" there). Nothing was changed.`,
+      `"${formatPostfixCommand(instance, postfixConfigFolder(instance), ["/usr/sbin/postconf", ...args].join(" "))}" on ${member.node} failed with exit code ${code}: ${(stderr || stdout).trim()}. The effective ` +
+        `Postfix settings could not be read. Fix the configuration (run "${formatPostfixCommand(instance, postfixConfigFolder(instance), "postfix check")}" on that node). Nothing was changed.`,
       member.host.address,
     );
   };

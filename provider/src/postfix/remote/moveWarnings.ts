@@ -85,15 +85,19 @@ async function warnOfMove(
     readSettings(to),
   ]);
   if (!targetSettings)
-    return warnMoveUnchecked(session, move, "no answer by ssh");
+    return warnMoveUnchecked(
+      session,
+      move,
+      "the node cannot be reached by ssh",
+    );
   const reasons = addresses.flatMap((ip) =>
     findListeningProblems(targetSettings, ip).map(({ text }) => text),
   );
   if (reasons.length > 0)
     session.reporter.warn(
       service,
-      `goes to ${to} with this change, and would not answer there: ${reasons.join("; ")}. Fix that there first, or declare it ` +
-        `("postfix").`,
+      `moves to ${to} with this change, and would not accept connections there: ${reasons.join("; ")}. Fix the configuration on that node first, or declare it ` +
+        `with the "postfix" input.`,
     );
   const [sourceBanner, targetBanner] = [
     sourceSettings && smtpBannerOf(sourceSettings),
@@ -102,7 +106,7 @@ async function warnOfMove(
   if (sourceBanner !== undefined && sourceBanner !== targetBanner)
     session.reporter.preview(
       service,
-      `on ${to} Postfix greets with "${targetBanner}", on ${from} with "${sourceBanner}".`,
+      `the SMTP banner is "${targetBanner}" on ${to}, but "${sourceBanner}" on ${from}.`,
     );
 }
 
@@ -113,6 +117,6 @@ function warnMoveUnchecked(
 ): void {
   session.reporter.warn(
     service,
-    `goes to ${to} with this change; whether Postfix would answer there as on ${from} could not be checked: ${reason}`,
+    `moves to ${to} with this change; could not check whether Postfix would respond there as it does on ${from}: ${reason}`,
   );
 }

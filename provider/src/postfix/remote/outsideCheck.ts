@@ -60,7 +60,7 @@ export async function checkFromOutside(
   if (failedChecks.length === 0) return;
   throw new PacemakerError(
     "cluster",
-    `${service.resource} is Started on ${service.node}, but seen from outside it does not answer as "verify" says:\n` +
+    `${service.resource} is Started on ${service.node}, but does not respond to an SMTP client as "verify" specifies:\n` +
       `${formatFailedChecks(failedChecks, verification)}\nFix the service's configuration, or correct "verify", and run this again.`,
   );
 }
@@ -85,8 +85,8 @@ export async function recheckFromOutside(
   if (failedChecks.length === 0) return true;
   session.reporter.warn(
     service.resource,
-    `is Started on ${service.node}, but seen from outside it does not answer as "verify" says:\n` +
-      `${formatFailedChecks(failedChecks, verification)}\nFix the service's configuration; the next "pulumi up" looks again.`,
+    `is Started on ${service.node}, but does not respond to an SMTP client as "verify" specifies:\n` +
+      `${formatFailedChecks(failedChecks, verification)}\nFix the service's configuration; the next "pulumi up" checks it again.`,
   );
   return false;
 }
@@ -176,7 +176,7 @@ async function chooseClientNode(
   }
   session.reporter.warn(
     resource,
-    `whether it answers could not be checked from another node: none of them can be reached by ssh.`,
+    `the service could not be verified from another node: no node can be reached by ssh.`,
   );
   return undefined;
 }
@@ -200,8 +200,8 @@ async function runSmtpDialogueOnNode(
   if (code === 0) return JSON.parse(stdout) as Dialogue;
   throw new PacemakerError(
     "cluster",
-    `the dialogue with ${address}, port ${port}, could not be held from ${node} (exit code ${code}):\n${indent(stderr || stdout)}\n` +
-      `It needs Python there, which pcs is written in: see "pcs --version".`,
+    `the SMTP check of ${address}, port ${port}, could not be run from ${node} (exit code ${code}):\n${indent(stderr || stdout)}\n` +
+      `The check needs Python on that node. pcs also needs Python, so check that "pcs --version" works there.`,
     host.address,
   );
 }

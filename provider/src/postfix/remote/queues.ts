@@ -160,16 +160,16 @@ export async function findNode(
   );
   throw new PacemakerError(
     "connect",
-    `${name}: none of connection.hosts that answers is that node. These are: ` +
+    `${name}: this node is not among the reachable hosts in connection.hosts. Reachable nodes: ` +
       `${attempts.flatMap(({ member }) => member?.node ?? []).join(", ")}` +
-      `${problems.length > 0 ? `. These do not answer:\n${problems.join("\n")}` : "."}`,
+      `${problems.length > 0 ? `. Unreachable hosts:\n${problems.join("\n")}` : "."}`,
   );
 }
 
 function hostTimeoutError(address: string): PacemakerError {
   return new PacemakerError(
     "timeout",
-    `${address} has not answered within ${hostTimeoutMs / 1000} s.`,
+    `${address} did not answer within ${hostTimeoutMs / 1000} s.`,
     address,
   );
 }
@@ -193,7 +193,7 @@ export async function readQueue(
   if (denied !== undefined)
     throw new PacemakerError(
       "rights",
-      `the mail queue on ${member.node} (${member.host.label}) may not be read by "${user}": ${denied}. Allow it there by a line in ` +
+      `the mail queue on ${member.node} (${member.host.label}) cannot be read by "${user}": ${denied}. To allow it, add this line on that node to ` +
         `sudoers: ${user} ALL=(root) NOPASSWD: /usr/bin/find ${parseQueueDirectory(result.stdout, "queue")} -type f -printf %P\\ %B@\\ %C@\\\\\\\\n`,
       member.host.address,
     );
@@ -201,12 +201,12 @@ export async function readQueue(
     throw new PacemakerError(
       "cluster",
       `the mail queue on ${member.node} (${member.host.label}) could not be counted, exit code ${result.code}:\n` +
-        `${indent(result.stderr || result.stdout || "no output")}\n"postconf queue_directory" there says where it is.`,
+        `${indent(result.stderr || result.stdout || "no output")}\nRun "postconf queue_directory" on that node to find the queue directory.`,
       member.host.address,
     );
   return parseToolOutput(
     member,
-    "the count of the queue",
+    "the mail queue count",
     result.stdout,
     parseQueue,
   );

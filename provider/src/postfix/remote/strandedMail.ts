@@ -37,8 +37,8 @@ export function warnOfStrandedMail(
     if (!session.reporter.isFirst("stranded mail", node, instance)) continue;
     session.reporter.warn(
       resource,
-      `mail lies on ${node}, where Postfix does not run: ${describeQueue(queue)}. It stays there until Postfix runs there ` +
-        `again; "${formatDrainCommand(node, instance)}" delivers it.`,
+      `mail is queued on ${node}, where Postfix is not running: ${describeQueue(queue)}. It stays there until Postfix runs there ` +
+        `again. Run "${formatDrainCommand(node, instance)}" to deliver it.`,
     );
   }
 }
@@ -59,8 +59,8 @@ export async function warnOfMailLeftBehind(
     if (!queue.runs && countQueuedMessages(queue) > 0)
       session.reporter.warn(
         resource,
-        `leaves mail on ${node}, which no Postfix delivers now: ${describeQueue(queue)}. ` +
-          `"${formatDrainCommand(node, instance)}" delivers it.`,
+        `leaves mail queued on ${node}, where Postfix is not running: ${describeQueue(queue)}. ` +
+          `Run "${formatDrainCommand(node, instance)}" to deliver it.`,
       );
 }
 
@@ -86,7 +86,7 @@ export async function assertNoMailStranded(
   if (forbidden)
     throw new PacemakerError(
       "rights",
-      `${resource}: whether mail would be stranded could not be checked: ${forbidden.error.message} ` +
+      `${resource}: could not check whether mail would be stranded: ${forbidden.error.message} ` +
         `Or set strandedMail to "leave" and run "pulumi up" first. Nothing was changed.`,
       forbidden.address,
     );
@@ -96,9 +96,9 @@ export async function assertNoMailStranded(
   if (stranded.length > 0)
     throw new PacemakerError(
       "conflict",
-      `${resource}: mail would lie where no Postfix delivers it: ` +
+      `${resource}: queued mail would be left with no Postfix to deliver it: ` +
         stranded
-          .map(([node, queue]) => `on ${node} ${describeQueue(queue)}`)
+          .map(([node, queue]) => `${node} has ${describeQueue(queue)}`)
           .join("; ") +
         `. ${formatDeliveryRemedy(instance, stranded)} Or, to leave it in the queue, set strandedMail to "leave" and run "pulumi up" first. ` +
         `Nothing was changed.`,
@@ -109,8 +109,8 @@ export async function assertNoMailStranded(
   if (unread.length > 0)
     session.reporter.warn(
       resource,
-      `whether mail lies on ${unread.map(({ node, address }) => node ?? address).join(", ")} could not be checked: ` +
-        `${unread.map(({ error }) => error.message).join("; ")} It stays in the queue there.`,
+      `could not check whether mail is queued on ${unread.map(({ node, address }) => node ?? address).join(", ")}: ` +
+        `${unread.map(({ error }) => error.message).join("; ")} Any queued mail stays there.`,
     );
 }
 
@@ -127,14 +127,14 @@ function formatDeliveryRemedy(
     formatPostfixCommand(instance, folder, command);
   const steps = stranded.map(([node, { runs, folder }]) =>
     runs
-      ? `run "${formatCommand(folder, "postqueue -f")}" on ${node} and wait until "${formatCommand(folder, "postqueue -p")}" shows nothing there`
+      ? `run "${formatCommand(folder, "postqueue -f")}" on ${node} and wait until "${formatCommand(folder, "postqueue -p")}" shows an empty queue`
       : `run "${formatDrainCommand(node, instance)}"`,
   );
   const [, queueWithHeldMail] = stranded.find(([, { hold }]) => hold > 0) ?? [];
   return (
     `To deliver it first, ${steps.join("; ")}.` +
     (queueWithHeldMail
-      ? ` What is on hold waits until "${formatCommand(queueWithHeldMail.folder, "postsuper -H ALL")}".`
+      ? ` Mail on hold is not delivered until you run "${formatCommand(queueWithHeldMail.folder, "postsuper -H ALL")}".`
       : "")
   );
 }

@@ -40,17 +40,17 @@ function describeFinding({ kind, subject }: TrialFinding): string {
     case "fails":
       return `${subject} fails in a trial of the new configuration`;
     case "awaited":
-      return `${subject} needs a file that a SynchronizedFiles of the program brings, and is tried again in the update`;
+      return `${subject} needs a file that a SynchronizedFiles resource of the program installs, and will be tested again during the update`;
     case "worse":
-      return `${subject} answers worse than before the change`;
+      return `${subject} fails an SMTP test that passed before the change`;
     case "unwell":
-      return `${subject} does not work, and was new or failed before the change too`;
+      return `${subject} does not work, but it is new or was already failing before the change`;
     case "no-sandbox":
-      return "the new configuration was not tried, because Linux namespaces are not permitted";
+      return "the new configuration was not tested, because Linux namespaces are not permitted";
     case "incomplete":
       return "the trial of the new configuration could not be completed";
     default:
-      return `Postfix needs ${serverDescriptions[kind] ?? kind} that does not answer, and may refuse mail until it does`;
+      return `Postfix depends on ${serverDescriptions[kind] ?? kind} that is not responding, and may refuse mail until it responds`;
   }
 }
 
