@@ -73,9 +73,9 @@ const schema = inputsOf<CloneArgs<pulumi.Input<string>>>()({
   promotable: flag.optional(),
   unique: flag.optional(),
   meta: attributes({
-    promotable: `it is the input "promotable"`,
-    "globally-unique": `it is the input "unique"`,
-    "target-role": `whether it runs is the operator's to say ("pcs resource disable", "pcs resource enable")`,
+    promotable: `use the input "promotable"`,
+    "globally-unique": `use the input "unique"`,
+    "target-role": `an operator decides whether the clone runs ("pcs resource disable", "pcs resource enable")`,
   }).optional(),
 });
 
@@ -143,7 +143,11 @@ export const clone = define<CloneState>()({
     });
     // Plan again: another process may have created a related object, such as a constraint on the clone, at the same
     // time. Neither transaction would then have seen the other and started the content.
-    await transact(session, `start what waits for ${resourceId}`, plan);
+    await transact(
+      session,
+      `start the resources waiting for ${resourceId}`,
+      plan,
+    );
     session.journal.reconcile.startBlockers.delete(resourceId);
     const { cib } = await observeRecent(session);
     await reclaimContainer(session, cib.clones.get(resourceId));
@@ -175,7 +179,7 @@ export const clone = define<CloneState>()({
     // A simulation would show no difference, but Pulumi deletes the old clone before it creates the new clone.
     session.reporter.warn(
       inputs.resourceId,
-      `takes the place of the clone ${previous.resourceId}: ${previous.resource} stops on every node, and starts again in the ` +
+      `replaces the clone ${previous.resourceId}: ${previous.resource} stops on every node, and starts again in the ` +
         `new one.`,
     );
   },
@@ -383,8 +387,8 @@ function waitForContent(
     (missing) =>
       new PacemakerError(
         "conflict",
-        `${resourceId}: ${missing} is not in the cluster's configuration, ${dependencyTimeoutSeconds} s after the clone was to be ` +
-          `made. Give the resource itself (resource: web), so that it is created before it, or fix the id. Nothing was ` +
+        `${resourceId}: ${missing} is not in the cluster's configuration after waiting ${dependencyTimeoutSeconds} s to create the ` +
+          `clone. Pass the resource itself (resource: web), so that it is created first, or fix the id. Nothing was ` +
           `changed.`,
       ),
   );

@@ -60,7 +60,7 @@ export const connectionSecrets: Secrets = (name) =>
 /** Returns the error for a resource that has no connection, neither as an input nor in the stack's configuration. */
 export function missingConnectionError(resource: string): Error {
   return new pulumi.RunError(
-    `${resource}: there is no connection. Give it as the input "connection", or for the whole stack: ` +
+    `${resource}: no connection is configured. Set the input "connection", or configure it for the whole stack: ` +
       `pulumi config set --path 'pacemaker:connection.hosts[0]' ADDRESS, and so on for each node.`,
   );
 }

@@ -126,25 +126,25 @@ export function validatePlacementArgs(
   if (firstInput === undefined) return;
   if (args.group !== undefined)
     throw new Error(
-      `${name}: ${firstInput} cannot be given to a member of a group, which runs where its group does. Give it to the ` +
+      `${name}: ${firstInput} cannot be set on a member of a group, which runs where its group does. Set it on the ` +
         `ResourceGroup.`,
     );
   if (args.standby !== undefined && args.standby !== "cold")
     throw new Error(
-      `${name}: ${firstInput} cannot be given where members stand by hot. Make the constraint itself (new LocationConstraint, ` +
+      `${name}: ${firstInput} cannot be used with hot standby. Declare the constraint explicitly (new LocationConstraint, ` +
         `ColocationConstraint, OrderConstraint) on the address.`,
     );
   if (typeof (args.resourceId ?? name) !== "string")
     throw new Error(
-      `${name}: ${firstInput} needs a resourceId that is known at once: a text, and no Output. Make the constraint itself (new ` +
-        `LocationConstraint, ColocationConstraint, OrderConstraint) otherwise.`,
+      `${name}: ${firstInput} needs a resourceId that is a plain string, not an Output. Otherwise, declare the constraint explicitly (new ` +
+        `LocationConstraint, ColocationConstraint, OrderConstraint).`,
     );
   for (const input of ["prefers", "avoids"] as const)
     for (const { node, score } of nodeScores(args[input]))
       if (/^[-+]/.test(String(score)))
         throw new Error(
           `${name}: ${input} has the score ${score} for ${node}, but must have a whole number without a sign, or ` +
-            `"INFINITY". "prefers" and "avoids" say which way it counts.`,
+            `"INFINITY". The choice of "prefers" or "avoids" determines the sign.`,
         );
   for (const [input, others] of [
     ["with", colocationEntries(args)],
@@ -152,8 +152,8 @@ export function validatePlacementArgs(
   ] as const)
     if (others.some(({ resource }) => knownId(resource) === undefined))
       throw new Error(
-        `${name}: ${input} needs resources whose id is known at once: the resource itself, or its id as a text. Make the ` +
-          `constraint itself (new ColocationConstraint, OrderConstraint) otherwise.`,
+        `${name}: ${input} needs resources whose id is known immediately: the resource itself, or its id as a plain string. Otherwise, declare the ` +
+          `constraint explicitly (new ColocationConstraint, OrderConstraint).`,
       );
 }
 

@@ -154,12 +154,12 @@ export function checkExclusiveForms(
   { required, optional: optional = [], alternative }: ExclusiveForms,
 ): void {
   const isGiven = (name: string) => inputs[name] !== undefined;
-  const explanation = `it is either ${required.join(" and ")}, or ${alternative}`;
+  const explanation = `set either ${required.join(" and ")}, or ${alternative}`;
   const say = (name: string, message: string) =>
     context.addIssue({ code: "custom", path: [name], message });
   if (isGiven(alternative))
     for (const name of [...required, ...optional].filter(isGiven))
-      say(name, `cannot be given beside ${alternative}: ${explanation}`);
+      say(name, `cannot be combined with ${alternative}: ${explanation}`);
   else
     for (const name of required.filter((input) => !isGiven(input)).slice(0, 1))
       say(name, `is missing: ${explanation}`);
@@ -313,7 +313,7 @@ export function constraintLifecycle<Inputs extends ConstraintInputs>(
       if (waiting.length > 0)
         await transact(
           session,
-          `start what waits for ${desired.id}`,
+          `start the resources waiting for ${desired.id}`,
           ({ cib }) => releaseWaitersCommands(cib, desired.id),
         );
       session.journal.reconcile.startBlockers.delete(desired.id);
@@ -587,9 +587,9 @@ function withPendingResources(cib: Cib, missing: readonly string[]): Cib {
 function missingResourceError(id: string, missing: string): PacemakerError {
   return new PacemakerError(
     "conflict",
-    `${id}: ${missing} is not in the cluster's configuration, ${dependencyTimeoutSeconds} s after the ` +
-      `constraint was to be made. Give the resources themselves (resource: spool), so that they are created before ` +
-      `it, or fix the id. Nothing was changed.`,
+    `${id}: ${missing} is not in the cluster's configuration after waiting ${dependencyTimeoutSeconds} s to create the ` +
+      `constraint. Pass the resources themselves (resource: spool), so that they are created ` +
+      `first, or fix the id. Nothing was changed.`,
   );
 }
 
@@ -656,7 +656,7 @@ async function waitUntilSettled(
     });
   if (resources.length === 0) return;
   const statusAfter = await waitFor(session, {
-    description: `what ${constraintId} moves to settle`,
+    description: `the resources moved by ${constraintId} to settle`,
     resources,
     timeoutSeconds: startTimeoutSeconds(cib, resources),
     reached: (status) => status,

@@ -70,7 +70,7 @@ const schema = inputsOf<LocationConstraintArgs<pulumi.Input<string>>>()({
   if (inputs.score !== undefined)
     context.addIssue({
       ...issue,
-      message: `cannot be given beside score: a rule has either a fixed score or a score attribute`,
+      message: `cannot be combined with score: a rule has either a fixed score or a score attribute`,
     });
 });
 

@@ -38,7 +38,7 @@ export async function validateLocationRule({
   if (!deployment.pulumi.previewWasShown())
     (session?.reporter ?? new Reporter(deployment.log)).warn(
       id,
-      `the rule "${rule}" stays in the cluster, but it is not valid and may not hold when you expect it to:${mistakes}`,
+      `the rule "${rule}" stays in the cluster, but it is not valid and may not apply when you expect it to:${mistakes}`,
     );
   return undefined;
 }

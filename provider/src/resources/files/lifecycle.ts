@@ -234,7 +234,7 @@ async function readFiles(
   for (const [node, files] of Object.entries(drift))
     declared.session.reporter.warn(
       declared.resource,
-      `is not as declared on ${node}: ${formatDrift(files)}. "pulumi up" brings it back.`,
+      `is not as declared on ${node}: ${formatDrift(files)}. "pulumi up" restores it.`,
     );
   return {
     ...(pendingNodes.length > 0 ? { pendingNodes } : {}),
@@ -328,7 +328,11 @@ function describeDrift(
 
 function formatDrift(files: Record<string, string>): string {
   return Object.entries(files)
-    .map(([path, description]) => [path, description].filter(Boolean).join(" "))
+    .map(([path, description]) =>
+      path === ""
+        ? "a rollout was interrupted before the files took effect"
+        : `${path} ${description}`,
+    )
     .join("; ");
 }
 
@@ -340,7 +344,7 @@ function reportPlannedChanges(
     .filter(({ plan }) => !isFilesPlanEmpty(plan))
     .map(({ target, plan }) => {
       const active = target.isActive ? ", the active node" : "";
-      return `${plan.paths.join(", ") || "no file, but what reads them is told"} on ${target.node}${active}`;
+      return `${plan.paths.join(", ") || "no file (but will notify the service that reads the files)"} on ${target.node}${active}`;
     });
   session.reporter.preview(
     resource,
@@ -359,7 +363,7 @@ function warnOfPendingNodes(
   if (nodes.length === 0) return;
   session.reporter.warn(
     resource,
-    `${nodes.join(", ")} has not got these files: it was down. A failover to it would run an old configuration. ` +
+    `${nodes.join(", ")} did not receive these files, because it was down. A failover to it would run an old configuration. ` +
       `Run "pulumi up" once it is back.`,
   );
 }

@@ -269,8 +269,8 @@ function assertInstanceExists(
   if (mismatch)
     throw new PacemakerError(
       "conflict",
-      `${resource}: the Postfix of ${mismatch.node} that is meant works with ${mismatch.has}, and not with ${folder}, where ` +
-        `its configuration would be written. Give it that folder there ("postmulti -l" lists the instances), or correct "unit". ` +
+      `${resource}: the selected Postfix instance on ${mismatch.node} uses ${mismatch.has}, not ${folder}, where ` +
+        `its configuration would be written. Configure the instance to use that folder ("postmulti -l" lists the instances), or correct "unit". ` +
         `Nothing was changed.`,
     );
 }
@@ -285,7 +285,7 @@ function parseNodePostfix(
   if (defaultType?.code !== 0 || tableTypes?.code !== 0)
     throw new PacemakerError(
       "configuration",
-      `${resource}: Postfix on ${node} does not answer: ${[defaultType, tableTypes].map((report) => report?.words.trim().split("\n").at(-1)).join("; ")}. Install Postfix there, or fix its ` +
+      `${resource}: Postfix on ${node} could not be queried: ${[defaultType, tableTypes].map((report) => report?.words.trim().split("\n").at(-1)).join("; ")}. Install Postfix there, or fix its ` +
         `main.cf. Nothing was changed.`,
       who.host.address,
     );
@@ -308,7 +308,7 @@ function lastValueLine(output: string): string {
 /** A script fragment that fails if Postfix is no longer running one second later. */
 const assertRunningScript = `sleep 1
 /usr/sbin/postfix -c "$1" status >/dev/null 2>&1 && exit
-echo '${ownWords}Postfix has ended since: "journalctl -t postfix/master" there says why, such as a service in master.cf that is unknown.'
+echo '${ownWords}Postfix exited afterwards: run "journalctl -t postfix/master" on that node to see the cause, such as an unknown service in master.cf.'
 exit 1`;
 
 /**
@@ -449,7 +449,7 @@ function planActivation(
   if (serviceNodes.length > 1)
     throw new PacemakerError(
       "conflict",
-      `${resourceId}: a change of ${restartRequiredParameters.join(" or ")} needs a stop and a start of Postfix, which runs on ` +
+      `${resourceId}: a change of ${restartRequiredParameters.join(" or ")} requires a restart of Postfix, which runs on ` +
         `${[...serviceNodes].sort().join(", ")} at once. Set standby to "cold" for this change, or make it on each node by hand while that node is ` +
         `in standby.`,
     );
@@ -470,8 +470,8 @@ function planActivation(
   if (absent.length > 0)
     throw new PacemakerError(
       "conflict",
-      `${resourceId}: Postfix would not start again on ${target.node}, where it runs: inet_interfaces names ${absent.join(", ")}, which is not ` +
-        `there. Correct it; or, where the program changes the address too: ${addressChangeAdvice}`,
+      `${resourceId}: Postfix would fail to restart on ${target.node}, where it is running: inet_interfaces lists ${absent.join(", ")}, which the node does not ` +
+        `have. Correct inet_interfaces. If the program also changes the address: ${addressChangeAdvice}`,
     );
   return {
     argv: [],

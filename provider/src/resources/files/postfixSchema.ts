@@ -12,7 +12,7 @@ import { text } from "../../lifecycle/schema";
 
 const controlCharacter = /[\p{Cc}]/u;
 
-const expectedMainValue = `a text, a number, true or false, a list of texts, null, or { perNode: { NODE: value } }`;
+const expectedMainValue = `a string, a number, true or false, a list of strings, null, or { perNode: { NODE: value } }`;
 
 const mainError = {
   error: `must be ${expectedMainValue}, without line breaks`,
@@ -75,7 +75,7 @@ const masterFields = z
   })
   .nullable();
 
-const mapType = text(`a type of map such as "lmdb"`, (value) =>
+const mapType = text(`a map type, such as "lmdb"`, (value) =>
   /^[a-z][a-z0-9]*$/.test(value),
 );
 
@@ -111,7 +111,7 @@ function findTlsProblem(
   if (/BEGIN [A-Z ]*PRIVATE KEY/.test(cert))
     return {
       path: "cert",
-      message: "holds a private key: leave it out",
+      message: "contains a private key: remove the key from it",
     };
   let certificate: X509Certificate;
   try {
@@ -119,7 +119,7 @@ function findTlsProblem(
   } catch {
     return {
       path: "cert",
-      message: "holds no certificate in PEM that can be read",
+      message: "does not contain a readable PEM certificate",
     };
   }
   try {
@@ -128,7 +128,7 @@ function findTlsProblem(
     return {
       path: "key",
       message:
-        "holds no private key in PEM that can be read without a passphrase",
+        "does not contain a PEM private key that can be read without a passphrase",
     };
   }
   return {

@@ -89,20 +89,20 @@ function checkPaths(
       context.addIssue({
         code: "custom",
         path: [name],
-        message: `is no absolute path of a file without "//", "." or "..", such as "/etc/haproxy/haproxy.cfg"`,
+        message: `is not an absolute file path without "//", "." or "..", such as "/etc/haproxy/haproxy.cfg"`,
       });
 }
 
 /** The schema of a command as an argument list, which starts with the absolute path of the program. */
 export const command = z
-  .array(z.string({ error: "must be a text" }), {
-    error: `must be a list of words, such as ["/usr/sbin/nginx", "-t"]`,
+  .array(z.string({ error: "must be a string" }), {
+    error: `must be a list of strings, such as ["/usr/sbin/nginx", "-t"]`,
   })
   .refine((argv) => /^\/./.test(argv[0] ?? ""), {
     error: `must begin with the absolute path of a program, such as "/usr/sbin/nginx"`,
   })
   .refine((argv) => argv.every((argument) => !/\p{Cc}/u.test(argument)), {
-    error: "holds a line break or another control character",
+    error: "contains a line break or another control character",
   });
 
 /**
@@ -122,7 +122,7 @@ export function checkPlaceholders(
         context.addIssue({
           code: "custom",
           path: ["check"],
-          message: `names {${name}}, which is none of the files, and no folder that holds one`,
+          message: `refers to {${name}}, which is neither a declared file nor a folder that contains one`,
         });
 }
 

@@ -220,8 +220,10 @@ export async function finishHotToCold(
   members: readonly string[],
 ): Promise<void> {
   if (clearHotToColdCommands(cib, members).length > 0)
-    await transact(session, `let go ${members.join(" and ")}`, (current) =>
-      clearHotToColdCommands(current.cib, members),
+    await transact(
+      session,
+      `finish the change to cold standby of ${members.join(" and ")}`,
+      (current) => clearHotToColdCommands(current.cib, members),
     );
 }
 
@@ -276,20 +278,20 @@ export function describeStandbyDrift(
     ...missing.map(({ id }) =>
       configured.some((constraint) => constraint.id === id)
         ? `the constraint ${id} was changed`
-        : `the constraint ${id} is gone`,
+        : `the constraint ${id} is missing`,
     ),
     ...Object.entries(meta)
       .filter(([name, value]) => !sameValue(name, clone?.meta[name], value))
       .map(
         ([name, value]) =>
-          `${name} of ${hotStandbyCloneId(service)} is ${clone?.meta[name] ?? "not set"}, declared is ${value}`,
+          `${name} of ${hotStandbyCloneId(service)} is ${clone?.meta[name] ?? "not set"}, but the program declares ${value}`,
       ),
     ...declared.members
       // A member that was stopped for a delete or an update has its own id in `pulumi-staged`, so any value counts.
       .filter((member) =>
         hasStagedMark(cib.primitives.get(member) ?? { meta: {} }),
       )
-      .map((member) => `${member} waits to be started`),
+      .map((member) => `${member} is waiting to be started`),
   ];
 }
 
@@ -303,7 +305,7 @@ export function reportStandbyDrift(
   if (lines.length > 0)
     session.reporter.warn(
       declared.id,
-      `does not stand by as declared: ${lines.join("; ")}. "pulumi up" makes it so again.`,
+      `the hot standby differs from what is declared: ${lines.join("; ")}. "pulumi up" restores it.`,
     );
   return lines.length > 0;
 }

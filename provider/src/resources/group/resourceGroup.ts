@@ -152,7 +152,7 @@ const schema = inputsOf<ResourceGroupArgs>()({
           context.addIssue({
             code: "custom",
             path: [index],
-            message: `is "${member}", which is a member already: name each member once`,
+            message: `is "${member}", which is already a member: name each member once`,
           });
     }),
   standby,
@@ -608,9 +608,9 @@ export const resourceGroup = define<GroupState>()({
             );
             session.reporter.warn(
               group.id,
-              `is left in the cluster, because it holds ${foreign.join(", ")}, which this program did not declare.` +
+              `is left in the cluster, because it contains ${foreign.join(", ")}, which this program did not declare.` +
                 (remainingConstraints.length > 0
-                  ? ` So are the constraints on it: ${remainingConstraints.map(({ id }) => id).join(", ")}.`
+                  ? ` The constraints on it are also left: ${remainingConstraints.map(({ id }) => id).join(", ")}.`
                   : ""),
             );
             return [
@@ -790,18 +790,18 @@ function waitForMembers(
       if (deleted.length > 0)
         throw new PacemakerError(
           "conflict",
-          `${resourceId}: ${deleted.join(", ")} was deleted by somebody else. Run "pulumi up --refresh": it is made ` +
-            `again then, and the group starts it in its place. Nothing was changed.`,
+          `${resourceId}: ${deleted.join(", ")} was deleted by someone else. Run "pulumi up --refresh" to recreate ` +
+            `it and start it at its position in the group. Nothing was changed.`,
         );
       return missing;
     },
     (missing) =>
       new PacemakerError(
         "conflict",
-        `${resourceId}: ${missing} is not in the cluster's configuration, ${dependencyTimeoutSeconds} s after the ` +
-          `group was to be made. Give the members as the resources' own outputs (members: [address.resourceId, ...]), so ` +
-          `that they are created before it. One that was made in an earlier run was deleted by somebody else: "pulumi up ` +
-          `--refresh" makes it again. Nothing was changed.`,
+        `${resourceId}: ${missing} is not in the cluster's configuration after waiting ${dependencyTimeoutSeconds} s to create the ` +
+          `group. Pass the members as the resources' own outputs (members: [address.resourceId, ...]), so ` +
+          `that they are created first. If an earlier run created the member, someone else has deleted it: run "pulumi up ` +
+          `--refresh" to recreate it. Nothing was changed.`,
       ),
   );
 }
@@ -824,7 +824,7 @@ function withWaitingMembersInError(
     if (!(error instanceof PacemakerError) || waiting.length === 0) throw error;
     throw new PacemakerError(
       error.kind,
-      `${resourceId}: ${waiting.join(", ")} were made for it already and wait, stopped, until this is fixed and run again. ${error.message}`,
+      `${resourceId}: the members that were already created (${waiting.join(", ")}) stay stopped until you fix this error and run "pulumi up" again. ${error.message}`,
     );
   }
 }
@@ -843,7 +843,7 @@ function warnAboutRestarts(
   if (firstNewIndex >= 0 && restarted.length > 0)
     session.reporter.warn(
       wanted.id,
-      `${wanted.members[firstNewIndex]} joins before ${restarted.join(", ")}: Pacemaker restarts what comes after it.`,
+      `${wanted.members[firstNewIndex]} is inserted before ${restarted.join(", ")}: Pacemaker restarts the members after it.`,
     );
 }
 

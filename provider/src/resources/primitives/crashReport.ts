@@ -207,7 +207,7 @@ export async function withCrashReport<Result>(
   if (down.length > 0)
     session.reporter.warn(
       resource,
-      `the drop-in of reportCrashes could not be brought up to date on ${down.join(", ")}: offline. Run "pulumi up" again when it is back.`,
+      `the drop-in of reportCrashes could not be updated on ${down.join(", ")} (offline). Run "pulumi up" again when the node is back online.`,
     );
   const units = [...wantedUnits, ...(down.length > 0 ? dropped : [])];
   return {

@@ -47,7 +47,7 @@ import {
 import { primitivesDeclared } from "../../manifest/queries";
 import { addressTraits } from "../../manifest/traits";
 
-const hasOwnInput = "it has an input of its own";
+const hasOwnInput = "use the dedicated input instead";
 
 const schema = inputsOf<FloatingIpArgs>()({
   ip,
@@ -105,7 +105,7 @@ export const floatingIp = define<FloatingIpOutputs>()({
             ...{ provider: "heartbeat", type: "IPaddr2" },
             cacheKey: validationCacheKey(options),
           },
-          'Correct "ip", "nic", "cidrNetmask" or "options" ("ip address" and "ip route" show what a node has; where no route leads to the address, both nic and cidrNetmask are needed)',
+          'Correct "ip", "nic", "cidrNetmask" or "options" ("ip address" and "ip route" show what a node has; if no route leads to the address, both nic and cidrNetmask are needed)',
         );
     },
 
@@ -126,7 +126,7 @@ export const floatingIp = define<FloatingIpOutputs>()({
   cloneRefusal: () =>
     `is a FloatingIp, and a clone would put its one address on several nodes at once. Declare a ` +
     `FloatingIp for each of the nodes instead (examples/active-active), or a Primitive with agent ` +
-    `"ocf:heartbeat:IPaddr2" where the nodes are to share the address.`,
+    `"ocf:heartbeat:IPaddr2" if the nodes should share the address.`,
 
   // An address on a loopback or dummy interface is not checked: a load balancer has the same address on purpose.
   networkAddress: ({ ip, nic = "" }) =>

@@ -353,7 +353,7 @@ function assertNotReplacedInClone(cib: Cib, id: string): void {
   if (parent?.kind === "clone")
     throw new PacemakerError(
       "conflict",
-      `${id} is in the clone ${parent.id}, and cannot be replaced in it. Take the clone out of the program first, and put it ` +
-        `back with the other agent in a second run. Nothing was changed.`,
+      `${id} is in the clone ${parent.id}, and cannot be replaced while it is cloned. Remove the clone from the program first, then add it ` +
+        `back with the new agent in a second run. Nothing was changed.`,
     );
 }

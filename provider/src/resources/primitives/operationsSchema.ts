@@ -14,8 +14,8 @@ import {
 import type { Properties } from "../../lifecycle/resourceType";
 
 const operation = attributes({
-  id: "Pacemaker's ids are its own",
-  name: "it stands before the attributes",
+  id: "operation ids are generated automatically",
+  name: "the operation's name is its key in operations",
 }).superRefine((values, context) => {
   for (const name of ["interval", "timeout"])
     if (values[name] !== undefined && !isPcsDuration(String(values[name])))

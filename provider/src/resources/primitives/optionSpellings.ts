@@ -87,8 +87,8 @@ function warnAboutSpellings(
   if (names.length > 0)
     session.reporter.warn(
       resourceId,
-      `the cluster spells the value of ${names.join(", ")} differently from the program, and the agent may not read both ` +
-        `alike. The cluster's value stays, because a change can restart the resource. Declare that value, or set the ` +
+      `the cluster spells the value of ${names.join(", ")} differently from the program, and the agent may not treat both ` +
+        `as the same value. The cluster's value stays, because a change can restart the resource. Declare that value, or set the ` +
         `declared one with pcs.`,
     );
 }

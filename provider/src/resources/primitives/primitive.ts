@@ -91,7 +91,7 @@ export const primitive = define<PrimitiveOutputs>()({
   // SystemdResource, this type does not check for that, so its preview states the assumption.
   previewProviso: ({ agent }) =>
     String(agent).startsWith("systemd:")
-      ? "if systemd runs it on no node yet"
+      ? "if systemd is not already running it on any node"
       : undefined,
 
   async previewChange({ session, inputs, previous, isReplacement }) {
@@ -202,7 +202,7 @@ async function previewReloadableOptions(
     if (reloadableNames.length > 0)
       session.reporter.preview(
         inputs.resourceId,
-        `${inputs.agent} takes a new ${reloadableNames.join(", ")} over by a reload, without a restart.`,
+        `${inputs.agent} applies the change to ${reloadableNames.join(", ")} with a reload, without a restart.`,
       );
   } catch {
     // The preview of the change itself reports why the cluster could not be queried.

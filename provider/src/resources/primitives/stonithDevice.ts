@@ -23,7 +23,7 @@ import { readOptions } from "./optionSpellings";
 import { primitiveLifecycle } from "./lifecycle";
 import { fencingDeviceNodes } from "../nodeInputs";
 
-const useHostsInput = "it has an input of its own, hosts";
+const useHostsInput = 'use the input "hosts"';
 
 const nodeName = text("the name of a node", (value) =>
   /^[^\s,;:=]+$/.test(value),
@@ -31,7 +31,7 @@ const nodeName = text("the name of a node", (value) =>
 const plug = z.union([
   z.number(),
   // A node with two power supplies has two plugs, separated by a comma.
-  text(`the name of a plug, or those of several, such as "1,2"`, (value) =>
+  text(`one or more plug names, such as "1,2"`, (value) =>
     /^[^\s,;:=]+(,[^\s,;:=]+)*$/.test(value),
   ),
 ]);
@@ -47,7 +47,7 @@ const schema = inputsOf<StonithDeviceArgs>()({
   options: attributes({
     pcmk_host_list: useHostsInput,
     pcmk_host_map: useHostsInput,
-    action: "Pacemaker says it to the agent",
+    action: "Pacemaker passes the action to the agent itself",
   }).optional(),
   hosts: z
     .union(

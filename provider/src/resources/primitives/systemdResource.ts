@@ -532,8 +532,8 @@ async function registerUnit(
   if (wanted.agents.includes(agent) && unitOfAgent(agent) !== units.unit)
     session.reporter.warn(
       resourceId,
-      `runs ${agent}, which is an empty wrapper: it counts as running whatever becomes of ${units.unit}; left so. ` +
-        `Set unit to "${units.unit}" to have that one run instead.`,
+      `runs ${agent}, which is an empty wrapper: it is reported as running regardless of the state of ${units.unit}. It is left unchanged. ` +
+        `Set unit to "${units.unit}" to run that unit instead.`,
     );
   const registration = registrationOf(agent, wanted, units.unit);
   const crashReport = await checkCrashReport(

@@ -14,7 +14,7 @@ import type { Verify } from "../../sdk/args";
 import type { ClusterSession } from "../../session/clusterSession";
 
 const singleLine = text(
-  `a text of one line, such as "mail.example.org"`,
+  `a single-line string, such as "mail.example.org"`,
   (value) => value.trim() !== "" && !/\p{Cc}/u.test(value),
 );
 
@@ -22,7 +22,7 @@ const hostName = text(`a host name, such as "mail.example.org"`, (value) =>
   /^[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?$/.test(value),
 );
 
-const expectedDays = `a number of days from 0 on, such as 14`;
+const expectedDays = `a non-negative number of days, such as 14`;
 
 const days = z
   .number({ error: (issue) => wrong(issue.input, expectedDays) })
@@ -57,7 +57,7 @@ export const verifySchema = z.strictObject(
             wrong(issue.input, `a list of ${expectedViewpoint}`),
         },
       )
-      .min(1, `is empty: it must hold ${expectedViewpoint}, or be left out`)
+      .min(1, `is empty: it must contain ${expectedViewpoint}, or be left out`)
       .optional(),
   },
   {

@@ -51,7 +51,7 @@ const permission = z
       ).optional(),
       reference: id.optional(),
     },
-    { error: `must be like { access: "read", xpath: "/cib" }` },
+    { error: `must be an object such as { access: "read", xpath: "/cib" }` },
   )
   .superRefine(({ xpath, reference }, context) => {
     if ((xpath === undefined) === (reference === undefined))
@@ -66,9 +66,9 @@ const isXmlId = (value: string): boolean => /^[A-Za-z_][\w.-]*$/.test(value);
 
 const nameList = (accountType: string, isValid: (value: string) => boolean) =>
   z
-    .array(text(`the name of a ${accountType} of the nodes`, isValid))
+    .array(text(`the name of a ${accountType} on the nodes`, isValid))
     .refine((items) => new Set(items).size === items.length, {
-      error: "has a name twice",
+      error: "contains the same name twice",
     })
     .optional();
 
@@ -83,7 +83,7 @@ const schema = inputsOf<AclRoleArgs>()({
   resourceId: id,
   adopt: adopt.optional(),
   description: text(
-    "a text of one line",
+    "a single-line string",
     (value) => value !== "" && !/\p{Cc}/u.test(value),
   ).optional(),
   permissions: z
@@ -92,7 +92,7 @@ const schema = inputsOf<AclRoleArgs>()({
     .refine(
       (items) => new Set(items.map(permissionKey)).size === items.length,
       {
-        error: "has a permission twice",
+        error: "contains the same permission twice",
       },
     ),
   users: nameList("user", isUserName),
@@ -127,26 +127,24 @@ function findRoleWarnings(cib: Cib, inputs: Inputs): string[] {
     permissions.some(
       ({ access, xpath }) => access === "write" && xpath === "/cib",
     );
-  const consequence = `where it may not write to /cib, the next run fails.`;
+  const consequence = `if that user cannot write to /cib, the next run will fail.`;
   return [
     ...(areAclsEnabled(cib)
       ? []
-      : [
-          `holds for nobody as long as the cluster's property enable-acl is not true.`,
-        ]),
+      : [`has no effect until the cluster property enable-acl is true.`]),
     ...(exemptUsers.length > 0
       ? [
-          `does not bind ${exemptUsers.join(" and ")}: Pacemaker lets them do all.`,
+          `does not restrict ${exemptUsers.join(" and ")}: Pacemaker always gives them full access.`,
         ]
       : []),
     ...(isLoginSubjectToAcls && !grantsFullAccess && users.includes(login)
       ? [
-          `binds ${login}, as whom this program itself works on the cluster: ${consequence}`,
+          `restricts ${login}, the user that this program uses on the cluster: ${consequence}`,
         ]
       : []),
     ...(isLoginSubjectToAcls && !grantsFullAccess && groups.length > 0
       ? [
-          `binds ${login} too if it is a member of ${groups.join(" or ")}, as whom this program itself works on the cluster: ${consequence}`,
+          `also restricts ${login}, the user that this program uses on the cluster, if it is a member of ${groups.join(" or ")}: ${consequence}`,
         ]
       : []),
   ];
@@ -181,8 +179,8 @@ const lifecycle = settingsLifecycle<Inputs, object>({
       (missing) =>
         new PacemakerError(
           "conflict",
-          `${inputs.resourceId}: a permission is for ${missing}, which is not in the cluster's configuration, ${dependencyTimeoutSeconds} s ` +
-            `after the role was to be made. Give the resource's own resourceId, so that it is created before the role, or ` +
+          `${inputs.resourceId}: a permission refers to ${missing}, which is not in the cluster's configuration after waiting ${dependencyTimeoutSeconds} s ` +
+            `to create the role. Pass the resource's own resourceId, so that it is created before the role, or ` +
             `fix the id. Nothing was changed.`,
         ),
     ),

@@ -29,7 +29,7 @@ const isSingleLine = (value: string): boolean =>
 
 /** The inputs that both an alert and its recipients have. */
 const sharedFields = {
-  description: text("a text of one line", isSingleLine).optional(),
+  description: text("a single-line string", isSingleLine).optional(),
   options: attributes({}).optional(),
   meta: attributes({}).optional(),
 };
@@ -49,11 +49,13 @@ const schema = inputsOf<AlertArgs>()({
         {
           // The error message omits the value, because a recipient's address may contain a token.
           value: z
-            .string({ error: "must be a text of one line" })
-            .refine(isSingleLine, { error: "must be a text of one line" }),
+            .string({ error: "must be a single-line string" })
+            .refine(isSingleLine, { error: "must be a single-line string" }),
           ...sharedFields,
         },
-        { error: `must be like { value: "someone@mail.example" }` },
+        {
+          error: `must be an object such as { value: "someone@mail.example" }`,
+        },
       ),
     )
     .refine(
@@ -111,7 +113,7 @@ const lifecycle = settingsLifecycle<Inputs, object>({
     if (nodes.length > 0)
       throw new PacemakerError(
         "conflict",
-        `${resourceId}: ${path} is no program on ${nodes.join(", ")}. Put it there, and let it be run ("chmod 755 ${path}"), on ` +
+        `${resourceId}: ${path} is missing or not executable on ${nodes.join(", ")}. Install it and make it executable ("chmod 755 ${path}") on ` +
           `every node. Nothing was changed.`,
         undefined,
         { isOfMissing: true },

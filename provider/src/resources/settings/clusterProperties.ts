@@ -37,7 +37,7 @@ import {
 } from "../../lifecycle/replacements";
 import type { ClusterSession } from "../../session/clusterSession";
 
-const reservedReason = "Pacemaker and its setup write it themselves";
+const reservedReason = "it is set by Pacemaker or by the cluster setup";
 
 /** The properties that a program may not declare, each with the reason. */
 export const reservedClusterProperties = {
@@ -77,20 +77,20 @@ const riskWarnings: Readonly<
   Record<string, (value: string) => string | undefined>
 > = {
   "maintenance-mode": warnIfTrue(
-    "Pacemaker lets go of every resource: what fails is not noticed, and nothing is started, stopped or moved until it is false again.",
+    "Pacemaker stops managing all resources: failures are not detected, and nothing is started, stopped or moved until it is false again.",
   ),
   "stop-all-resources": warnIfTrue(
-    "every resource of the cluster stops, those of others too, until it is false again.",
+    "all resources in the cluster stop, including those that this program does not manage, until it is false again.",
   ),
   "symmetric-cluster": warnIfFalse(
-    "a resource runs only where a location constraint of its own lets it; every other one stops.",
+    "a resource runs only on nodes that one of its location constraints allows; all other resources stop.",
   ),
   "stonith-enabled": warnIfFalse(
-    "a node that hangs is not fenced: what ran there may run twice, or nowhere.",
+    "a node that hangs is not fenced: its resources may run on two nodes at once, or not at all.",
   ),
   "no-quorum-policy": (value) =>
     value === "ignore"
-      ? "each part of a cluster that falls apart runs everything: data that both write is lost."
+      ? "if the cluster splits, each partition runs all resources: data that both partitions write is lost."
       : undefined,
 };
 
@@ -263,7 +263,7 @@ function planProperties(
     warnings:
       changedByOthers.length > 0
         ? [
-            `${changedByOthers.join(", ")} is not what was declared any more: somebody else has changed it, so it stays.`,
+            `${changedByOthers.join(", ")} no longer has the declared value: someone else has changed it, so it is left unchanged.`,
           ]
         : [],
   };

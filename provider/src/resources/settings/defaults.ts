@@ -42,7 +42,7 @@ const rule = text(
   error: `has parentheses nested more than ${maxRuleDepth} deep`,
 });
 
-const reservedMarkReason = "it is this package's own mark";
+const reservedMarkReason = "it is reserved for this package's own use";
 
 const schemaFor = (validateValues: typeof validateResourceMeta) =>
   inputsOf<DefaultsArgs>()({

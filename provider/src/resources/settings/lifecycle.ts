@@ -36,7 +36,7 @@ export function withKeptWarning({
       kept.length === 0
         ? []
         : [
-            `stays, since it still holds ${kept.join(", ")}, which others have set in it.`,
+            `is left in the cluster, because it still contains ${kept.join(", ")}, which someone else added.`,
           ],
   };
 }

@@ -58,8 +58,8 @@ const schema = inputsOf<NodeAttributesArgs>()({
     /^[^\s/=]+$/.test(value),
   ),
   attributes: attributes({
-    standby: "it has an input of its own",
-    maintenance: "it has an input of its own",
+    standby: "use the dedicated input instead",
+    maintenance: "use the dedicated input instead",
   }).optional(),
   utilization: z
     .record(
@@ -104,7 +104,7 @@ const lifecycle = settingsLifecycle<Inputs, Outputs>({
     const currentMode = readNodeAttributes(cib, node)?.maintenance;
     return maintenance === true && parseBoolean(currentMode ?? "") !== true
       ? [
-          `with maintenance, Pacemaker lets go of what runs on ${node}: what fails there is not noticed, and nothing is started, ` +
+          `with maintenance, Pacemaker stops managing the resources on ${node}: failures there are not detected, and nothing is started, ` +
             `stopped or moved until it is false again.`,
         ]
       : [];
@@ -352,7 +352,7 @@ function planSettings(
     warnings:
       changedByOthers.length > 0
         ? [
-            `${changedByOthers.join(", ")} of ${node} is not what was declared any more: somebody else has changed it, so it stays.`,
+            `${changedByOthers.join(", ")} of ${node} no longer has the declared value: someone else has changed it, so it is left unchanged.`,
           ]
         : [],
   };
@@ -391,7 +391,7 @@ async function assertNodeIsDrained(
   if (stillRunning.length > 0)
     throw new PacemakerError(
       "cluster",
-      `${resourceId}: ${node} is in standby, and still runs what the cluster could not stop:\n` +
+      `${resourceId}: ${node} is in standby, but still runs resources that the cluster could not stop:\n` +
         `${explainNotStopped(
           status,
           cib,

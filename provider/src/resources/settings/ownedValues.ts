@@ -21,9 +21,9 @@ export function transferOriginalValue(
   if (assumedValue !== original)
     session.reporter.warn(
       previousOwner,
-      `${claim} was ${original ?? "not set"} before this program set it, and the resource that declares it now was made too early to ` +
-        `know: a destroy will leave it as it is (${assumedValue ?? "not set"}). Set it by hand then. An alias gives a resource ` +
-        `another name without this.`,
+      `${claim} was ${original ?? "not set"} before this program set it, but the resource that now declares it was created too early to ` +
+        `record that: a destroy will leave it unchanged (${assumedValue ?? "not set"}). Restore it by hand after a destroy. To avoid this, ` +
+        `use an alias when you rename a resource.`,
     );
 }
 

@@ -32,13 +32,13 @@ const schema = inputsOf<StonithLevelArgs>()({
   adopt: adopt.optional(),
   node: text("the name of a node of the cluster", hasNoWhitespace).optional(),
   pattern: text(
-    "a regular expression for names of nodes",
+    "a regular expression for node names",
     hasNoWhitespace,
   ).optional(),
   attribute: z
     .strictObject({
       name: text("the name of an attribute", hasNoWhitespace),
-      value: text("a value without blanks", hasNoWhitespace),
+      value: text("a value without whitespace", hasNoWhitespace),
     })
     .optional(),
   level: z
@@ -57,7 +57,7 @@ const schema = inputsOf<StonithLevelArgs>()({
     context.addIssue({
       code: "custom",
       path: ["node"],
-      message: `must be given, or else one of "pattern" and "attribute": exactly one of the three`,
+      message: `or "pattern" or "attribute" must be set, but only one of the three`,
     });
 });
 

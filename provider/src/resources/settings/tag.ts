@@ -70,10 +70,10 @@ const lifecycle = settingsLifecycle<Inputs, object>({
         kept.length === 0
           ? []
           : [
-              `stays, since it still names ${kept.join(", ")}, which others have added` +
+              `is left in the cluster, because it still contains ${kept.join(", ")}, which someone else added` +
                 (referrers.length === 0
                   ? `.`
-                  : `; ${referrers.join(", ")} holds of these alone now, and no more of ${state.resources.join(", ")}.`),
+                  : `; ${referrers.join(", ")} now applies only to these, and no longer to ${state.resources.join(", ")}.`),
             ],
     };
   },
@@ -84,8 +84,8 @@ const lifecycle = settingsLifecycle<Inputs, object>({
       (missing) =>
         new PacemakerError(
           "conflict",
-          `${inputs.resourceId}: ${missing} is not in the cluster's configuration, ${dependencyTimeoutSeconds} s after the tag was to be ` +
-            `made. Give the resources themselves (resources: [spool]), so that they are created before it, or fix the id. ` +
+          `${inputs.resourceId}: ${missing} is not in the cluster's configuration after waiting ${dependencyTimeoutSeconds} s to create the ` +
+            `tag. Pass the resources themselves (resources: [spool]), so that they are created first, or fix the id. ` +
             `Nothing was changed.`,
         ),
     ),

@@ -396,7 +396,7 @@ function validatedMainParameters(
       if (reasons.length > 0)
         throw withoutStackTrace(
           new pulumi.RunError(
-            `${name}: postfix: Postfix cannot stand by hot: ${reasons.join("; ")}. Or set standby to "cold".`,
+            `${name}: postfix: Postfix cannot run as a hot standby: ${reasons.join("; ")}. Alternatively, set standby to "cold".`,
           ),
         );
       return parameters;
@@ -444,8 +444,8 @@ function orderMembers(
       if (standbyKind === "hot" && memberAfterPostfix)
         throw withoutStackTrace(
           new pulumi.RunError(
-            `${name}: members: ${memberAfterPostfix.id} would start after Postfix, and with standby "hot" Postfix runs on every node, which ` +
-              `${memberAfterPostfix.id} does not. Further addresses can be there, with place "before"; for anything else set standby to "cold".`,
+            `${name}: members: ${memberAfterPostfix.id} would start after Postfix, but with standby "hot" Postfix runs on every node and ` +
+              `${memberAfterPostfix.id} does not. Additional addresses can be members with place "before"; for any other resource, set standby to "cold".`,
           ),
         );
       const idsPlaced = (isBefore: boolean): string[] =>
