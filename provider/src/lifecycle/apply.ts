@@ -120,7 +120,7 @@ function stagedOutputs(
     if (!pulumi.isTargeted()) return {};
     reporter.warn(
       resourceId,
-      `waits, stopped, for the constraints that the program puts on it. If these are not among the targets of this run, the next ` +
+      `stays stopped until the constraints that the program declares for it are created. If they are not among the targets of this run, the next ` +
         `"pulumi up" without targets starts it.`,
     );
     return { [incomplete]: true };
@@ -130,8 +130,8 @@ function stagedOutputs(
   reporter.warn(
     resourceId,
     isIncluded === false
-      ? `waits, stopped: its group ${group} is not among the targets of this run. The next "pulumi up" without targets starts it.`
-      : `waits, stopped, for its group ${group}. If this run leaves the group out, the next "pulumi up" without targets starts it.`,
+      ? `stays stopped: its group ${group} is not among the targets of this run. The next "pulumi up" without targets starts it.`
+      : `stays stopped until its group ${group} starts it. If this run leaves the group out, the next "pulumi up" without targets starts it.`,
   );
   return { [incomplete]: true };
 }
@@ -152,7 +152,7 @@ async function acceptAsStopped(
     return false;
   session.reporter.warn(
     resourceId,
-    `is taken over as it is: ${stopped.join(", ")} did not run before either.\n${error.message}`,
+    `is adopted although it is not fully started: ${stopped.join(", ")} did not run before the adoption either.\n${error.message}`,
   );
   return true;
 }

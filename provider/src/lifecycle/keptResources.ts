@@ -34,7 +34,7 @@ export function warnOfUnrecordedKept(
   if (olds.__kept === undefined && retained.length > 0)
     reporter.warn(
       String(news.resourceId),
-      `its state does not record retainOnDelete on ${retained.join(", ")}, so deleting it would stop what is retained. Give it ` +
-        `retainOnDelete as well, or update it once, for example with rollback: false.`,
+      `its state does not record retainOnDelete on ${retained.join(", ")}, so deleting it would stop the retained resources. Set ` +
+        `retainOnDelete on it as well, or update it once, for example with rollback: false.`,
     );
 }

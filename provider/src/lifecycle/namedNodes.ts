@@ -89,8 +89,8 @@ export async function checkNodeNames(
       if (unknown.length > 0 && !session.pulumi.previewWasShown())
         session.reporter.warn(
           id,
-          `names ${unknown.join(", ")}, but the cluster's nodes are ${nodes.join(", ")}. It stays as it is, and Pacemaker ` +
-            `matches no node by that name. Correct the name or remove it.`,
+          `names ${unknown.join(", ")}, but the cluster's nodes are ${nodes.join(", ")}. The setting is left unchanged, but the name ` +
+            `does not match any node. Correct the name or remove it.`,
         );
     }
   });

@@ -38,7 +38,7 @@ export async function allowPendingFiles(
         continue;
       session.reporter.warn(
         String(inputs.resourceId),
-        `needs ${file}, which ${provider.inputs.resourceId} brings to the nodes first: whether the cluster takes it is known only then.`,
+        `needs ${file}, which ${provider.inputs.resourceId} must first copy to the nodes: whether the cluster accepts this resource cannot be checked until then.`,
       );
       return;
     }

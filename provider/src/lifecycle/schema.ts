@@ -93,7 +93,7 @@ const typeNames: Readonly<Record<string, string>> = {
   number: "a number",
   object: "an object",
   record: "an object of names and values",
-  string: "a text",
+  string: "a string",
 };
 
 /**
@@ -145,8 +145,8 @@ const idPattern = /^[A-Za-z_][A-Za-z0-9_.-]*$/;
 
 /** A valid id in the CIB. */
 export const id = text(
-  `an id of the cluster's configuration: a letter or "_", then letters, digits, "_", "." or "-", such as "smtp_ip" ` +
-    `(where resourceId is not given, it is the resource's Pulumi name)`,
+  `a valid Pacemaker id: a letter or "_", then letters, digits, "_", "." or "-", such as "smtp_ip" ` +
+    `(resourceId defaults to the resource's Pulumi name)`,
   (value) => idPattern.test(value),
 );
 
@@ -203,13 +203,13 @@ export function checkOwnId(
 }
 
 export const networkInterface = text(
-  `a network interface's name of at most 15 characters, such as "eth0"`,
+  `a network interface name of at most 15 characters, such as "eth0"`,
   (value) => /^[^\s/:]{1,15}$/.test(value),
 );
 
 // A duration of at least one millisecond, which is the unit that Pacemaker uses.
 export const interval = text(
-  `a time of more than zero with its unit, such as "30s" or "1min"`,
+  `a duration greater than zero with a unit, such as "30s" or "1min"`,
   (value) => isPcsDuration(value) && (parseDuration(value) ?? 0) >= 1,
 );
 
@@ -249,7 +249,7 @@ export const maxDisruption = z.enum(disruptions, {
   error: (issue) => wrong(issue.input, expectedDisruption),
 });
 
-const expectedSurvives = `how many nodes may be lost at once, 1 or 2`;
+const expectedSurvives = `the number of nodes that may fail at the same time, 1 or 2`;
 
 export const survives = z
   .number({ error: (issue) => wrong(issue.input, expectedSurvives) })
@@ -305,7 +305,7 @@ export function attributes(reserved: Readonly<Record<string, string>>) {
       z.union([z.string(), z.number(), z.boolean()], {
         error: ({ input }) =>
           typeof input === "number"
-            ? `is ${input}, which is no number that Pacemaker knows: for its infinity, give the text "INFINITY" or "-INFINITY"`
+            ? `is ${input}, which is not a number that Pacemaker accepts: for infinity, use the string "INFINITY" or "-INFINITY"`
             : wrongKind(input, `a string, a number or a boolean`),
       }),
       {
@@ -328,26 +328,26 @@ function findAttributeProblem(
 ): string | undefined {
   if (name in reserved) return `cannot be set here: ${reserved[name]}`;
   if (!namePattern.test(name))
-    return `is no name of an attribute: it must be a letter or "_", then letters, digits, "_", "." or "-"`;
+    return `is not a valid attribute name: it must be a letter or "_", then letters, digits, "_", "." or "-"`;
   if (value === "")
     return `is empty, which pcs takes as "remove it": leave the name out instead`;
   if (typeof value === "string" && controlCharacter.test(value))
-    return `holds a line break or another control character, which Pacemaker would corrupt`;
+    return `contains a line break or another control character, which Pacemaker would corrupt`;
   // Pacemaker 2.1.5 stores "é & e" without the ampersand, whichever tool writes the value.
   if (
     typeof value === "string" &&
     /[^\p{ASCII}]/u.test(value) &&
     /[&<>]/.test(value)
   )
-    return `holds "&", "<" or ">" beside a letter outside ASCII, which Pacemaker 2.1 cuts off`;
+    return `contains "&", "<" or ">" together with a non-ASCII character, which Pacemaker 2.1 would corrupt`;
   return undefined;
 }
 
 /** Meta attributes, except `target-role`, which belongs to the operator, and this package's own marks. */
 export const metaAttributes = attributes({
-  "target-role": `whether a resource runs is the operator's to say ("pcs resource disable", "pcs resource enable")`,
-  [stagedMark]: `it is this package's own mark`,
-  [movingMark]: `it is this package's own mark`,
+  "target-role": `the operator controls whether a resource runs ("pcs resource disable", "pcs resource enable")`,
+  [stagedMark]: `it is reserved for this package's own use`,
+  [movingMark]: `it is reserved for this package's own use`,
 });
 
 /** Converts all values to strings, which is how Pacemaker stores them. */

@@ -49,7 +49,7 @@ function duplicateId(
   return new PacemakerError(
     "validation",
     `${id}: two resources of this program have this id, ${[own, other].sort().join(" and ")}, and each would undo ` +
-      `the other. Give one of them another resourceId, or take one away.`,
+      `the other. Give one of them a different resourceId, or remove one.`,
   );
 }
 
@@ -118,8 +118,8 @@ export function warnOfUnlistedMembers(
     if (reporter.isFirst("member without group", member))
       reporter.warn(
         member,
-        `its group ${group} does not name it among its members, so nothing starts it there: it waits, stopped. Add its ` +
-          `resourceId to the members of ${group} (an SmtpStack takes further ones as its own members).`,
+        `its group ${group} does not list it as a member, so it stays stopped. Add its ` +
+          `resourceId to the members of ${group} (for an SmtpStack, use its members input).`,
       );
   }
 }
@@ -145,7 +145,7 @@ export async function warnOfUndeclaredGroup(
   if (reporter.isFirst("member without group", member))
     reporter.warn(
       member,
-      `its group ${group} is not declared in this program, and nothing else starts it: it waits, stopped, until a ` +
-        `ResourceGroup (or an SmtpStack) of that id names it among its members. Declare the group, or fix the id.`,
+      `its group ${group} is not declared in this program, and nothing else starts it: it stays stopped until a ` +
+        `ResourceGroup (or an SmtpStack) with that id lists it as a member. Declare the group, or fix the id.`,
     );
 }

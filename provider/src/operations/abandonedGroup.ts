@@ -151,7 +151,7 @@ export async function removeMember(
   if (stopped.length > 0)
     session.reporter.warn(
       id,
-      `${stopped.join(", ")} depended on it and had to stop. What this run does not delete stays stopped until "pulumi up" ` +
+      `${stopped.join(", ")} depended on it and had to stop. Resources that this run does not delete stay stopped until "pulumi up" ` +
         `creates the group again.`,
     );
 }

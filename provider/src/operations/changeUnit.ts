@@ -61,11 +61,11 @@ export async function checkUnitTakeover(
   if (isInCib) return reasons[0];
   throw new PacemakerError(
     "conflict",
-    `${id}: Pacemaker would not start it as things stand, and the service would be down: it runs by itself (` +
+    `${id}: Pacemaker would not start it in the cluster's current state, so the service would be down: it now runs outside the cluster (` +
       [...strayUnits]
         .map(([name, nodes]) => `${name} on ${nodes.join(", ")}`)
         .join("; ") +
-      `), and is stopped there first.\n${reasons.map((line) => `- ${line}`).join("\n")}\n` +
+      `) and would be stopped there first.\n${reasons.map((line) => `- ${line}`).join("\n")}\n` +
       `Fix that, or stop the service there yourself, and run this again. Nothing was changed.`,
   );
 }
@@ -108,18 +108,18 @@ export function stopAndDisableUnitHook(
       const manager = findUnitManager(cib, units.unit);
       if (manager)
         return (
-          `Stopped or disabled meanwhile, and left so, because ${manager.id} is to run it: ${formatChangedUnits(changedUnits)}. ` +
-          `To bring it back all the same: ${formatRestoreCommands(changedUnits)}.`
+          `These units were stopped or disabled, and were not restored because ${manager.id} now manages the service: ${formatChangedUnits(changedUnits)}. ` +
+          `To restore them anyway, run ${formatRestoreCommands(changedUnits)}.`
         );
       const failed = await restoreUnits(changedUnits);
       return failed.length === 0
-        ? `What was stopped or disabled for it is as it was before: ${formatChangedUnits(changedUnits)}.`
-        : `What was stopped or disabled for it could not be brought back everywhere. Run ${formatRestoreCommands(failed)}.`;
+        ? `The units that were stopped or disabled for this change were restored: ${formatChangedUnits(changedUnits)}.`
+        : `The units that were stopped or disabled for this change could not be restored on every node. Run ${formatRestoreCommands(failed)}.`;
     },
     describe: () =>
       changedUnits.length === 0
         ? ""
-        : `Stopped or disabled for it: ${formatChangedUnits(changedUnits)}. Where Pacemaker is not to run it after all: ${formatRestoreCommands(changedUnits)}.`,
+        : `These units were stopped or disabled for this change: ${formatChangedUnits(changedUnits)}. If you no longer want Pacemaker to manage the service, run ${formatRestoreCommands(changedUnits)}.`,
   };
 }
 

@@ -89,7 +89,7 @@ async function startLaterMembers(
   group: string,
   deleting: ReadonlySet<string>,
 ): Promise<void> {
-  await transact(session, `start what was after ${id}`, ({ cib }) => {
+  await transact(session, `start the group members after ${id}`, ({ cib }) => {
     const members = cib.groups.get(group)?.members ?? [];
     const isWaiting = (member: string) =>
       cib.primitives.get(member)?.meta[stagedMark] === group;
@@ -145,7 +145,7 @@ async function stopAndRemove(
     while ((await tryRemove()) === "retry")
       await waitUntilStopped(session, cib, [id]);
     await waitFor(session, {
-      description: `${id} to be gone`,
+      description: `${id} to be removed`,
       resources: [id],
       timeoutSeconds: stopTimeoutSeconds,
       reached: (status) => (status.resources.has(id) ? undefined : true),
@@ -183,8 +183,8 @@ async function removeStopped(
       if (mustRetry) return [];
       throw new PacemakerError(
         "conflict",
-        `${id} was started again by somebody else while it was being deleted. It is left in the configuration. ` +
-          `Agree with whoever did, and run this again.`,
+        `${id} was started again by someone else while it was being deleted. It is left in the configuration. ` +
+          `Coordinate with whoever started it, and run this again.`,
       );
     }
     // Removing the last member also removes the group, including any member that this transaction puts back into it.
@@ -267,8 +267,8 @@ function assertRemovable(
   if (group !== undefined && group !== ownGroup)
     throw new PacemakerError(
       "conflict",
-      `${id} is a member of the group ${group}, which is not the one declared for it ` +
-        `(${ownGroup ?? "none"}). Take it out there first: "pcs resource group remove ${group} ${id}". Nothing was changed.`,
+      `${id} is a member of the group ${group}, which differs from its declared group ` +
+        `(${ownGroup ?? "none"}). Remove it from ${group} first: "pcs resource group remove ${group} ${id}". Nothing was changed.`,
     );
 }
 
@@ -286,7 +286,7 @@ function warnAboutLaterMembers(
   if (stopping.length > 0)
     session.reporter.warn(
       id,
-      `${stopping.join(", ")}, after it in the group ${cib.primitives.get(id)!.group}, must stop before it goes, and ` +
-        `start again afterwards.`,
+      `removing it stops the members that follow it in the group ${cib.primitives.get(id)!.group}: ${stopping.join(", ")}. ` +
+        `They are started again afterwards.`,
     );
 }

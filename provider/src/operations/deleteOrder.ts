@@ -57,8 +57,8 @@ export async function waitForDependentDeletes(
   if (failed.length > 0)
     throw new PacemakerError(
       "conflict",
-      `${id} stays, because ${failed.join(", ")}, which must stop before it, could not be deleted. Mend what is said ` +
-        `of that first: the next run knows no more of their order, and deletes both at once.`,
+      `${id} was not deleted, because ${failed.join(", ")}, which must stop before it, could not be deleted. Fix that error ` +
+        `first: the next run no longer knows their order, and deletes them at the same time.`,
     );
 }
 

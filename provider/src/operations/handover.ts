@@ -83,16 +83,16 @@ export async function awaitHandover(
     if (elapsedMs > timeoutSeconds * 1000)
       throw new PacemakerError(
         "conflict",
-        `${resourceId}: ${releasing.join(", ")} has not given up ${unit ?? ip} within ${timeoutSeconds} s. Where it depends on ` +
+        `${resourceId}: ${releasing.join(", ")} did not release ${unit ?? ip} within ${timeoutSeconds} s. If it depends on ` +
           `${resourceId} (dependsOn, with, after), or Pulumi runs with --parallel=1, each waits for the other: change ` +
-          `${releasing.join(", ")} first, in a run of its own. Nothing was changed.`,
+          `${releasing.join(", ")} first, in a separate run. Nothing was changed.`,
       );
     if (round.isProgressDue()) {
       session.reporter.progress(
-        `${releasing.join(", ")} to give up ${unit ?? ip}`,
+        `${releasing.join(", ")} to release ${unit ?? ip}`,
         elapsedMs / 1000,
         timeoutSeconds,
-        `${resourceId} takes it then`,
+        `${resourceId} will then use it`,
       );
     }
   }
@@ -109,7 +109,7 @@ async function waitUntilReleased(
   resources: readonly string[],
 ): Promise<void> {
   await waitFor(session, {
-    description: `${resources.join(" and ")} to give up what it had`,
+    description: `${resources.join(" and ")} to release the previous unit or address`,
     resources,
     timeoutSeconds: waitTimeoutSeconds(cib, resources, stopTimeoutSeconds, [
       "stop",

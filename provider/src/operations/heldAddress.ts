@@ -69,7 +69,7 @@ export function assertAddressChangeable(
   throw new PacemakerError(
     "conflict",
     `${id}: its address cannot be changed, because ${operatorHold.why}: the old address would stay on ${nodes.join(", ")}. ` +
-      `Nothing was changed. "${operatorHold.remedy}" ends it; then run this again.`,
+      `Nothing was changed. Run "${operatorHold.remedy}" to let Pacemaker manage it, then run this again.`,
   );
 }
 

@@ -29,7 +29,7 @@ export async function restoreOrphan(
     return;
   session.reporter.warn(
     id,
-    `is no longer in the configuration, but still runs on ${resourceStatus.nodes.join(", ")}. It is put back there, to be stopped ` +
+    `is no longer in the configuration, but still runs on ${resourceStatus.nodes.join(", ")}. It is added to the configuration again, so that it can be stopped ` +
       `and deleted.\n${describeFailures(status, id)}`.trimEnd(),
   );
   await transact(session, `stop ${id}`, (observation) => {
@@ -43,7 +43,7 @@ export async function restoreOrphan(
   await cleanUpResource(session, id);
   const { cib: restoredCib } = await observeRecent(session);
   await waitFor(session, {
-    description: `${id} to be found`,
+    description: `${id} to be probed`,
     resources: [id],
     timeoutSeconds: stopTimeoutSeconds,
     reached: () => true,

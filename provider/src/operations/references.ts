@@ -67,8 +67,8 @@ export function warnAboutLostReferences(
   if (references.length > 0)
     session.reporter.warn(
       id,
-      `is named by ${references.map((reference) => `the ${reference.kind} ${reference.id}`).join(", ")}: ` +
-        `constraints on it and permissions for it are removed with it, and tags no longer name it.`,
+      `is referenced by ${references.map((reference) => `the ${reference.kind} ${reference.id}`).join(", ")}: ` +
+        `its constraints and ACL permissions are removed with it, and it is removed from tags.`,
     );
 }
 
@@ -98,8 +98,8 @@ export function warnAboutEmptiedGroup(
   );
   session.reporter.warn(
     group.id,
-    `goes with its last member ${leaving.join(", ")}` +
-      `${meta.length > 0 ? `, and so do its meta attributes (${meta.join(", ")}), but for those that a program declares` : ""}.`,
+    `is removed together with its last member ${leaving.join(", ")}` +
+      `${meta.length > 0 ? `. Its meta attributes (${meta.join(", ")}) are lost, except for those that a program declares` : ""}.`,
   );
 }
 
@@ -115,9 +115,9 @@ export function assertNoDisabledGroupEmptied(
   if (group && isDisabled(group))
     throw new PacemakerError(
       "conflict",
-      `${group.id} is disabled by an operator (target-role=Stopped), and would be lost with its last member ` +
-        `${leaving.join(", ")}. Nothing was changed. "pcs resource enable ${group.id}" ends it; or disable the member ` +
-        `that takes its place.`,
+      `${group.id} is disabled by an operator (target-role=Stopped), and that setting would be lost when the group is removed with its last member ` +
+        `${leaving.join(", ")}. Nothing was changed. Run "pcs resource enable ${group.id}" to enable the group, or disable the member ` +
+        `that replaces it.`,
     );
 }
 

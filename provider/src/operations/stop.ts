@@ -106,8 +106,8 @@ export async function withStoppedResourcesInError<Result>(
     if (stopped.length === 0) throw error;
     throw new PacemakerError(
       error.kind,
-      `${error.message}\n${observation ? "Stopped for it" : "It may have been stopped for it"}, and left so: ` +
-        `${stopped.join(", ")}. The same command again goes on; "pulumi up --refresh" starts what is still declared.`,
+      `${error.message}\nThese resources ${observation ? "were" : "may have been"} stopped for this change and left stopped: ` +
+        `${stopped.join(", ")}. Run the same command again to continue, or run "pulumi up --refresh" to start the resources that are still declared.`,
       error.host,
     );
   }
@@ -139,7 +139,7 @@ export function cannotStopError(
   return new PacemakerError(
     "conflict",
     `${subject}: ${running.join(", ")} cannot be stopped, because ${operatorHold.why}. Nothing was changed. ` +
-      `"${operatorHold.remedy}" ends it; then run this again.`,
+      `Run "${operatorHold.remedy}" to let Pacemaker manage it, then run this again.`,
   );
 }
 
@@ -201,14 +201,14 @@ export function hasStopped(
   if (resourceStatus.blocked && !resourceStatus.failed)
     throw new PacemakerError(
       "cluster",
-      `Pacemaker leaves ${id} as it is on ${resourceStatus.nodes.join(", ")}, and does not stop it. ` +
+      `${id} is blocked on ${resourceStatus.nodes.join(", ")}, so Pacemaker does not stop it. ` +
         `${explainBlocked(cib, id, resourceStatus.nodes.length)}, and run this again.`,
     );
   if (resourceStatus.blocked)
     throw new PacemakerError(
       "cluster",
       `${id} could not be stopped and is blocked on ${resourceStatus.nodes.join(", ")}; it is left in the configuration.\n` +
-        `${describeFailures(status, id)}Stop it there by hand, then "pcs resource cleanup ${id}", and run this again.`,
+        `${describeFailures(status, id)}Stop it there by hand, then run "pcs resource cleanup ${id}", and run this again.`,
     );
   return !resourceStatus.active && resourceStatus.nodes.length === 0;
 }
@@ -217,7 +217,7 @@ export function hasStopped(
 function explainBlocked(cib: Cib, id: string, activeNodeCount: number): string {
   if (activeNodeCount > 1)
     return (
-      `It is active more than once (multiple-active=block): stop it by hand on all but one, then ` +
+      `It is active on more than one node (multiple-active=block): stop it by hand on all but one, then run ` +
       `"pcs resource refresh ${id}"`
     );
   const placement = parsePlacement(cib.text);
@@ -227,8 +227,8 @@ function explainBlocked(cib: Cib, id: string, activeNodeCount: number): string {
   );
   return tickets.length > 0
     ? tickets.join("; ")
-    : `Something that must stop or be fenced first does not: look at "pcs status --full" and ` +
-        `"crm_simulate --live-check --show-scores", end what is blocked there`;
+    : `Another resource must stop or a node must be fenced first, and that is not happening: check "pcs status --full" and ` +
+        `"crm_simulate --live-check --show-scores", fix the blocked action that they show`;
 }
 
 /** Formats the failed operations of a resource as a list, with one line for each. */

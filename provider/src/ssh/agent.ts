@@ -47,7 +47,7 @@ export function createAgentClient(
         onNoKey(
           selectedKey
             ? `the chosen key (${keyFingerprint(selectedKey.getPublicSSH())})`
-            : "any key that can be used",
+            : "any usable key",
         );
       callback(undefined, offered);
     });

@@ -291,7 +291,7 @@ function startKeepalive(client: SshClient, timeouts: SshTimeouts): void {
       now - lastTickAt > suspendThresholdIntervals * timeouts.keepalive;
     lastTickAt = now;
     if (unanswered >= 3) {
-      client.abort("three keepalives stayed without an answer", wasSuspended);
+      client.abort("three keepalives were not answered", wasSuspended);
       return;
     }
     // Record the time of the first unanswered keepalive only. Any data received after that time resets the count.

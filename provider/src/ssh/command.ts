@@ -124,7 +124,7 @@ export function parseSudoRefusal(
   if (code === 1 && stdout === "" && refusalLine !== undefined)
     return refusalLine.replace(/^sudo: /, "");
   if (code === 127 && /^env: .*sudo.*: No such file/m.test(stderr))
-    return "there is no sudo on the node";
+    return "sudo is not installed on the node";
   return undefined;
 }
 

@@ -95,12 +95,12 @@ export function loginTimeoutError(
   const mayAgentBePrompting = tried.at(-1)?.includes("agent") === true;
   const messages: Record<LoginStage, string> = {
     connect: `no answer to the TCP connection within ${formatMsAsSeconds(timeouts.tcp)}. Is the node up, and does a firewall let this port through?`,
-    banner: `connected, but no ssh banner within ${formatMsAsSeconds(timeouts.ready)}. Is it sshd that listens there, and is the node alive?`,
-    "key exchange": `the ssh key exchange did not end within ${formatMsAsSeconds(timeouts.ready)}. ${CHECK_JOURNAL_ADVICE}`,
+    banner: `connected, but no ssh banner within ${formatMsAsSeconds(timeouts.ready)}. Is sshd listening on that port, and is the node alive?`,
+    "key exchange": `the ssh key exchange did not finish within ${formatMsAsSeconds(timeouts.ready)}. ${CHECK_JOURNAL_ADVICE}`,
     authentication:
-      `the login did not end within ${formatMsAsSeconds(timeouts.ready)}. ` +
+      `the login did not finish within ${formatMsAsSeconds(timeouts.ready)}. ` +
       (mayAgentBePrompting
-        ? "The ssh agent may be waiting for you, for a PIN or a touch: answer it, and run this again. Or l"
+        ? "The ssh agent may be waiting for a PIN or a touch: respond to it, and run this again. Or l"
         : "L") +
       CHECK_JOURNAL_ADVICE.slice(1),
   };
@@ -113,7 +113,7 @@ export function loginTimeoutError(
 
 /** OpenSSH 9.8 and later send the same "Not allowed" text for MaxStartups and for PerSourcePenalties. */
 const PENALTY_HINT =
-  ", or for a while after logins from this address that failed (PerSourcePenalties): then wait a minute";
+  ", or for a while after failed logins from this address (PerSourcePenalties); in that case, wait a minute";
 
 /**
  * Builds the error for a connection that the server closed before the login had completed.
@@ -153,13 +153,13 @@ export function authenticationError(
   const tried =
     record.tried.length > 0
       ? record.tried.join(", ")
-      : "nothing that it allows";
+      : "none of the allowed methods";
   const allowed =
     record.allowed.length > 0
-      ? ` It allows: ${record.allowed.join(", ")}.`
+      ? ` The server allows: ${record.allowed.join(", ")}.`
       : "";
   const disconnectText = disconnectMessage
-    ? ` It ended the login: ${disconnectMessage}.`
+    ? ` The server disconnected: ${disconnectMessage}.`
     : "";
   const passwordWithheldNotes =
     record.passwordRefusedBy === undefined
@@ -171,7 +171,7 @@ export function authenticationError(
     record.missingAgentKey === undefined
       ? []
       : [
-          `the ssh agent does not hold ${record.missingAgentKey}; \`ssh-add -l\` lists its keys`,
+          `the ssh agent does not contain ${record.missingAgentKey}; \`ssh-add -l\` lists its keys`,
         ];
   const skippedKeyNotes = record.skippedAgentKeyTypes?.length
     ? [
@@ -184,16 +184,15 @@ export function authenticationError(
     ...missingKeyNotes,
     ...passwordWithheldNotes,
   ];
-  const notesText =
-    allNotes.length > 0 ? ` Besides: ${allNotes.join("; ")}.` : "";
+  const notesText = allNotes.length > 0 ? ` Note: ${allNotes.join("; ")}.` : "";
   const advice =
     disconnectMessage && record.tried.some((name) => name.includes("agent"))
-      ? " Every key of the agent counts as an attempt: set `privateKey`, to the private key or, to choose among the agent's, to the public key's line."
+      ? " Each key in the ssh agent counts as a login attempt: set `privateKey` to the private key, or to a public key line to select one of the agent's keys."
       : ` Check \`user\`, and that the key is in ~/.ssh/authorized_keys of "${endpoint.user}" on the node.`;
   return new PacemakerError(
     "auth",
     `${endpoint.label}: login as "${endpoint.user}" refused. Tried: ${tried}.${allowed}${disconnectText}${notesText}${advice} ` +
-      "It is not tried again in this run, so that no account is locked.",
+      "The login is not retried in this run, to avoid locking the account.",
     endpoint.host,
   );
 }
@@ -215,7 +214,7 @@ export function toLoginError(
       return new PacemakerError(
         "configuration",
         `${endpoint.label}: the ssh key exchange failed: ${error.message}. The node's sshd and this program share no ` +
-          "algorithm, or what answers there is no sound ssh server; compare with `ssh -vv`.",
+          "algorithm, or the server on that port is not a working ssh server; compare with `ssh -vv`.",
         endpoint.host,
       );
     case "protocol":
@@ -227,7 +226,7 @@ export function toLoginError(
   }
   return new PacemakerError(
     "connect",
-    `${endpoint.label}: the connection failed during ${stage}: ${error.message}. Is it sshd that listens there? ${CHECK_JOURNAL_ADVICE}`,
+    `${endpoint.label}: the connection failed during ${stage}: ${error.message}. Is sshd listening on that port? ${CHECK_JOURNAL_ADVICE}`,
     endpoint.host,
   );
 }

@@ -120,13 +120,13 @@ export function parseHostKeyPin(
   if (/^(MD5:)?([0-9a-f]{2}:){15}[0-9a-f]{2}$/i.test(first)) {
     return {
       problem:
-        "an MD5 fingerprint proves too little; give the SHA256 one, or the key line",
+        "an MD5 fingerprint is not secure enough; give the SHA256 fingerprint or the public key line",
     };
   }
   if (first.startsWith("-----BEGIN")) {
     return {
       problem:
-        'this is no public key line such as "ssh-ed25519 AAAA..."; a private key does not belong here',
+        'this is not a public key line such as "ssh-ed25519 AAAA..."; a private key does not belong here',
     };
   }
   if (first.startsWith("sk-")) {
@@ -149,7 +149,7 @@ export function parseHostKeyPin(
   const key = second === undefined ? undefined : parseHostKey(first, second);
   return key
     ? { key }
-    : { problem: `the text after ${first} is not a whole key of that type` };
+    : { problem: `the text after ${first} is not a complete key of that type` };
 }
 
 /** Whether the key that the host presented matches the pinned key or fingerprint. */

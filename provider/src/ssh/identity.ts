@@ -52,13 +52,13 @@ export function loadSshCredentials(
     parsed && !parsed.isPrivateKey() ? parsed : undefined;
   if (selectedAgentKey && socket === undefined) {
     return fail(
-      "connection.privateKey holds a public key, which chooses a key of the ssh agent, but there is no agent. " +
+      "connection.privateKey contains a public key, which selects a key in the ssh agent, but there is no agent. " +
         "Give the private key's text, or set agentSocketPath (or SSH_AUTH_SOCK).",
     );
   }
   if (!parsed && socket === undefined && password === undefined) {
     return fail(
-      "nothing to log in with. Set `privateKey`, `agentSocketPath` (or SSH_AUTH_SOCK) or `password` in the connection.",
+      "no login credentials. Set `privateKey`, `agentSocketPath` (or SSH_AUTH_SOCK) or `password` in the connection.",
     );
   }
   return {
@@ -84,7 +84,7 @@ function normalizePassword(password: string | undefined): string | undefined {
 const KEY_ENCRYPTED_MESSAGE =
   "connection.privateKey is encrypted. Set `privateKeyPassword` to its passphrase, or add the key to an ssh agent instead.";
 const WRONG_PASSPHRASE_MESSAGE =
-  "connection.privateKeyPassword does not open privateKey. Check the passphrase: `ssh-keygen -y -f <file>` asks for it.";
+  "connection.privateKeyPassword does not decrypt privateKey. Check the passphrase: `ssh-keygen -y -f <file>` asks for it.";
 
 /**
  * Parses a private key or a public key line. Returns an error message if that fails; the message never contains key
@@ -109,7 +109,7 @@ export function parseLoginKey(
       case "wrong passphrase":
         return WRONG_PASSPHRASE_MESSAGE;
       case "type":
-        return "connection.privateKey (PKCS#8) holds no RSA, EC or Ed25519 key that can be read. Give the whole text, or convert the file: `ssh-keygen -p -f <file>`.";
+        return "connection.privateKey (PKCS#8) does not contain a readable RSA, EC or Ed25519 key. Give the whole text, or convert the file: `ssh-keygen -p -f <file>`.";
     }
   }
   const parseResult: ParsedKey | ParsedKey[] | Error = utils.parseKey(
@@ -133,7 +133,7 @@ export function parseLoginKey(
     return "connection.privateKey is a PuTTY key (.ppk), which is not supported. Convert it to OpenSSH's format: `puttygen <file> -O private-openssh -o <new file>`.";
   }
   if (!/\n/.test(text.trim()) && /^[~./]/.test(text.trim())) {
-    return 'connection.privateKey holds a path. Give the file\'s text, such as `readFileSync(path, "utf8")`.';
+    return 'connection.privateKey contains a path. Give the file\'s contents, such as `readFileSync(path, "utf8")`.';
   }
   return `connection.privateKey cannot be read (${reason || "no key in it"}). Give the whole text of an OpenSSH private key file.`;
 }

@@ -310,7 +310,7 @@ function unresponsiveHostError({
 }: PooledLink): PacemakerError {
   return new PacemakerError(
     "connect",
-    `${endpoint.label}: the connection was given up: ${cause}. Is the node up, and the network between?`,
+    `${endpoint.label}: the connection stopped responding: ${cause}. Is the node up and reachable?`,
     endpoint.host,
   );
 }

@@ -35,7 +35,7 @@ const DEFAULT_TIMEOUT_SECONDS = 30;
 const LOGIN_USER_TIMEOUT_SECONDS = 10;
 
 const RERUN_ADVICE =
-  "Run this again: it looks at what is there, and does what is missing.";
+  "Run this again: it checks the current state and applies the remaining changes.";
 
 /**
  * The connection was lost during a read-only command. `userError` is thrown if the command is not retried, or fails
@@ -102,7 +102,7 @@ function toUserError(
     link,
     "connect",
     link.client.isUnresponsive
-      ? `the connection went silent before ${formatArgvForMessage(argv)} was sent${causeSuffix}. Nothing ran. Is the node up?`
+      ? `the connection stopped responding before ${formatArgvForMessage(argv)} was sent${causeSuffix}. Nothing ran. Is the node up?`
       : `the connection closed twice before ${formatArgvForMessage(argv)} was sent${causeSuffix}. Nothing ran.`,
   );
 }
@@ -167,7 +167,7 @@ async function runCommand(
     throw failure(
       link,
       "rights",
-      `"${user}" may not run ${argv[0]} as root: ${refusal}. Let it, by these lines in /etc/sudoers.d/pacemaker on every ` +
+      `"${user}" may not run ${argv[0]} as root: ${refusal}. To allow it, add these lines to /etc/sudoers.d/pacemaker on every ` +
         `node:\n${sudoersLines(user, argv, refusal, sudoMode)
           .map((line) => `  ${line}`)
           .join(
@@ -179,7 +179,7 @@ async function runCommand(
     throw failure(
       link,
       "timeout",
-      `${formatArgvForMessage(argv)} did not end within ${timeoutSeconds} s and was stopped on the node. Is it overloaded?`,
+      `${formatArgvForMessage(argv)} did not finish within ${timeoutSeconds} s and was stopped on the node. Is the node overloaded?`,
     );
   }
   return { code, stdout, stderr };
@@ -212,7 +212,7 @@ async function startReadSession(
       const elapsedSeconds = ((performance.now() - startedAt) / 1000).toFixed(
         3,
       );
-      return `${link.client.endpoint.label} ${elapsedSeconds} s, ${session ? "open" : "none"}: a session for all that only reads`;
+      return `${link.client.endpoint.label} ${elapsedSeconds} s, ${session ? "open" : "none"}: shared session for read-only commands`;
     });
     return session;
   } finally {
@@ -329,8 +329,8 @@ function missingResultError(
       return failure(
         link,
         "configuration",
-        `sshd runs no commands for "${link.client.endpoint.user}": ${outcome.detail}. Nothing ran. Look for ForceCommand, ` +
-          "a `command=` in authorized_keys, or a login shell that refuses.",
+        `sshd refuses to run commands for "${link.client.endpoint.user}": ${outcome.detail}. Nothing ran. Look for ForceCommand, ` +
+          "a `command=` in authorized_keys, or a login shell that rejects commands.",
       );
     case "lost": {
       const causeSuffix = link.client.cause ? ` (${link.client.cause})` : "";
@@ -344,7 +344,7 @@ function missingResultError(
         failure(
           link,
           "connect",
-          `the connection was lost${causeSuffix} under ${command}, which changes nothing. Is the node up?`,
+          `the connection was lost${causeSuffix} during the read-only command ${command}. Is the node up?`,
         ),
       );
     }
@@ -359,12 +359,12 @@ function missingResultError(
         ? failure(
             link,
             "timeout",
-            `no word of the end of ${command}, which changes nothing, came within ${waited}. Is the node overloaded?`,
+            `the read-only command ${command} did not return an exit status within ${waited}. Is the node overloaded?`,
           )
         : failure(
             link,
             "unknown-outcome",
-            `${command} was sent, and no word of its end came within ${waited}; it may still run, and whether it took ` +
+            `${command} was sent, but did not return an exit status within ${waited}; it may still be running, and whether it took ` +
               `effect is unknown. ${RERUN_ADVICE}`,
           );
     }
@@ -373,7 +373,7 @@ function missingResultError(
         ? failure(
             link,
             "configuration",
-            `${command}, which changes nothing, printed more than ${OUTPUT_LIMIT_BYTES / 1024 / 1024} MiB and was stopped. Run it on the node by hand.`,
+            `the read-only command ${command} printed more than ${OUTPUT_LIMIT_BYTES / 1024 / 1024} MiB and was stopped. Run it on the node by hand.`,
           )
         : failure(
             link,
@@ -420,7 +420,7 @@ async function queryLoginUser(
     throw failure(
       link,
       "configuration",
-      `cannot find out who the login user is: \`id\` gave ${JSON.stringify(output)}. Give it a login shell that runs plain commands, such as bash; csh is none.`,
+      `cannot determine the login user: \`id\` printed ${JSON.stringify(output)}. Give the user a login shell that runs plain commands, such as bash; csh is not supported.`,
     );
   }
   if (parsed.before !== "") {

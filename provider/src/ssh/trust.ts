@@ -191,7 +191,7 @@ export function createHostKeyVerifier(
         );
       for (const file of trust.unreadableFiles ?? [])
         warn(
-          `${endpoint.label}: ${file} cannot be read. The host key is the pinned one; whether that file revokes it is not known.`,
+          `${endpoint.label}: ${file} cannot be read. The host key matches the pinned key, but could not be checked for revocation in that file.`,
         );
       return "accepted";
     },
@@ -293,20 +293,20 @@ export function hostKeyError(
     switch (verdict.reason) {
       case "revoked":
         return (
-          `the host key is revoked (${location}): ${keyDescription}. Nothing was sent. Whoever answers there holds a key that ` +
-          "was withdrawn; give the node a new host key."
+          `the host key is revoked (${location}): ${keyDescription}. Nothing was sent. The host at this address uses a key that ` +
+          "is no longer trusted; give the node a new host key."
         );
       case "pin-mismatch":
         return (
-          `the host key is not the pinned one: the node presents ${keyDescription}. Nothing was sent. Either the node was ` +
+          `the host key does not match the pinned key: the node presents ${keyDescription}. Nothing was sent. Either the node was ` +
           "reinstalled, or something else answers at this address" +
           `. ${compareAdvice} Then correct \`${pinLine}\` in the connection.`
         );
       case "changed":
         return (
-          `the host key has changed: the node presents ${keyDescription}, and ${location} holds another ${type} key. Nothing was ` +
+          `the host key has changed: the node presents ${keyDescription}, and ${location} contains a different ${type} key. Nothing was ` +
           `sent. Either the node was reinstalled, or something else answers at this address. ${compareAdvice} Then ` +
-          `replace that line by\n  ${knownHostsLine}\nor pin the key in the connection:\n  ${pinLine}`
+          `replace that line with\n  ${knownHostsLine}\nor pin the key in the connection:\n  ${pinLine}`
         );
       case "unknown":
         return (

@@ -98,7 +98,7 @@ export function openJumpWire(
       reject(
         fail(
           "connect",
-          `the jump host got no TCP connection within ${formatMsAsSeconds(timeouts.tcp)}. Is the node up?`,
+          `the jump host could not open a TCP connection to it within ${formatMsAsSeconds(timeouts.tcp)}. Is the node up?`,
         ),
       );
     }, timeouts.tcp);
@@ -113,7 +113,7 @@ export function openJumpWire(
           reject(
             fail(
               "configuration",
-              "the jump host's sshd does not forward. Allow it there: `AllowTcpForwarding yes`.",
+              "the jump host's sshd does not allow TCP forwarding. Enable it in its sshd_config: `AllowTcpForwarding yes`.",
             ),
           );
         } else {
