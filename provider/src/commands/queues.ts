@@ -28,7 +28,7 @@ import { UsageError } from "./usage";
 import { formatTable } from "./format/table";
 
 export const queuesCommand = defineCommand({
-  usage: "[--json] [--drain NODE [--seconds N]] [CONNECTION]",
+  usage: "[--json] [--instance NAME] [--drain NODE [--seconds N]] [CONNECTION]",
   help: `queues shows the mail queue of each node, including nodes where Postfix is stopped.
 
   --drain NODE         deliver the mail queued on a node where Postfix is stopped.
