@@ -3,7 +3,7 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 
 /**
- * The cluster tests of `npm test`, chosen so that a break in anything important shows within half an hour.
+ * The tests of `npm test` on a live cluster, chosen so that a break in anything important shows within half an hour.
  * They start in this order, so the long ones come first.
  */
 export const STANDARD_CLUSTER_TESTS: readonly string[] = [
@@ -16,6 +16,10 @@ export const STANDARD_CLUSTER_TESTS: readonly string[] = [
   "commands/everyCommand", // each command of the command line
   "transaction/writers", // concurrent writers
 ].map((name) => `tests/cluster/${name}.test.ts`);
+
+/** The tests on the file-backed cluster. `npm test` runs all of them, after the list above. */
+const isOnFileCluster = (file: string): boolean =>
+  file.startsWith("tests/cluster/config/");
 
 export interface Selection {
   fast: string[];
@@ -56,9 +60,11 @@ export function select(
   const wants = (group: "fast" | "cluster"): boolean =>
     groups.length === 0 || groups.includes(group);
   const cluster =
-    all || parts.length > 0 ? named.filter(isCluster) : STANDARD_CLUSTER_TESTS;
+    all || parts.length > 0
+      ? named.filter(isCluster)
+      : [...STANDARD_CLUSTER_TESTS, ...files.filter(isOnFileCluster)];
   return {
     fast: wants("fast") ? named.filter((file) => !isCluster(file)) : [],
-    cluster: wants("cluster") ? [...cluster] : [],
+    cluster: wants("cluster") ? cluster : [],
   };
 }

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import type { Piece } from "./shapes";
 import { dateRule } from "./shapes";
 import { differenceOf, marksIn, restOf, statesOf } from "./rest";
-import type { Call, PaperCluster } from "./simulated";
+import type { Call, SimulatedCluster } from "./simulated";
 
 export const changes = [
   "options",
@@ -110,7 +110,7 @@ export const lives: fc.Arbitrary<Life> = fc.record({
 
 /** Plays it; gives, in words, what does not hold, and what was refused. */
 export async function live(
-  cluster: PaperCluster,
+  cluster: SimulatedCluster,
   life: Life,
 ): Promise<{ wrong: string[]; refused: string[]; steps: string[] }> {
   const wrong: string[] = [];

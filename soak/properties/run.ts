@@ -4,7 +4,7 @@ import type { Lab } from "../../lab";
 import { cibText, onEveryNode } from "../../tests/cluster/harness/cluster";
 import { foundAs, live, lives, type Life } from "./life";
 import { furnished, shapes, type Piece } from "./shapes";
-import { PaperCluster } from "./simulated";
+import { SimulatedCluster } from "./simulated";
 
 export interface PropertyOptions {
   readonly seed: number;
@@ -51,9 +51,9 @@ export async function properties(
   const empty = (await cibText(lab))
     .replace(/<status>[^]*<\/status>/, "<status/>")
     .replace(/ dc-uuid="[^"]*"/, ' dc-uuid="1"');
-  const cluster = await PaperCluster.start(lab);
+  const online = await onlineStatus(lab);
+  const cluster = await SimulatedCluster.start(lab);
   try {
-    const online = await onlineStatus(lab);
     const property = fc.asyncProperty(cases, async ({ pieces, life }) => {
       const all: Piece[] = [
         ...pieces.map(({ piece }) => piece),

@@ -1,6 +1,6 @@
 /** adopt, destroy and up must give back an equivalent configuration. The real CLI and pcs work on a CIB file here. */
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import fc from "fast-check";
@@ -8,18 +8,18 @@ import type { Lab } from "../../../lab";
 import { adoptCib } from "../../../provider/src/adopt";
 import { parseCib } from "../../../provider/src/model/cib";
 import { furnished, shapes } from "../../../soak/properties/shapes";
-import { PaperCluster } from "../../../soak/properties/simulated";
 import { fixture } from "../../model/fixtures";
 import {
   cibText,
+  configuredConnection,
   fenceAgent,
   freshLab,
   installFenceAgent,
-  labConnection,
   onEveryNode,
   succeeded,
   suitesOr,
 } from "../harness";
+import { FileCluster } from "../harness/fileCluster";
 import { oursIn } from "../postfix/command";
 import { newProject } from "./adoptedProject";
 import { factsOf } from "./configurationFacts";
@@ -41,58 +41,25 @@ function sampleOfShapes(): string {
 }
 
 /** Adopts what the cluster has, and returns the CIB as it is after `destroy` and after the next `up`. */
-async function roundTrip(t: TestContext, lab: Lab, cluster: PaperCluster) {
+async function roundTrip(t: TestContext, lab: Lab) {
   const project = await newProject(t, lab);
-  const { hosts, port, hostKeys } = cluster.connection() as {
-    hosts: [string];
-    port: number;
-    hostKeys: Record<string, string>;
-  };
-  const [host] = hosts;
-  const knownHosts = join(project.dir, "known_hosts");
-  writeFileSync(
-    knownHosts,
-    readFileSync(lab.knownHostsPath, "utf8").replace(/^\S+/gm, (names) =>
-      names.split(",").includes(host) ? `[${host}]:${port}` : names,
-    ),
-  );
   const { stderr } = await oursIn(project, [
-    ...[
-      "adopt",
-      "--out",
-      "index.ts",
-      "--force",
-      "--host",
-      host,
-      "--port",
-      String(port),
-    ],
-    ...["--identity", lab.privateKeyPath, "--known-hosts", knownHosts],
+    ...["adopt", "--out", "index.ts", "--force", "--host", lab.hosts[0]!],
+    ...["--identity", lab.privateKeyPath, "--known-hosts", lab.knownHostsPath],
   ]);
   const program = readFileSync(join(project.dir, "index.ts"), "utf8");
   assert.match(program, /new pacemaker\./, stderr);
   assert.doesNotMatch(stderr, /would be refused|would be changed/);
-  succeeded(
-    await project.pulumi([
-      ...["config", "set-all", "--path"],
-      ...["--plaintext", `pacemaker:connection.hosts[0]=${host}`],
-      ...["--plaintext", `pacemaker:connection.port=${port}`],
-      ...[
-        "--plaintext",
-        `pacemaker:connection.hostKeys["${host}"]=${hostKeys[host]}`,
-      ],
-      ...[
-        "--secret",
-        `pacemaker:connection.privateKey=${labConnection(lab).privateKey}`,
-      ],
-      ...["--secret", `powerPassword=${fenceAgent.password}`],
-    ]),
-  );
+  const { plain, secret } = configuredConnection(lab);
+  await project.configure(plain, {
+    ...secret,
+    powerPassword: fenceAgent.password,
+  });
   succeeded(await project.up([], slow));
   succeeded(await project.destroy([], slow));
-  const destroyed = await cluster.text();
+  const destroyed = await cibText(lab);
   succeeded(await project.up([], slow));
-  return { destroyed, recreated: await cluster.text() };
+  return { destroyed, recreated: await cibText(lab) };
 }
 
 for (const suite of suitesOr("bookworm"))
@@ -116,15 +83,15 @@ for (const suite of suitesOr("bookworm"))
       .replace(/ dc-uuid="[^"]*"/, ' dc-uuid="1"')
       .replace(/<lrm_resources>[^]*?<\/lrm_resources>/g, "<lrm_resources/>");
     const configuration = /<configuration>[^]*<\/configuration>/;
-    const cluster = await PaperCluster.start(lab);
+    const cluster = await FileCluster.start(lab);
     try {
       for (const [name, text] of Object.entries(fixtures))
         await t.test(name, async (t) => {
           await cluster.load(
             live.replace(configuration, () => configuration.exec(text)![0]),
           );
-          const original = await cluster.text();
-          const { destroyed, recreated } = await roundTrip(t, lab, cluster);
+          const original = await cibText(lab);
+          const { destroyed, recreated } = await roundTrip(t, lab);
 
           const declarations = adoptCib(
             parseCib(original),
