@@ -25,15 +25,15 @@ export class BenchProject {
     program: string,
     cleanUp: (() => void)[],
     env: Record<string, string> = {},
+    nodeModules = (modules ??= notingModules()),
   ): Promise<BenchProject> {
     // The harness asks of a test nothing but what is to be done at its end.
     const context = {
       after: (work: () => void) => cleanUp.push(work),
     } as unknown as TestContext;
-    modules ??= notingModules();
     const project = await makeProject(context, lab, {
       program,
-      nodeModules: modules,
+      nodeModules,
       env,
     });
     const root = dirname(project.dir);

@@ -19,20 +19,25 @@ const plugin = "pulumi-resource-pacemaker";
 /** The repository's own node_modules, where the package is a link to the checkout. */
 export const workspaceModules = join(REPO, "node_modules");
 
-/**
- * Makes a node_modules in a folder: the repository's dependencies by links, and a copy of the provider as it is built
- * now. Returns the copy's folder.
- */
-export function copyModules(folder: string): string {
+/** Creates a node_modules in a folder, with links to the repository's dependencies. Returns its path. */
+export function linkDependencies(folder: string): string {
   const modules = join(folder, "node_modules");
   mkdirSync(modules);
   for (const name of readdirSync(workspaceModules))
     if (name !== provider && !name.startsWith("."))
       symlinkSync(join(workspaceModules, name), join(modules, name));
-  const copy = join(modules, provider);
+  return modules;
+}
+
+/**
+ * Creates a node_modules in a folder, with links to the repository's dependencies and a copy of the package as it is
+ * built in `checkout`. Returns the copy's folder.
+ */
+export function copyModules(folder: string, checkout = REPO): string {
+  const copy = join(linkDependencies(folder), provider);
   const parts = ["package.json", "dist", "schema.json", "plugin", plugin];
   for (const part of parts)
-    cpSync(join(REPO, part), join(copy, part), { recursive: true });
+    cpSync(join(checkout, part), join(copy, part), { recursive: true });
   return copy;
 }
 
