@@ -12,7 +12,10 @@ async function main(command: string): Promise<void> {
       serial,
     );
     // A command that fails or skips resources would look fast.
-    if (stdout === "" || /would be|not be checked|not looked at/.test(stderr))
+    if (
+      stdout === "" ||
+      /would (not )?be|not be checked|not simulated/.test(stderr)
+    )
       throw new Error(
         `${command} of ${size} primitives failed: ${stderr.slice(0, 2000)}`,
       );

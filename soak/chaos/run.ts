@@ -178,7 +178,11 @@ const run = (
  * @param before what was printed under the faults
  */
 async function upAgain(project: Project, before: string): Promise<Outcome> {
-  if (/"pulumi up --refresh" starts what is still declared/.test(before))
+  if (
+    /"pulumi up --refresh" to start the resources that are still declared/.test(
+      before,
+    )
+  )
     return project.up(["--refresh"]);
   const outcome = await project.up();
   return /, interrupted while deleting/.test(outcome.output)

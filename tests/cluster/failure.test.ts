@@ -16,7 +16,7 @@ interface Failure {
   file: string;
   /** Run in the folder of Postfix's configuration, on every node. */
   break: string;
-  /** What a person must be told. */
+  /** The texts that the error must contain. */
   says: (string | RegExp)[];
 }
 
@@ -32,20 +32,20 @@ const failures: Record<string, Failure> = {
       "but the cluster has stopped trying",
     ],
   },
-  "Postfix starts, and takes no mail": {
+  "Postfix starts, but does not listen on port 25": {
     file: "master.cf",
     break: "postconf -M# smtp/inet",
     says: [
       /smtp-stack is Started on node-0\d, but nothing listens on port 25 there at 192\.0\.2\.25/,
       // The wait for the port has its own limit, far below that of a start.
-      ', after 20 s. See "ss -lntp"',
+      ' after 20 s. See "ss -lntp"',
     ],
   },
 };
 
 onLab("bookworm", "a failure after creation", (lab) => {
   for (const [what, failure] of Object.entries(failures))
-    test(`${what}: said, kept as partly made, and mended by the next up`, async (t) => {
+    test(`${what}: the failure is reported, recorded in the state, and repaired by the next up`, async (t) => {
       const before = await configuration(lab());
       const inPostfix = (script: string) =>
         onEveryNode(lab(), `cd /etc/postfix; ${script}`);

@@ -71,9 +71,9 @@ onLab("bookworm", "a cluster with nodes down", (lab) => {
       assert.ok(reads.length >= 1 && reads.length <= 30, outcome.output);
     }
     delete project.env.PACEMAKER_DEBUG;
-    // A cluster may be told to go on all the same: what is changed there is lost once the others are back.
+    // The refusal applies with every no-quorum-policy, because changes are lost when the other nodes rejoin.
     for (const [policy, more] of [
-      ["ignore", ", and yet it goes on (no-quorum-policy=ignore): "],
+      ["ignore", ", but keeps running (no-quorum-policy=ignore): "],
       ["freeze", ". See "],
       ["stop", ". See "],
     ] as const) {

@@ -27,7 +27,7 @@ new pacemaker.SmtpStack("silent", { connection: silent, ip, cidrNetmask });
 `;
 
 onLab("bookworm", "a cluster that cannot be used", (lab) => {
-  test("is an error without retries, with host, port, cause and the way out", async (t) => {
+  test("fails without retries, and the error names the host, the port, the cause and the remedy", async (t) => {
     await onEveryNode(
       lab(),
       `nft add table inet test
@@ -98,7 +98,7 @@ onLab("bookworm", "a cluster that cannot be used", (lab) => {
     assert.match(said("unknown"), new RegExp(`${host}:22: .*key is unknown`));
     assert.ok(said("unknown").includes(print(hostKey)), said("unknown"));
     assert.match(said("unknown"), /hostKeys: \{ "192\.0\.2\.11": "SHA256:/);
-    assert.match(said("changed"), /not the pinned one/);
+    assert.match(said("changed"), /does not match the pinned key/);
     assert.ok(said("changed").includes(print(hostKey)), said("changed"));
     assert.match(said("wrong"), /192\.0\.2\.11:22: login as "root" refused/);
 

@@ -1,4 +1,4 @@
-/** From a running cluster to code: what `pulumi-pacemaker adopt` writes takes all of it over, and changes nothing. */
+/** The program that `pulumi-pacemaker adopt` generates adopts a running cluster without changing it. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
@@ -22,7 +22,7 @@ import {
 
 for (const suite of suitesOr("trixie"))
   onLab(suite, "the program that adopt prints", (lab) => {
-    test("takes over a whole cluster that was made by hand, untouched", async (t) => {
+    test("adopts a whole manually configured cluster without changing it", async (t) => {
       await makeByHand(lab());
       const { program, project, created } = await takenOverWhole(t, lab());
       assert.ok(!program.includes(fenceAgent.password));
@@ -34,7 +34,7 @@ for (const suite of suitesOr("trixie"))
       await onEveryNode(lab(), "systemctl enable --now cron");
     });
 
-    test("says what would not stay as it is, and leaves out what would be refused", async (t) => {
+    test("reports what an update would change, and omits resources that would be refused", async (t) => {
       await onNode(
         lab(),
         "node-01",
@@ -56,7 +56,7 @@ for (const suite of suitesOr("trixie"))
         stderr,
         /^"pulumi up" would run on node-01: .*systemctl disable .*cron/m,
       );
-      assert.match(stderr, /^late does not run.*needs the ticket elsewhere/m);
+      assert.match(stderr, /^late is not running.*needs the ticket elsewhere/m);
       assert.match(stderr, /^index\.ts was written\. Read the messages/m);
       assert.match(program, /Not declared[^]*- odd would be refused/);
       assert.doesNotMatch(program, /new pacemaker\.Primitive\("odd"/);

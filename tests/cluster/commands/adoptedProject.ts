@@ -1,4 +1,4 @@
-/** What `pulumi-pacemaker adopt` writes, as a person uses it. */
+/** Runs `pulumi-pacemaker adopt` in a project, and deploys the generated program as a user would. */
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -82,7 +82,7 @@ export async function takenOverWhole(
   const { code, stderr, program } = await adoptInto(project);
   assert.equal(stderr, "");
   assert.equal(code, 0);
-  assert.doesNotMatch(program, /PRIVATE KEY|Not declared|Left as it is/);
+  assert.doesNotMatch(program, /PRIVATE KEY|Not declared|Left unchanged/);
   for (const [index, host] of lab.hosts.entries())
     assert.ok(
       program.includes(`connection.hosts[${index}]' ${host}\n`),

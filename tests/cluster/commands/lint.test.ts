@@ -1,4 +1,4 @@
-/** What `pulumi-pacemaker lint` finds on a real cluster, and that what it says ends it. */
+/** Checks the findings of `pulumi-pacemaker lint` on a real cluster, and that its suggested commands fix them. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Lab } from "../../../lab";
@@ -72,7 +72,7 @@ cibadmin --replace --scope constraints --xml-text '${constraints}'
 `;
 
 onLab("bookworm", "lint", (lab) => {
-  test("finds what is wrong, and nothing once its commands were run", async (t) => {
+  test("reports each problem, and none after its suggested commands have run", async (t) => {
     assert.deepEqual(namesOf(await lint(lab())), ["no-fencing cluster"]);
 
     await installFenceAgent(lab());
@@ -134,7 +134,7 @@ onLab("bookworm", "lint", (lab) => {
     );
     assert.equal(
       (await ours(lab(), ["lint", "--ignore", "no-health-check"])).stdout,
-      "Nothing to remark.\n",
+      "No problems found.\n",
     );
   });
 });

@@ -30,8 +30,8 @@ const beside = `<resources>
 </constraints>`;
 
 for (const suite of suitesOr("bookworm"))
-  onLab(suite, "answers for whoever is on call", (lab) => {
-    test("explain, status and graph tell what runs, what does not, and why", async (t) => {
+  onLab(suite, "the diagnostic commands", (lab) => {
+    test("explain, status and graph show which resources run, and why the others do not", async (t) => {
       const project = await makeProject(t, lab(), {
         program: smtpStack.program,
       });
@@ -124,7 +124,7 @@ for (const suite of suitesOr("bookworm"))
           `^   \\d\\d:\\d\\d:\\d\\d  smtp-stack  ${first} > ${second} +\\d+ s  ${first} is in standby$`,
           "m",
         ),
-        /^ {2}- smtp_ip: monitorInterval is "45s", declared "30s"$/m,
+        /^ {2}- smtp_ip: monitorInterval is "45s", but the program declares "30s"$/m,
         /^Mail queues: node-01 empty, node-02 empty, node-03 empty$/m,
       ])
         assert.match(shown.stdout, pattern);
@@ -144,7 +144,7 @@ for (const suite of suitesOr("bookworm"))
       const drawn = readFileSync(svg, "utf8");
       for (const text of [
         `>${first} (runs nothing)<`,
-        ">runs nowhere<",
+        ">not running<",
         `>smtp_ip  ${lab().floatingAddress}<`,
         ">off  ✗<",
         "<title>mail-first: smtp-stack starts first, then off</title>",
@@ -152,7 +152,7 @@ for (const suite of suitesOr("bookworm"))
         assert.ok(drawn.includes(text), `${text} in ${drawn}`);
     });
 
-    test("status --watch draws again, until it is ended", async () => {
+    test("status --watch redraws the screen until it is interrupted", async () => {
       const { hosts, privateKeyPath, knownHostsPath, namespace } = lab();
       const command = [
         ...[

@@ -75,8 +75,8 @@ function everywhere(lab: Lab, text: string): Record<string, string> {
   return Object.fromEntries(lab.nodes.map(({ name }) => [name, text]));
 }
 
-onLab("bookworm", "files that are the same on every node", (lab) => {
-  test("are staged, checked, replaced, put back, caught up and mended", async (t) => {
+onLab("bookworm", "SynchronizedFiles", (lab) => {
+  test("checks and replaces files, restores them after a failure, updates a node that was down, and repairs drift", async (t) => {
     t.after(() => onEveryNode(lab(), remove));
     await onEveryNode(lab(), remove);
     const project = await makeProject(t, lab(), {
@@ -85,20 +85,20 @@ onLab("bookworm", "files that are the same on every node", (lab) => {
     });
     const texts = new Map<string, string>();
 
-    // What a node refuses is said in preview.
+    // The preview reports files that cannot be written on a node.
     const refused = await project.preview();
     failedWith(
       refused,
-      "[conflict] lab: its files cannot be what is declared. Nothing was changed.",
-      "- /etc/lab/one.conf on node-01: the folder /etc/lab is not there: make it on each node, or correct the path",
-      "- /etc/lab/two.conf on node-03: the folder /etc/lab",
+      "[conflict] lab: its files cannot be written as declared. Nothing was changed.",
+      "- /etc/lab/one.conf on node-01: the directory /etc/lab does not exist: create it on each node, or correct the path",
+      "- /etc/lab/two.conf on node-03: the directory /etc/lab",
     );
     await onEveryNode(lab(), scripts);
     const preview = succeeded(await project.preview(["--diff"]));
     texts.set("preview", preview.output);
     assert.match(
       preview.output,
-      /foreseen: lab: this change will replace \/etc\/lab\/one\.conf, \/etc\/lab\/two\.conf on node-01; then/,
+      /expected: lab: this change will replace \/etc\/lab\/one\.conf, \/etc\/lab\/two\.conf on node-01; then/,
     );
 
     const content = (one: string, activated: string) =>
@@ -119,25 +119,25 @@ onLab("bookworm", "files that are the same on every node", (lab) => {
     texts.set("refresh", calm.output);
     texts.set("state", await project.exportText());
 
-    // A check that fails on one node: nothing is changed on any. What it quotes is not told.
+    // If the check fails on one node, no node is changed. File content in the check's output is redacted.
     project.writeProgram(files("second\n"));
     await onNode(lab(), "node-02", "touch", "/run/lab-check-fails");
     const checked = failedWith(
       await project.up(["--diff"]),
       "lab: the check of its files failed. Nothing was changed on any node. On node-02:",
-      `"/usr/local/bin/lab-check '{/etc/lab}' '{/etc/lab/one.conf}'" ended with exit code 3: line 1: [secret] = [secret]`,
+      `"/usr/local/bin/lab-check '{/etc/lab}' '{/etc/lab/one.conf}'" failed with exit code 3: line 1: [secret] = [secret]`,
     );
     texts.set("failed check", checked.output);
     assert.deepEqual(await shown(lab()), first);
     await onNode(lab(), "node-02", "rm", "/run/lab-check-fails");
 
-    // What fails on the last node puts the old files back on the others, and has them used again.
+    // If activation fails on the last node, the old files are restored and activated on the others.
     await onNode(lab(), "node-03", "touch", "/run/lab-activate-fails");
     const put = failedWith(
       await project.up(),
-      "lab: the new files could not be put to use on node-03:",
-      `"/usr/local/bin/lab-activate" ended with exit code 4: no output`,
-      "The old files are back on node-03, and could not be put to use there:",
+      "lab: the new files could not be activated on node-03:",
+      `"/usr/local/bin/lab-activate" failed with exit code 4: no output`,
+      "The old files were restored on node-03, but could not be activated there:",
     );
     texts.set("failed activation", put.output);
     const back = content("first\n", "first\nsecond\nfirst\n");
@@ -149,12 +149,12 @@ onLab("bookworm", "files that are the same on every node", (lab) => {
     await onNode(lab(), "node-03", "rm", "/run/lab-activate-fails");
     await onEveryNode(lab(), "rm /run/lab-activated");
 
-    // A node that is down is told of, and caught up.
+    // A node that is down causes a warning, and receives the files when it is back.
     await stopNode(lab(), "node-03");
     await waitMissed(lab(), "node-03");
     const down = succeeded(await project.up());
     const late =
-      /warning: lab: node-03 has not got these files: it was down\. A failover to it would run an old configuration\./;
+      /warning: lab: node-03 did not receive these files, because it was down\. A failover to it would run an old configuration\./;
     assert.match(down.output, late);
     assert.match(succeeded(await project.refresh()).output, late);
     assert.match(succeeded(await project.preview()).output, late);
@@ -221,7 +221,7 @@ const masterPid = (lab: Lab, node: string) =>
 
 for (const suite of suitesOr("trixie"))
   onLab(suite, "Postfix's configuration", (lab) => {
-    test("is checked, rolled out, reloaded or restarted, and compared", async (t) => {
+    test("is checked, rolled out, activated by a reload or a restart, and checked for drift", async (t) => {
       const key = await onNode(
         ...[lab(), "node-01", "/bin/sh", "-ec"],
         `cd /run; openssl req -x509 -newkey rsa:2048 -nodes -days 30 -subj /CN=mail.example.org \
@@ -374,8 +374,8 @@ for (const suite of suitesOr("trixie"))
         "master.cf",
         failedWith(
           await project.up(),
-          "Postfix has ended since",
-          "The old files are back on every node",
+          "Postfix exited afterwards",
+          "The old files were restored on every node",
         ).output,
       );
       assert.deepEqual(
@@ -416,15 +416,15 @@ for (const suite of suitesOr("trixie"))
       // Pulumi asks about both, and ends with the first refusal.
       failedWith(
         await project.up(),
-        /smtp_postfix: Postfix would not start again on node-|smtp_ip: smtp_service would not start again without /,
+        /smtp_postfix: Postfix would fail to restart on node-|smtp_ip: smtp_service would not start again without /,
       );
       project.writeProgram(stackOf(declared(main), next));
       failedWith(
         await project.preview(),
-        `smtp_ip: smtp_service would not start again without ${lab().floatingAddress}, which its Postfix names on ${active} (inet_interfaces).`,
+        `smtp_ip: smtp_service would not start again without ${lab().floatingAddress}, because Postfix on ${active} is bound to that address (inet_interfaces).`,
       );
       assert.equal(await masterPid(lab(), active), pid);
-      // In the steps that it says, they do.
+      // The three steps that the error recommends succeed.
       const open = { ...main, inet_interfaces: "all" };
       for (const [parameters, ip] of [
         [open, undefined],

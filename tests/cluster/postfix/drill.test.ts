@@ -50,7 +50,7 @@ async function nothingLeft(lab: Lab): Promise<void> {
 
 for (const suite of suitesOr("trixie"))
   onLab(suite, "failover drills", (lab) => {
-    test("each kind is survived and reported, everything is put back, and what would not be survived is refused", async (t) => {
+    test("each kind of fault is reported and reverted, and a drill that the stack would not survive is refused", async (t) => {
       const project = await makeProject(t, lab(), {
         program: `new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask, monitorInterval: "5s" });`,
       });
@@ -124,7 +124,7 @@ for (const suite of suitesOr("trixie"))
       assert.equal(banned.code, 1);
       assert.match(
         banned.stderr,
-        /smtp-stack: no drill "standby": by Pacemaker's own simulation smtp_ip, smtp_service would run nowhere without/,
+        /smtp-stack: cannot run the drill "standby": Pacemaker's simulation shows that smtp_ip, smtp_service would not run on any node without/,
       );
       await onNode(lab(), node, "pcs", "resource", "clear", "smtp-stack");
 
@@ -158,7 +158,7 @@ for (const suite of suitesOr("trixie"))
       assert.match(status, /Online: \[ node-01 node-02 node-03 \]/);
       await nothingLeft(lab());
 
-      // One that is interrupted puts back what it did; one that is killed leaves that to the node.
+      // An interrupted drill reverts its fault. If the drill is killed, the node reverts the fault.
       const stopped = await ours(lab(), ["drill"], async (child) => {
         await eventually(
           "the standby",
@@ -171,7 +171,7 @@ for (const suite of suitesOr("trixie"))
       assert.equal(stopped.code, 1);
       assert.match(
         stopped.stderr,
-        /the drill was interrupted. What it had done is taken back/,
+        /the drill was interrupted. Its changes were reverted/,
       );
       await nothingLeft(lab());
       const killed = await ours(
@@ -221,7 +221,7 @@ except OSError: pass
 `;
 
 onLab("bookworm", "a killed master", (lab) => {
-  test("goes unseen while a session is open, but for what docs/postfix.md has a person set", async (t) => {
+  test("is not detected while a session is open, unless the unit is configured as docs/postfix.md describes", async (t) => {
     const project = await makeProject(t, lab(), {
       program: `new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask, monitorInterval: "5s" });`,
     });

@@ -44,7 +44,7 @@ async function drill(lab: Lab, args: string[]) {
 
 for (const suite of suitesOr("bookworm"))
   onLab(suite, "the drill of a hang", (lab) => {
-    test("fails over with a health check and not without one, and is taken back, also by the node", async (t) => {
+    test("fails over only with a health check, and is reverted even if the drill is killed", async (t) => {
       const project = await makeProject(t, lab(), { program: program({}) });
       succeeded(await project.up());
       const first = await smtpStack.serves(lab());
@@ -59,7 +59,9 @@ for (const suite of suitesOr("bookworm"))
         new RegExp(`^hang: .* on ${first}: no failover within 15 s\n`),
         unchecked.stderr,
       );
-      const outage = /as a client saw it +([\d.]+) s/.exec(unchecked.stdout);
+      const outage = /outage seen by the client +([\d.]+) s/.exec(
+        unchecked.stdout,
+      );
       assert.ok(Number(outage?.[1]) >= 15, unchecked.stdout);
       assert.equal(await leftovers(lab()), "");
       assert.equal(await smtpStack.serves(lab()), first);

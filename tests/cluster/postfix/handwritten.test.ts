@@ -34,7 +34,7 @@ const byteOrderMark = String.raw`\357\273\277`;
 const save = "mkdir -p /run/saved; cp -p /etc/postfix/*.cf /run/saved/";
 const restore = "cp -p /run/saved/*.cf /etc/postfix/";
 
-test("hot standby is refused if a parameter stands for the address (bookworm)", async (t) => {
+test("hot standby is refused if a parameter expands to the floating address (bookworm)", async (t) => {
   const lab = await freshLab(t, "bookworm");
   await onEveryNode(lab, save);
   const ip = lab.floatingAddress;
@@ -53,7 +53,7 @@ test("hot standby is refused if a parameter stands for the address (bookworm)", 
         main: { vip: ip, source: "${vip}" },
         master: { "$vip:25/inet": "n - y - - smtpd", "out/unix": sender },
       }),
-      "smtp: postfix: Postfix cannot stand by hot",
+      "smtp: postfix: Postfix cannot run as a hot standby",
       bound,
       sends,
     );
@@ -69,7 +69,7 @@ test("hot standby is refused if a parameter stands for the address (bookworm)", 
     );
     failedWith(
       await preview(),
-      "smtp_service: Postfix cannot stand by hot",
+      "smtp_service: Postfix cannot run as a hot standby",
       `- on node-02: ${bound}`,
       `- on node-02: ${sends}`,
     );
@@ -85,7 +85,7 @@ test("hot standby is refused if a parameter stands for the address (bookworm)", 
       project.writeProgram(stack("hot", { master: { "out/unix": sender } }));
       failedWith(
         await project.preview(),
-        "smtp_postfix: Postfix cannot stand by hot",
+        "smtp_postfix: Postfix cannot run as a hot standby",
         `- on node-03: ${sends}`,
       );
       assert.deepEqual(await files(lab), before);
@@ -102,7 +102,7 @@ test("hot standby is refused if a parameter stands for the address (bookworm)", 
       );
       failedWith(
         await preview({ main: { source: ip } }),
-        "smtp_postfix: Postfix cannot stand by hot",
+        "smtp_postfix: Postfix cannot run as a hot standby",
         sends,
       );
       succeeded(await preview({ main: { source: "127.0.0.2" } }));
@@ -110,7 +110,7 @@ test("hot standby is refused if a parameter stands for the address (bookworm)", 
   );
 });
 
-test("what is declared is in effect, and stays so (trixie)", async (t) => {
+test("declared settings take effect in handwritten files, and drift is repaired (trixie)", async (t) => {
   const lab = await freshLab(t, "trixie");
   const setting = String.raw`message_size_limit = 2048000\n`;
   await sh(lab, "node-01", prepend(`  ${setting}`));

@@ -82,9 +82,9 @@ const everywhere = (lab: Lab, text: string): Record<string, string> =>
 // Postfix is asked and told by the same commands on either version; what the cluster does, other files try on both.
 onLab(
   "bookworm",
-  "a stack that stands by hot, with its configuration",
+  "a hot standby SmtpStack with a Postfix configuration",
   (lab) => {
-    test("is made with a node down, reloaded everywhere without a failover, and refused what would need one", async (t) => {
+    test("is created with a node down, reloads on every node without a failover, and refuses changes that need a restart", async (t) => {
       const effective = (names: string) =>
         onEveryNode(lab(), `postconf -hx ${names}`);
       const project = await makeProject(t, lab(), {
@@ -98,7 +98,7 @@ onLab(
       const created = succeeded(await project.up());
       assert.match(
         created.output,
-        /warning: smtp_postfix: node-03 has not got these files: it was down/,
+        /warning: smtp_postfix: node-03 did not receive these files, because it was down/,
       );
       await startNode(lab(), "node-03");
       await waitOnline(lab());
@@ -157,7 +157,7 @@ onLab(
       for (const { name } of lab().nodes)
         assert.equal(reloadsNow[name], reloadsBefore[name]! + 1, name);
 
-      // What only a restart brings about is refused in preview, with the reason; nothing is touched.
+      // The preview refuses changes that need a restart, and gives the reason. Nothing is changed.
       const files = await onEveryNode(lab(), "cat /etc/postfix/main.cf");
       const main = { message_size_limit: 2048000 };
       project.writeProgram(
@@ -170,14 +170,14 @@ onLab(
       );
       failedWith(
         await project.preview(),
-        `smtp: postfix: Postfix cannot stand by hot: inet_interfaces names ${lab().floatingAddress}, and where that is not, Postfix cannot bind to it`,
+        `smtp: postfix: Postfix cannot run as a hot standby: inet_interfaces contains ${lab().floatingAddress}, so on a node without that address Postfix cannot bind to it`,
       );
       project.writeProgram(
         program({ main: { ...main, inet_protocols: "ipv4" } }),
       );
       failedWith(
         await project.preview(),
-        "smtp_postfix: a change of inet_interfaces or inet_protocols needs a stop and a start of Postfix, which runs on node-01, node-02, node-03 at once.",
+        "smtp_postfix: a change of inet_interfaces or inet_protocols requires a restart of Postfix, which runs on node-01, node-02, node-03 at once.",
       );
       failedWith(
         await project.up(),
@@ -201,7 +201,7 @@ onLab(
       nothingChanged(await project.up(["--expect-no-changes"]));
       assert.equal(await servesHot(lab()), node);
 
-      // An operator's word stands: a change to cold would take the clone away, and the word with it.
+      // A change to cold standby is refused, because it would remove the clone and the operator's target-role with it.
       const pcs = (words: string) =>
         onNode(lab(), node, "/bin/sh", "-ec", words);
       const last = { main: { message_size_limit: 1024000 } };
@@ -209,7 +209,7 @@ onLab(
       project.writeProgram(program({ ...last, standby: "cold" }));
       failedWith(
         await project.preview(),
-        "cannot change how it stands by: smtp_service-clone is disabled by an operator (target-role=Stopped)",
+        "cannot change its standby mode: smtp_service-clone was disabled by an operator (target-role=Stopped)",
       );
       await pcs("pcs resource enable smtp_service-clone --wait=60");
       await eventually("Postfix on all nodes", () => servesHot(lab()));

@@ -98,7 +98,7 @@ const reloads = (lab: Lab, node: string, name: string) =>
 
 for (const suite of suitesOr("trixie"))
   onLab(suite, "several instances of Postfix", (lab) => {
-    test("have a stack each: its configuration, its queue, its drain, and no other's", async (t) => {
+    test("each stack configures, reports and drains only its own instance", async (t) => {
       const { smtp, mx } = units[suite];
       // Each stack stays where it is until it is moved.
       await sh(
@@ -114,23 +114,23 @@ for (const suite of suitesOr("trixie"))
         program: programOf(suite),
       });
 
-      // An instance that a node lacks, and what Debian's units do to each other, are said before anything is done.
+      // The preview reports an instance that is missing on a node, and dependencies between Debian's units.
       const preview = await project.preview();
       failedWith(
         preview,
         'mx_postfix: there is no instance "' +
           mx.replace("postfix@", "") +
-          '" of Postfix on node-03. Make it there ("postmulti -e init"',
+          '" of Postfix on node-03. Create it there ("postmulti -e init"',
       );
       await sh(lab(), "node-03", make);
       const parting = {
         bookworm: [
           "### On Debian 12, before the first of them has a stack",
-          `mx_service: postfix must not start ${mx} at boot, but it is all that starts postfix@-.service there`,
+          `mx_service: postfix must not start ${mx} at boot, but it is the only unit that starts postfix@-.service there`,
         ],
         trixie: [
           "### On Debian 13, where the usual one runs too",
-          "mx_service: systemd stops postfix@mx.service wherever postfix.service stops",
+          "mx_service: systemd stops postfix@mx.service whenever postfix.service stops",
         ],
       } as const;
       const [heading, words] = parting[suite];
@@ -142,7 +142,10 @@ for (const suite of suitesOr("trixie"))
       const made = succeeded(await project.up());
       if (suite === "trixie")
         assert.doesNotMatch(made.output, /systemd stops postfix@mx/);
-      assert.doesNotMatch(made.output, /not set up alike/);
+      assert.doesNotMatch(
+        made.output,
+        /configuration differs between the nodes/,
+      );
       nothingChanged(await project.up(["--refresh", "--expect-no-changes"]));
       const at = (stack: string) =>
         whereAre(lab(), [`${stack}_ip`, `${stack}_service`]);
@@ -209,7 +212,7 @@ for (const suite of suitesOr("trixie"))
       assert.equal(await master(lab(), home, "postfix-mx"), running[1]);
       await move("smtp-stack", "--clear");
 
-      // Then the further one: what lies in its queue is told of, with the command that names it.
+      // After the second instance moves, a refresh reports its queued mail and the drain command for that instance.
       await move("mx-stack", `--clear`);
       await move("mx-stack", "--ban");
       assert.notEqual(await at("mx"), home);
@@ -217,12 +220,12 @@ for (const suite of suitesOr("trixie"))
       assert.match(
         refreshed,
         new RegExp(
-          `mx_service: mail lies on ${home}, where Postfix does not run: 2 messages.*"npx pulumi-pacemaker queues --drain ${home} --instance ${mx.replace("postfix@", "")}"`,
+          `mx_service: mail is queued on ${home}, where Postfix is not running: 2 messages.*"npx pulumi-pacemaker queues --drain ${home} --instance ${mx.replace("postfix@", "")}"`,
         ),
       );
       assert.match(
         refreshed,
-        new RegExp(`smtp_service: mail lies on ${home}.*--drain ${home}"`),
+        new RegExp(`smtp_service: mail is queued on ${home}.*--drain ${home}"`),
       );
 
       // It is drained, and the usual one's mail stays where it is.
@@ -259,7 +262,7 @@ for (const suite of suitesOr("trixie"))
       // The other one's mail is no reason to keep this stack, but its own is.
       failedWith(
         await project.destroy(),
-        "smtp-stack: mail would lie where no Postfix delivers it",
+        "smtp-stack: queued mail would be left with no Postfix to deliver it",
         `run "npx pulumi-pacemaker queues --drain ${home}"`,
       );
       await sh(lab(), home, "postconf -e defer_transports=");

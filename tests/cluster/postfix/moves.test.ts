@@ -19,9 +19,9 @@ new pacemaker.ResourceGroup("mail", {
   connection, members: [address.resourceId, service.resourceId], meta: { "resource-stickiness": ${stickiness} } });
 `;
 
-// Postfix says the same of itself on either version.
+// Postfix reports its settings in the same way on both Debian releases.
 onLab("bookworm", "a change that moves Postfix", (lab) => {
-  test("is told before, where the other node's Postfix would not answer, or as somebody else", async (t) => {
+  test("the preview warns if Postfix on the target node would not accept connections, or has a different banner", async (t) => {
     const project = await makeProject(t, lab(), { program: program(1000) });
     succeeded(await project.up());
     const node = await whereAre(lab(), members);
@@ -39,20 +39,20 @@ onLab("bookworm", "a change that moves Postfix", (lab) => {
     assert.match(
       preview,
       new RegExp(
-        `foreseen: mail: this change will move .* ${node} to ${other}`,
+        `expected: mail: this change will move .* ${node} to ${other}`,
       ),
     );
     assert.match(
       preview,
       new RegExp(
-        `warning: mail_service: goes to ${other} with this change, and would not answer there: inet_interfaces is "loopback-only", ` +
-          `which leaves out ${lab().floatingAddress.replaceAll(".", "\\.")}: set it to all, or name the address\\.`,
+        `warning: mail_service: moves to ${other} with this change, and would not accept connections there: inet_interfaces is "loopback-only", ` +
+          `which does not include ${lab().floatingAddress.replaceAll(".", "\\.")}: set it to all, or add the address\\.`,
       ),
     );
     assert.match(
       preview,
       new RegExp(
-        `foreseen: mail_service: on ${other} Postfix greets with "the other one", on ${node} with "${node}\\.`,
+        `expected: mail_service: the SMTP banner is "the other one" on ${other}, but "${node}\\.[^"]*" on ${node}\\.`,
       ),
     );
     assert.equal(await whereAre(lab(), members), node);
@@ -63,7 +63,7 @@ onLab("bookworm", "a change that moves Postfix", (lab) => {
     );
     const mended = succeeded(await project.preview()).output;
     assert.match(mended, /this change will move/);
-    assert.doesNotMatch(mended, /would not answer|greets with/);
+    assert.doesNotMatch(mended, /would not accept connections|SMTP banner is/);
     succeeded(await project.up());
     await eventually("Postfix on the other node", async () =>
       (await whereAre(lab(), members)) === other ? true : undefined,

@@ -64,7 +64,7 @@ const leftOf = (lab: Lab, node: string) =>
 
 for (const suite of suitesOr("trixie"))
   onLab(suite, "mail queues", (lab) => {
-    test("mail on a passive node is told of, not left by mistake, and delivered by a drain", async (t) => {
+    test("mail on a passive node is reported, blocks a destroy, and is delivered by a drain", async (t) => {
       const postconf = (...words: string[]) =>
         onEveryNode(
           lab(),
@@ -99,13 +99,13 @@ for (const suite of suitesOr("trixie"))
         async () => (await smtpStack.serves(lab())) !== passive || undefined,
       );
 
-      // A preview looks, though the state knows of no mail yet; refresh brings the numbers.
+      // A preview checks the queues even if the state records no mail. A refresh stores the counts.
       const warning = new RegExp(
-        `mail lies on ${passive}, where Postfix does not run: 3 messages \\(2 deferred, 1 on hold\\), the oldest \\d+ s old.*--drain ${passive}`,
+        `mail is queued on ${passive}, where Postfix is not running: 3 messages \\(2 deferred, 1 on hold\\), the oldest \\d+ s old.*--drain ${passive}`,
       );
       assert.match(succeeded(await project.preview()).output, warning);
       const quiet = nothingChanged(await project.up(["--expect-no-changes"]));
-      assert.doesNotMatch(quiet.output, /mail lies/);
+      assert.doesNotMatch(quiet.output, /mail is queued/);
       assert.doesNotMatch(
         quiet.output,
         /queue_directory/,
@@ -132,12 +132,12 @@ for (const suite of suitesOr("trixie"))
         `${oldestSeconds} s`,
       );
 
-      // Nothing that would strand it is done; nothing is touched.
+      // Changes that would strand the mail are refused, and the cluster is not modified.
       const version = await epoch(lab());
       failedWith(
         await project.destroy(),
-        "smtp-stack: mail would lie where no Postfix delivers it",
-        `on ${passive} 3 messages (2 deferred, 1 on hold)`,
+        "smtp-stack: queued mail would be left with no Postfix to deliver it",
+        `${passive} has 3 messages (2 deferred, 1 on hold)`,
         `queues --drain ${passive}`,
         'set strandedMail to "leave"',
         "Nothing was changed",
@@ -145,7 +145,7 @@ for (const suite of suitesOr("trixie"))
       project.writeProgram(program(', unit: "nginx"'));
       failedWith(
         await project.preview(),
-        "smtp_service: mail would lie where no Postfix delivers it",
+        "smtp_service: queued mail would be left with no Postfix to deliver it",
       );
       assert.equal(await epoch(lab()), version);
       await smtpStack.serves(lab());
@@ -199,7 +199,7 @@ for (const suite of suitesOr("trixie"))
       assert.equal(refused.code, 1);
       assert.match(
         refused.stderr,
-        /Postfix runs there, and delivers its queue itself/,
+        /Postfix is running on this node and delivers its own queue/,
       );
       const clean = "inactive\n0\n";
       assert.equal(await leftOf(lab(), passive), clean);
@@ -222,7 +222,7 @@ for (const suite of suitesOr("trixie"))
       );
       assert.match(
         (await ours(lab(), ["queues", "--drain", passive])).stderr,
-        /another drain is under way there|Postfix runs there/,
+        /another drain is already running on this node|Postfix is running on this node/,
       );
       await onNode(
         lab(),
@@ -294,12 +294,12 @@ for (const suite of suitesOr("trixie"))
       assert.match(
         gone.output,
         new RegExp(
-          `leaves mail on ${now}, which no Postfix delivers now: 1 message`,
+          `leaves mail queued on ${now}, where Postfix is not running: 1 message`,
         ),
       );
     });
 
-    test("a drain ends in order by Ctrl-C, and by a failover in its middle; each message is delivered once", async (t) => {
+    test("a drain stops cleanly on Ctrl-C and on a failover, and each message is delivered once", async (t) => {
       const project = await makeProject(t, lab(), { program: program() });
       succeeded(await project.up());
       const node = await smtpStack.serves(lab());
@@ -341,7 +341,7 @@ for (const suite of suitesOr("trixie"))
       assert.match(
         interrupted.stdout,
         new RegExp(
-          `^${node}: \\d delivered, what remains: .* Ended early: it was interrupted\\.\\n$`,
+          `^${node}: \\d delivered, still queued: .* Ended early: it was interrupted\\.\\n$`,
         ),
       );
       assert.equal(interrupted.code, 1);
@@ -361,7 +361,7 @@ for (const suite of suitesOr("trixie"))
       });
       assert.match(
         overtaken.stdout,
-        /Ended early: Postfix was started there, which goes on with it\./,
+        /Ended early: Postfix was started on the node and continues the delivery\./,
       );
       assert.match(
         await leftOf(lab(), node),

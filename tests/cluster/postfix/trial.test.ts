@@ -73,7 +73,7 @@ for (const suite of suitesOr("bookworm"))
     const files = () =>
       onEveryNode(lab(), "cd /etc/postfix; ls -A; cat main.cf master.cf");
 
-    test("refuses in preview what would stop mail, and restores what turns out worse", async (t) => {
+    test("the preview refuses a configuration that would stop mail, and an update restores the old files if SMTP tests fail", async (t) => {
       t.after(() => onEveryNode(lab(), "rm -rf /srv/queue"));
       const original = await files();
       const project = await makeProject(t, lab(), { program: stackOf({}) });
@@ -99,7 +99,7 @@ for (const suite of suitesOr("bookworm"))
       );
       assert.match(
         succeeded(await project.preview()).output,
-        /smtp\/inet needs a file that a SynchronizedFiles of the program brings/,
+        /smtp\/inet needs a file that a SynchronizedFiles resource of the program installs/,
       );
 
       await onEveryNode(lab(), "mkdir /srv/queue");
@@ -158,10 +158,10 @@ for (const suite of suitesOr("bookworm"))
       );
       failedWith(
         await project.up(),
-        "on node-01, node-02, node-03, Postfix needs a milter that does not answer",
-        `smtp_postfix: the new files do not work on ${active}: smtp/inet answers worse than before the change:`,
+        "on node-01, node-02, node-03, Postfix depends on a milter that is not responding",
+        `smtp_postfix: the new files do not work on ${active}: smtp/inet fails an SMTP test that passed before the change:`,
         "connect to Milter service inet:127.0.0.1:8891: Connection refused",
-        "The old files are back on every node.",
+        "The old files were restored on every node.",
       );
       assert.deepEqual(await files(), deployed);
       assert.equal(await smtpStack.serves(lab()), active);

@@ -255,12 +255,12 @@ const passed: [string, object, RegExp?][] = [
   [
     "a milter that does not run",
     { main: { smtpd_milters: "inet:localhost:8891" } },
-    /needs a milter that does not answer.*\n +inet:localhost:8891$/,
+    /depends on a milter that is not responding.*\n +inet:localhost:8891$/,
   ],
   [
     "submission without Dovecot",
     { tls: { key, cert }, master: { "submission/inet": smtpd(...dovecot) } },
-    /needs the SASL server that does not answer.*\n +private\/auth$/,
+    /depends on the SASL server that is not responding.*\n +private\/auth$/,
   ],
   [
     "a policy server that does not run",
@@ -270,17 +270,17 @@ const passed: [string, object, RegExp?][] = [
           "check_policy_service inet:127.0.0.1:10023",
       },
     },
-    /needs a policy server that does not answer.*\n +127\.0\.0\.1:10023$/,
+    /depends on a policy server that is not responding.*\n +127\.0\.0\.1:10023$/,
   ],
   [
     "a proxy filter that does not run",
     { master: { "smtp/inet": smtpd("smtpd_proxy_filter=127.0.0.1:10025") } },
-    /needs the proxy filter that does not answer.*\n +127\.0\.0\.1:10025$/,
+    /depends on the proxy filter that is not responding.*\n +127\.0\.0\.1:10025$/,
   ],
   [
     "a database that does not run",
     { main: access("tcp:127.0.0.1:10040") },
-    /needs a database that does not answer.*\n +tcp:127\.0\.0\.1:10040$/,
+    /depends on a database that is not responding.*\n +tcp:127\.0\.0\.1:10040$/,
   ],
   [
     "a database of domains that does not run",
@@ -290,7 +290,7 @@ const passed: [string, object, RegExp?][] = [
         virtual_alias_maps: "proxy:socketmap:inet:127.0.0.1:10041:aliases",
       },
     },
-    /^(?=[^]*:10041:domains)(?=[^]*:10041:aliases).*needs a database that does not answer/,
+    /^(?=[^]*:10041:domains)(?=[^]*:10041:aliases).*depends on a database that is not responding/,
   ],
   [
     "a fault, with the trial turned off",
@@ -411,7 +411,7 @@ for (const suite of suitesOr("trixie"))
       );
       await shell(`folder=$(echo /run/pulumi-pacemaker-*)
         kill $(ps -e -o ppid= -o pidns= -o args= -ww | awk -v own="$(ps -o pidns= -p 1)" -v copy="$folder/etc" '$2 == own + 0 && $3 ~ /python/ && index($0, copy) { print $1 }')`);
-      assert.match(await checked, /Python ended with exit code 1/);
+      assert.match(await checked, /Python exited with code 1/);
       await eventually(
         "the trial to be gone",
         async () => (await leftovers()) === "" || undefined,
@@ -430,11 +430,11 @@ for (const suite of suitesOr("trixie"))
       );
       assert.match(
         warnings.join("\n"),
-        /not tried, because Linux namespaces are not permitted/,
+        /not tested, because Linux namespaces are not permitted/,
       );
     });
 
-    test("restores the old files if the running Postfix answers worse", async () => {
+    test("restores the old files if the running Postfix fails an SMTP test that it passed before", async () => {
       const files = await shell("cat /etc/postfix/main.cf");
       await assert.rejects(
         postfixConfiguration.create(
@@ -444,7 +444,7 @@ for (const suite of suitesOr("trixie"))
             },
           }),
         ),
-        /smtp\/inet answers worse than before the change:\n[^]*(MAIL: 451|greeting: 421) [^]*connect to Milter service inet:localhost:8891[^]*The old files are back on every node/,
+        /smtp\/inet fails an SMTP test that passed before the change:\n[^]*(MAIL: 451|greeting: 421) [^]*connect to Milter service inet:localhost:8891[^]*The old files were restored on every node/,
       );
       assert.equal(await shell("cat /etc/postfix/main.cf"), files);
     });
@@ -462,7 +462,7 @@ for (const suite of suitesOr("trixie"))
       );
       assert.deepEqual(
         warnings.flatMap(
-          (text) => /\S+(?= does not work, and was new)/.exec(text) ?? [],
+          (text) => /\S+(?= does not work, but it is new)/.exec(text) ?? [],
         ),
         ["2525/inet"],
       );

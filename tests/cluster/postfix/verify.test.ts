@@ -29,8 +29,8 @@ postconf -e smtpd_tls_chain_files=/etc/postfix/verify.pem smtpd_tls_security_lev
 `;
 
 for (const suite of suitesOr("bookworm"))
-  onLab(suite, "a stack that is looked at from outside", (lab) => {
-    test("answers as declared, or the update fails with what was said", async (t) => {
+  onLab(suite, "an SmtpStack with the verify input", (lab) => {
+    test("the update fails and shows the SMTP dialogue unless the service responds as declared", async (t) => {
       await onEveryNode(
         lab(),
         `cp /etc/postfix/main.cf /run/main.cf.before; ${withTls}`,
@@ -59,7 +59,7 @@ for (const suite of suitesOr("bookworm"))
       assert.match(
         output,
         new RegExp(
-          `- ${address}, port 25, seen from node-0\\d: the certificate is made out for DNS:mail\\.example\\.org, and not for smtp\\.example\\.net\\n` +
+          `- ${address}, port 25, seen from node-0\\d: the certificate is issued for DNS:mail\\.example\\.org, not for smtp\\.example\\.net\\n` +
             ` +< 220 mail\\.example\\.org ESMTP`,
         ),
       );
@@ -71,7 +71,7 @@ for (const suite of suitesOr("bookworm"))
       assert.match(
         here,
         new RegExp(
-          `- ${address}, port 25, seen from the machine that runs Pulumi: the certificate is made out for DNS:mail`,
+          `- ${address}, port 25, seen from the machine that runs Pulumi: the certificate is issued for DNS:mail`,
         ),
       );
       assert.doesNotMatch(here, /seen from node/);
@@ -91,14 +91,17 @@ for (const suite of suitesOr("bookworm"))
       succeeded(await project.up());
       nothingChanged(await project.up(["--expect-no-changes"]));
 
-      // What is told by a refresh is looked at again by the next update.
+      // The next update checks again a failure that a refresh has reported.
       await onEveryNode(
         lab(),
         "postconf -e myhostname=other.example.org; postfix status 2>/dev/null && postfix reload || :",
       );
       project.writeProgram(program(right));
       const refreshed = await project.refresh();
-      assert.match(refreshed.output, /seen from outside it does not answer/);
+      assert.match(
+        refreshed.output,
+        /does not respond to an SMTP client as "verify" specifies/,
+      );
       failedWith(await project.up());
       await onEveryNode(
         lab(),
@@ -107,11 +110,11 @@ for (const suite of suitesOr("bookworm"))
       succeeded(await project.up());
       nothingChanged(await project.up(["--expect-no-changes"]));
 
-      // The nodes are alike, until somebody changes one of them.
+      // No difference is reported until the configuration of one node is changed.
       const alike = succeeded(await project.preview());
       assert.doesNotMatch(
         alike.output,
-        /not set up alike|could not be checked/,
+        /configuration differs between the nodes|could not be (checked|compared|verified)|could not check/,
       );
       const { name: changed } = lab().nodes[1]!;
       await onNode(lab(), changed, "postconf", "-e", "message_size_limit=4711");
@@ -119,7 +122,7 @@ for (const suite of suitesOr("bookworm"))
         assert.match(
           succeeded(told).output,
           new RegExp(
-            `Postfix is not set up alike .*\\n +main\\.cf, message_size_limit: nothing on [^;]*; "4711" on ${changed}\\n`,
+            `the Postfix configuration differs between the nodes, .*\\n +main\\.cf, message_size_limit: nothing on [^;]*; "4711" on ${changed}\\n`,
           ),
         );
     });

@@ -46,12 +46,12 @@ for (const suite of suitesOr("bookworm"))
         const message = await errorOf(resources, create(withDuplicate("new")));
         assert.match(
           message ?? "",
-          /^crm_verify on node-01 refuses the changed configuration .*\n.*new-2/,
+          /^crm_verify on node-01 rejected the changed configuration .*\n.*new-2/,
         );
         assert.doesNotMatch(message!, /old-2|STONITH/);
       });
 
-    test("lets the only fencing device go", async () => {
+    test("allows deleting the only fencing device", async () => {
       const remove = [
         "cibadmin",
         "--delete-all",

@@ -63,7 +63,7 @@ async function removeUser(lab: Lab): Promise<void> {
 onTransportLab("users other than root", (lab) => {
   const as = (user: string) => ({ ...labConnection(lab()), user });
 
-  test("a member of haclient without sudo can do all that needs no systemctl", async (t) => {
+  test("a member of haclient without sudo can do everything that does not need systemctl", async (t) => {
     const before = await configuration(lab());
     const address = (interval: string) =>
       `new pacemaker.FloatingIp("plain", { connection, ip, cidrNetmask, monitorInterval: "${interval}" });`;
@@ -92,7 +92,7 @@ onTransportLab("users other than root", (lab) => {
     assert.equal(await configuration(lab()), before);
   });
 
-  test("one with the documented sudoers lines, and no more, can do all; one with sudo for all, too", async (t) => {
+  test("a user with only the documented sudoers lines can do everything, and so can a user with unrestricted sudo", async (t) => {
     const before = await configuration(lab());
     t.after(() => removeUser(lab()));
     const [units, tools] = documented();
@@ -126,7 +126,7 @@ onTransportLab("users other than root", (lab) => {
       assert.match(
         output,
         new RegExp(
-          `foreseen: ${id}: this change will not stop, restart or move anything`,
+          `expected: ${id}: this change will not stop, restart or move anything`,
         ),
       );
     assert.equal(succeeded(await project.up()).changes.update, 2);
@@ -147,7 +147,7 @@ onTransportLab("users other than root", (lab) => {
     await smtpStack.isGone(lab(), before);
   });
 
-  test("what sudo runs is ended on the node at its bound, whoever keeps it", async (t) => {
+  test("a command run through sudo is stopped on the node at its timeout, with either sudo configuration", async (t) => {
     t.after(() => removeUser(lab()));
     await removeUser(lab());
     await addUser(lab());
@@ -180,7 +180,10 @@ onTransportLab("users other than root", (lab) => {
         host.exec(argv, { rights: "root", timeoutSeconds: 2 }),
         "timeout",
       );
-      assert.match(error.message, /did not end within 2 s and was stopped on/);
+      assert.match(
+        error.message,
+        /did not finish within 2 s and was stopped on/,
+      );
       assert.equal(await runs(), 1, `${user}'s command still runs`);
 
       // The connection breaks under it, and nobody waits.
