@@ -2,18 +2,18 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import ts from "typescript";
 
-/** Where a value of the moment stands in a message. */
+/** The placeholder for a runtime value in a message. */
 const gap = "…";
 
 const sources = join(__dirname, "../../provider/src");
 
-/** A call that is given a message: in which files it counts, and where among its arguments the message stands. */
+/** A function that takes a message: the files in which its calls count, and the position of the message argument. */
 interface Maker {
   readonly files: RegExp;
   readonly position: number;
-  /** What the called function puts before it. */
+  /** The prefix that the function adds to the message. */
   readonly before?: string;
-  /** The line that is new; the ones before it pass on another message. */
+  /** The index of the line to list. Earlier lines repeat another message. */
   readonly line?: number;
 }
 
@@ -60,7 +60,7 @@ const errorMakers: Makers = new Map<string, Maker>(
   }),
 );
 
-/** The same for properties: what is said of an input, by checks of our own. */
+/** The object properties in which our own input checks report a problem. */
 const complaints = {
   names: ["error", "message", "problem", "reason"],
   files:
@@ -81,15 +81,15 @@ const warningMakers: Makers = new Map([
 ]);
 
 /**
- * The first sentence of every message that the provider's code gives to an error, read from the code itself, with a gap
- * for each value and without what stands before the first colon where that is a value (the node, the resource).
- * Messages that hold nothing but values are left out: they pass on another one.
+ * Extracts the first sentence of every error message from the provider's source. Each runtime value becomes a
+ * placeholder, and a leading value before a colon (the node or the resource) is removed. Messages that consist only
+ * of values are omitted, because they forward another message.
  */
 export function errorMessages(): string[] {
   return messagesOf(errorMakers, true);
 }
 
-/** The same of every warning. */
+/** Extracts the first sentence of every warning, in the same form as `errorMessages`. */
 export function warnings(): string[] {
   return messagesOf(warningMakers, false);
 }
@@ -125,7 +125,7 @@ function messagesOf(makers: Makers, withComplaints: boolean): string[] {
           add(spellings(result, file), property);
       }
       if (!ts.isNewExpression(node) && !ts.isCallExpression(node)) return;
-      // An error that is kept to be compared with is a signal, and nobody reads it.
+      // An error stored in a variable is a sentinel for comparisons, and is never shown.
       if (ts.isNewExpression(node) && ts.isVariableDeclaration(node.parent))
         return;
       const maker = makers.get(calledName(node));
@@ -169,7 +169,7 @@ function visit(node: ts.Node, look: (node: ts.Node) => void): void {
   ts.forEachChild(node, (inner) => visit(inner, look));
 }
 
-/** Every text that an expression may have, as far as the file itself tells. */
+/** Returns every string that an expression can evaluate to, using only this file's declarations. */
 function spellings(node: ts.Expression, file: ts.SourceFile): string[] {
   if (ts.isStringLiteralLike(node)) return [node.text];
   if (ts.isParenthesizedExpression(node))
@@ -213,7 +213,7 @@ function spellings(node: ts.Expression, file: ts.SourceFile): string[] {
   return [gap];
 }
 
-/** Inside a template, only what stands as a text elsewhere in the same file is one; the rest is a value. */
+/** Expands a template substitution if this file defines it as text. Anything else becomes a placeholder. */
 function nested(node: ts.Expression, file: ts.SourceFile): string[] {
   if (ts.isIdentifier(node)) {
     const found = declared(node, file);
@@ -242,7 +242,7 @@ function joined(starts: string[], ends: string[]): string[] {
   return starts.flatMap((start) => ends.map((end) => start + end));
 }
 
-/** What a name stands for: its initializer, or the elements that a destructured list may have at its place. */
+/** Resolves an identifier to its initializer or, for array destructuring, to the possible elements at its index. */
 function declared(name: ts.Identifier, file: ts.SourceFile): ts.Expression[] {
   for (let scope: ts.Node = name.parent; scope; scope = scope.parent) {
     if (!ts.isFunctionLike(scope) && !ts.isSourceFile(scope)) continue;
@@ -268,7 +268,7 @@ function declared(name: ts.Identifier, file: ts.SourceFile): ts.Expression[] {
   return [];
 }
 
-/** The lists that an expression may be. */
+/** Returns the array literals that an expression can evaluate to. */
 function listsIn(
   node: ts.Expression,
   file: ts.SourceFile,
@@ -282,7 +282,7 @@ function listsIn(
   return [];
 }
 
-/** The values of the table that an element is taken from. */
+/** Returns the values of the object literal that an element access reads from. */
 function entriesOf(
   { expression }: ts.ElementAccessExpression,
   file: ts.SourceFile,

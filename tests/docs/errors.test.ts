@@ -7,7 +7,7 @@ import { errorMessages, warnings } from "./errorMessages";
 const page = readFileSync(join(__dirname, "../../docs/errors.md"), "utf8");
 const [errors = "", ...rest] = page.split("\n## Warnings\n");
 
-/** The messages in the first column of the tables: what stands between its backticks. */
+/** Returns the messages in the first column of the tables, without their backticks. */
 function listed(text: string): string[] {
   return [...text.matchAll(/^\| *(`+)(.+?)\1 *\|/gm)].map(([, , code = ""]) =>
     code.trim(),
@@ -19,14 +19,14 @@ function assertSame(code: readonly string[], rows: readonly string[]): void {
   const stale = rows.filter((message) => !code.includes(message));
   const twice = rows.filter((message, index) => rows.indexOf(message) < index);
   const problems = [
-    ...missing.map((one) => `provider/src says it, the page does not: ${one}`),
-    ...stale.map((one) => `no code says it, take it away: ${one}`),
-    ...twice.map((one) => `has two rows: ${one}`),
+    ...missing.map((one) => `missing from the page: ${one}`),
+    ...stale.map((one) => `not in provider/src, remove the row: ${one}`),
+    ...twice.map((one) => `listed twice: ${one}`),
   ];
   assert.ok(
     problems.length === 0,
-    `docs/errors.md does not list the messages of the code. Add a row (message, cause, way out) for each that is ` +
-      `missing, with the message as it stands here:\n${problems.join("\n")}`,
+    `docs/errors.md does not list the messages of the code. Add a row (message, cause, what to do) for each that is ` +
+      `missing, with the message exactly as it is printed here:\n${problems.join("\n")}`,
   );
 }
 
@@ -39,7 +39,7 @@ describe("docs/errors.md", () => {
     assertSame(warnings(), listed(rest.join()));
   });
 
-  test("says the cause and the way out of each", () => {
+  test("gives a cause and what to do for each message", () => {
     const rows = page.split("\n").filter((line) => line.startsWith("| `"));
     for (const row of rows)
       assert.match(row, /^\|[^|]+\|[^|]*[a-z][^|]*\|[^|]*[a-z][^|]*\|$/, row);
