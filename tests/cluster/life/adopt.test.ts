@@ -30,9 +30,9 @@ const agents = {
 const usual = { ip: "smtp_ip", service: "smtp_service", group: "smtp-stack" };
 
 /**
- * Exactly what people type; returns the node where it runs.
+ * Creates the stack with the usual pcs commands, and returns the node where it runs.
  *
- * @param monitor how often it is looked after, where pcs is not to say it
+ * @param monitor the monitor operation, or "" for the default of pcs
  */
 async function byHand(
   lab: Lab,
@@ -72,9 +72,9 @@ function master(lab: Lab, node: string): Promise<string> {
 }
 
 for (const suite of suitesOr("trixie"))
-  onLab(suite, "a stack made by hand", (lab) => {
+  onLab(suite, "adoption of a manually created SMTP stack", (lab) => {
     for (const agent of agents[suite])
-      test(`is taken over untouched, refused where it differs, changed where that is wished (${agent})`, async (t) => {
+      test(`adopts a matching stack unchanged, and changes a differing one only with adopt: "update" (${agent})`, async (t) => {
         const node = await byHand(lab(), agent);
         const process = await master(lab(), node);
         const version = await epoch(lab());
@@ -105,11 +105,11 @@ for (const suite of suitesOr("trixie"))
         const program = (more = "") =>
           `new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask${more} });`;
         const other = await makeProject(t, lab(), { program: program() });
-        // Pulumi ends a program with the first resource that is refused: whichever that is.
+        // Pulumi stops at the first refused resource, which can be either of the two.
         failedWith(
           await other.up(),
           /smtp_(ip|service) exists in the cluster and differs from what is declared/,
-          /its cidr_netmask is 25, declared is 24 - its monitor interval is 15s, declared is 30s|its monitor interval is 1min, declared is 30s/,
+          /its cidr_netmask is 25, but the program declares 24 - its monitor interval is 15s, but the program declares 30s|its monitor interval is 1min, but the program declares 30s/,
           'set adopt to "update"',
         );
         assert.equal(await configuration(lab()), differing);
@@ -128,7 +128,7 @@ for (const suite of suitesOr("trixie"))
         succeeded(await other.destroy());
       });
 
-    test("is an SmtpStack in the program that adopt prints, with the ids and the times that it has", async (t) => {
+    test("the adopt command declares it as an SmtpStack with its existing ids and intervals", async (t) => {
       const agent = `systemd:${hotUnits[suite]}`;
       const ids = { ip: "vip", service: "postfix", group: "mail" };
       const node = await byHand(lab(), agent, ids, "");

@@ -22,7 +22,7 @@ const members = ["web_ip", "web_service"];
 
 for (const suite of suitesOr("trixie"))
   onLab(suite, "a destroy", (lab) => {
-    test("never calls gone what runs, nor lost what is out of reach", async (t) => {
+    test("keeps resources in the state while the hosts are unreachable or a stop fails", async (t) => {
       const before = await configuration(lab());
       await makeUnit(t, lab(), "life-stuck", [
         ...["[Unit]", "RefuseManualStop=yes"],
@@ -45,7 +45,7 @@ for (const suite of suitesOr("trixie"))
           .toSorted();
       const all = ["web", ...members];
 
-      // Out of reach.
+      // No host is reachable.
       await onEveryNode(
         lab(),
         "systemctl stop ssh.socket ssh 2>/dev/null || true",
@@ -68,25 +68,25 @@ for (const suite of suitesOr("trixie"))
         await project.destroy(),
         `web_service could not be stopped and is blocked on ${node}`,
         /web_service failed to stop on/,
-        'then "pcs resource cleanup web_service", and run this again',
+        'then run "pcs resource cleanup web_service", and run this again',
       );
       assert.deepEqual(await kept(), all);
       assert.deepEqual(await membersOf(lab(), "web"), members);
       const status = (await statuses(lab())).get("web_service");
       assert.deepEqual(status?.nodes, [node]);
 
-      // What it has stopped is started again, as the message has it, and what Pacemaker left alone is in its hands again.
+      // The command from the message restarts the stopped resources and unblocks the service.
       succeeded(await project.up(["--refresh"]));
       assert.equal(await whereAre(lab(), members), node);
       const back = (await statuses(lab())).get("web_service");
       assert.deepEqual([back?.failed, back?.blocked], [false, false]);
       failedWith(
         await project.destroy(),
-        "Stopped for it, and left so: web_ip, web_service.",
-        `"pulumi up --refresh" starts what is still declared`,
+        "These resources were stopped for this change and left stopped: web_ip, web_service.",
+        `"pulumi up --refresh" to start the resources that are still declared`,
       );
 
-      // Thrown out of the configuration by hand meanwhile: it still runs, and is put back to be stopped, which fails still.
+      // The service is removed from the CIB manually but still runs. The provider adds it again to stop it, which fails.
       await pcs(
         "pcs resource ungroup web; cibadmin --delete --xml-text '<primitive id=\"web_service\"/>'",
       );
@@ -102,7 +102,7 @@ for (const suite of suitesOr("trixie"))
       );
       assert.ok((await kept()).includes("web_service"));
 
-      // Out of the configuration again, and this time the cause is mended: nobody has to stop it.
+      // The service is removed again, but now it can be stopped, so the destroy needs no manual step.
       await onEveryNode(
         lab(),
         "sed -i /RefuseManualStop/d /etc/systemd/system/life-stuck.service; systemctl daemon-reload",
@@ -141,7 +141,7 @@ onLab("bookworm", "a destroy of what others have taken away", (lab) => {
         pcs resource group add theirs web_last`);
     failedWith(
       await project.destroy(),
-      "web_last is a member of the group theirs, which is not the one declared for it (web)",
+      "web_last is a member of the group theirs, which differs from its declared group (web)",
       '"pcs resource group remove theirs web_last"',
     );
     assert.deepEqual(await membersOf(lab(), "theirs"), ["web_last"]);

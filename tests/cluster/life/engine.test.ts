@@ -1,4 +1,4 @@
-/** An engine that is killed: its provider ends with it, and leaves nothing behind. */
+/** Checks that the provider exits and cleans up when the engine is killed, and that messages are not repeated. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";
@@ -66,8 +66,8 @@ async function nothingIsLeft(lab: Lab, providers: number[]): Promise<number> {
 const slowStart =
   "ExecStartPre=/bin/sh -c 'touch /run/life-starts; sleep 10; rm -f /run/life-starts'";
 
-onLab("bookworm", "an engine that is killed", (lab) => {
-  test("ends its provider, in a change and in a wait; the next run goes on", async (t) => {
+onLab("bookworm", "a killed Pulumi engine", (lab) => {
+  test("ends its provider during a change or a wait, and the next run completes the work", async (t) => {
     await makeUnit(t, lab(), "life-one", [slowStop]);
     await makeUnit(t, lab(), "life-slow", [slowStart]);
     await onEveryNode(
@@ -130,8 +130,8 @@ onLab("bookworm", "an engine that is killed", (lab) => {
   });
 });
 
-onLab("bookworm", "what a person is told", (lab) => {
-  test("stands once, under its resource; a stale output is named", async (t) => {
+onLab("bookworm", "messages of a run", (lab) => {
+  test("appear once under their resource, and warn about an outdated output", async (t) => {
     await makeUnit(t, lab(), "life-one");
     const text = (last: number, more: object) =>
       programOf(
@@ -144,40 +144,40 @@ onLab("bookworm", "what a person is told", (lab) => {
 
     const told = (outcome: Outcome) =>
       succeeded(outcome)
-        .diagnostics.filter(({ message }) => /foreseen: /.test(message))
+        .diagnostics.filter(({ message }) => /expected: /.test(message))
         .map(({ urn = "", message }) => `${nameOf(urn)} < ${message.trim()}`)
         .sort();
-    const alone = /^web_ip < foreseen: web_ip: this change will restart web_ip/;
+    const alone = /^web_ip < expected: web_ip: this change will restart web_ip/;
     project.writeProgram(text(32, {}));
     const preview = told(await project.preview());
     assert.equal(preview.length, 1, preview.join("\n"));
     assert.match(preview[0]!, alone);
 
-    // As a person does it: the preview, and the update after it.
+    // A plain "pulumi up" runs a preview and then the update.
     const up = await project.pulumi([
       ...["up", "--yes", "--stack", "test", "--color=never"],
     ]);
     const lines = succeeded(up)
       .output.split("\n")
       .map((line) => line.trim())
-      .filter((line) => line.startsWith("foreseen: "));
+      .filter((line) => line.startsWith("expected: "));
     assert.deepEqual(
       lines.map((line) => `web_ip < ${line}`),
       preview,
     );
 
-    // The same where no preview was seen; all resources are asked about at once.
+    // Without a preview, and with all diffs running in parallel, each message also appears once.
     project.env.PULUMI_PARALLEL_DIFF = "true";
     project.writeProgram(text(33, { monitorInterval: "20s" }));
     const outcome = await project.up();
     const both = told(outcome);
     assert.match(both.join("\n"), /web_ip/);
     assert.equal(new Set(both).size, both.length, both.join("\n"));
-    for (const line of both) assert.doesNotMatch(line, /cannot be foreseen/);
+    for (const line of both) assert.doesNotMatch(line, /cannot be predicted/);
     // Simulations that block each other on the node run into one of these limits.
     assert.doesNotMatch(
       outcome.output,
-      /looking at single changes has taken|could not be checked|did not end within/,
+      /simulating individual changes has taken|could not be checked|could not check|did not finish within/,
     );
     noWaitTimedOut(outcome);
 

@@ -46,17 +46,17 @@ function program({
   );
 }
 
-function foreseenIn({ diagnostics }: Outcome): string[] {
+function predictionsIn({ diagnostics }: Outcome): string[] {
   return diagnostics
     .flatMap(({ message }) => message.split("\n"))
-    .filter((line) => line.startsWith("foreseen: "))
-    .map((line) => line.replace("foreseen: ", ""))
+    .filter((line) => line.startsWith("expected: "))
+    .map((line) => line.replace("expected: ", ""))
     .sort();
 }
 
 for (const suite of suitesOr("trixie"))
-  onLab(suite, "what a change will do", (lab) => {
-    test("is told in preview, and is what happens then", async (t) => {
+  onLab(suite, "the predicted effects of a change", (lab) => {
+    test("are shown in the preview, and match what the cluster then does", async (t) => {
       for (const unit of ["life-one", "life-two"])
         await makeUnit(t, lab(), unit);
       const project = await makeProject(t, lab(), { program: program({}) });
@@ -77,7 +77,7 @@ for (const suite of suitesOr("trixie"))
       ) => {
         const before = await configuration(lab());
         project.writeProgram(text);
-        const told = foreseenIn(succeeded(await project.preview(args)));
+        const told = predictionsIn(succeeded(await project.preview(args)));
         assert.equal(await configuration(lab()), before, "it was changed");
         assert.equal(told.length, expected.length, told.join("\n"));
         for (const [index, words] of expected.entries())
@@ -88,7 +88,7 @@ for (const suite of suitesOr("trixie"))
             );
           else assert.match(told[index]!, words);
       };
-      // What is said here, both versions say alike.
+      // These messages do not depend on the Pacemaker version.
       if (suite === "bookworm") {
         const unchanged = await configuration(lab());
         project.writeProgram(program({ unit: "no-such-unit" }));
@@ -98,12 +98,12 @@ for (const suite of suitesOr("trixie"))
         );
         assert.equal(await configuration(lab()), unchanged);
         await preview(program({ inputs: { resourceId: "web_daemon" } }), [
-          /^altogether, deletions left out: .*web_service stops on .*theirs restarts on .*1 start\.$/,
-          `web_daemon: takes the place of web_service, which stops on ${node}; it starts on ${node}.`,
+          /^in total, not counting deletions: .*web_service stops on .*theirs restarts on .*1 start\.$/,
+          `web_daemon: replaces web_service, which stops on ${node}; it starts on ${node}.`,
         ]);
       }
 
-      // Pulumi does not ask about all of the program: the change is looked at by itself.
+      // With --target, the provider does not see the whole program, and simulates the change alone.
       await preview(
         program({ last: 32 }),
         [
@@ -112,7 +112,7 @@ for (const suite of suitesOr("trixie"))
         ["--target", "**::web_ip"],
       );
 
-      // What a refresh finds is told once, with all else.
+      // Drift that a refresh finds is reported once, together with the other changes.
       await pcs(
         "resource",
         "update",
@@ -124,7 +124,7 @@ for (const suite of suitesOr("trixie"))
       await preview(
         program({ last: 32 }),
         [
-          /^altogether, deletions left out: /,
+          /^in total, not counting deletions: /,
           `web_ip: is changed, and restarts on ${node}.`,
           `web_service: is changed, and restarts on ${node}.`,
         ],
@@ -171,7 +171,7 @@ for (const suite of suitesOr("trixie"))
       await made(
         program({ last: 32, inputs, more }),
         [
-          /^altogether, deletions left out: .*web_service restarts on .*1 start\.$/,
+          /^in total, not counting deletions: .*web_service restarts on .*1 start\.$/,
           `web_more: is new, and starts on ${node}.`,
           `web_service: is not changed, but restarts on ${node}.`,
         ],
@@ -199,9 +199,9 @@ for (const suite of suitesOr("trixie"))
         ["stop web_service"],
       );
 
-      // A group goes: Pulumi says nothing of that, and its members stop all the same.
+      // Pulumi does not tell the provider that the group will be deleted, but its members still have to stop.
       await preview(programOf(address("web_ip", 32), address("web_more", 33)), [
-        /^altogether, deletions left out: .*web_ip (restarts|moves) /,
+        /^in total, not counting deletions: .*web_ip (restarts|moves) /,
         /^web_ip: is changed, and (restarts|moves) /,
         /^web_more: is changed, and (restarts|moves) /,
       ]);
@@ -211,7 +211,7 @@ for (const suite of suitesOr("trixie"))
 for (const suite of suitesOr("bookworm"))
   onLab(
     suite,
-    "what many changes, and one of several steps, will do",
+    "the predicted effects of many changes and of multi-step changes",
     (lab) => {
       const dummy = (name: string, inputs: object = {}) =>
         [
@@ -220,7 +220,7 @@ for (const suite of suitesOr("bookworm"))
           { agent: "ocf:pacemaker:Dummy", ...inputs },
         ] as unknown as Declaration;
 
-      test("is told once of each, by as few remote commands as of one", async (t) => {
+      test("are shown once for each of 12 resources, without separate remote commands", async (t) => {
         const ids = Array.from({ length: 12 }, (_, at) => `one${at + 10}`);
         const all = (version: string) =>
           programOf(
@@ -238,9 +238,11 @@ for (const suite of suitesOr("bookworm"))
         project.env.PACEMAKER_DEBUG = "1";
         const preview = succeeded(await project.preview());
         assert.deepEqual(
-          foreseenIn(preview).map((line) => line.replace(/ \(its last .*/, "")),
+          predictionsIn(preview).map((line) =>
+            line.replace(/ \(its last .*/, ""),
+          ),
           [
-            "altogether, deletions left out: 12 restart.",
+            "in total, not counting deletions: 12 restarts.",
             ...ids.map(
               (id) =>
                 `${id}: is changed, and restarts on ${found.get(id)!.nodes[0]}`,
@@ -248,13 +250,13 @@ for (const suite of suitesOr("bookworm"))
           ],
         );
         for (const { urn = "", message } of preview.diagnostics)
-          if (message.startsWith("foreseen: one"))
-            assert.ok(message.startsWith(`foreseen: ${nameOf(urn)}: `), urn);
-        // All that is asked goes through the one session of each node.
+          if (message.startsWith("expected: one"))
+            assert.ok(message.startsWith(`expected: ${nameOf(urn)}: `), urn);
+        // All queries use the shared session of each node.
         assert.deepEqual(remoteCommands(preview), []);
       });
 
-      test("a member that leaves its group is not said to stop, and another unit is disabled", async (t) => {
+      test("include disabling a new unit, and a restart or move for a member that leaves its group", async (t) => {
         for (const unit of ["life-one", "life-two"])
           await makeUnit(t, lab(), unit);
         const project = await makeProject(t, lab(), { program: program({}) });
@@ -262,7 +264,7 @@ for (const suite of suitesOr("bookworm"))
         const node = await whereAre(lab(), ["web_ip", "web_service"]);
         await onEveryNode(lab(), "systemctl enable --quiet life-two");
         project.writeProgram(program({ unit: "life-two" }));
-        const [commands, change, ...more] = foreseenIn(
+        const [commands, change, ...more] = predictionsIn(
           succeeded(await project.preview()),
         );
         assert.match(
@@ -284,7 +286,7 @@ for (const suite of suitesOr("bookworm"))
             group("web", ["web_ip"]),
           ),
         );
-        const told = foreseenIn(succeeded(await project.preview()));
+        const told = predictionsIn(succeeded(await project.preview()));
         succeeded(await project.up());
         const now = await whereAre(lab(), ["web_service"]);
         const what =
@@ -292,13 +294,13 @@ for (const suite of suitesOr("bookworm"))
         assert.deepEqual(
           told.map((line) => line.replace(/ \(.*/, "")),
           [
-            `altogether, deletions left out: web_service ${what}`,
+            `in total, not counting deletions: web_service ${what}`,
             `web_service: is changed, and ${what}`,
           ],
         );
       });
 
-      test("a secret that changes counts for the command, and is not shown", async (t) => {
+      test("the preview command detects a changed secret without printing it", async (t) => {
         const text = (secret: string, priority = 1) => `
 new pacemaker.Primitive("db", { connection, agent: "ocf:pacemaker:Dummy", meta: { priority: ${priority} },
   options: { state: pulumi.secret("/run/${secret}") } });`;
@@ -339,23 +341,28 @@ new pacemaker.Primitive("db", { connection, agent: "ocf:pacemaker:Dummy", meta: 
     },
   );
 
-onLab("bookworm", "what a change will do where something has failed", (lab) => {
-  test("counts with the failures that it will forget", async (t) => {
-    // The agent takes a multicast address, and the kernel does not.
-    const broken = address("lone_ip", 34, {
-      ...{ ip: "ff02::34", cidrNetmask: 64, nic: "eth0" },
+onLab(
+  "bookworm",
+  "the predicted effects of a change to a failed resource",
+  (lab) => {
+    test("take into account that the update clears the failures", async (t) => {
+      // The agent takes a multicast address, and the kernel does not.
+      const broken = address("lone_ip", 34, {
+        ...{ ip: "ff02::34", cidrNetmask: 64, nic: "eth0" },
+      });
+      const project = await makeProject(t, lab(), {
+        program: programOf(broken),
+      });
+      failedWith(await project.up(), "lone_ip");
+      project.writeProgram(programOf(address("lone_ip", 34)));
+      const [told, ...more] = predictionsIn(succeeded(await project.preview()));
+      assert.deepEqual(more, []);
+      const [, node] =
+        /^lone_ip: this change will start lone_ip on (\S+)\.$/.exec(
+          told ?? "",
+        ) ?? assert.fail(told);
+      succeeded(await project.up());
+      assert.equal(await whereAre(lab(), ["lone_ip"]), node);
     });
-    const project = await makeProject(t, lab(), {
-      program: programOf(broken),
-    });
-    failedWith(await project.up(), "lone_ip");
-    project.writeProgram(programOf(address("lone_ip", 34)));
-    const [told, ...more] = foreseenIn(succeeded(await project.preview()));
-    assert.deepEqual(more, []);
-    const [, node] =
-      /^lone_ip: this change will start lone_ip on (\S+)\.$/.exec(told ?? "") ??
-      assert.fail(told);
-    succeeded(await project.up());
-    assert.equal(await whereAre(lab(), ["lone_ip"]), node);
-  });
-});
+  },
+);

@@ -1,4 +1,4 @@
-/** What `pulumi preview` says of the whole program, and what neither it nor an update lets through. */
+/** Checks the predictions of `pulumi preview` against a live cluster, and the enforcement of maxDisruption. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
@@ -25,23 +25,23 @@ const stack = (last: number, inputs: Record<string, unknown> = {}) =>
     group("web", members, inputs),
   );
 
-/** What is foreseen, and what is warned of, each message with all its lines. */
-function toldIn({ diagnostics }: Outcome): string[] {
+/** Returns the predictions and the group's warnings, sorted. A message can have several lines. */
+function previewMessages({ diagnostics }: Outcome): string[] {
   return diagnostics
     .filter(({ message }) => !message.includes("pacemaker: "))
     .map(({ message }) => message.trim())
-    .filter((message) => /^(foreseen|web): /.test(message))
+    .filter((message) => /^(expected|web): /.test(message))
     .sort();
 }
 
-onLab("bookworm", "the whole of a program in preview", (lab) => {
-  test("says what becomes of what is new, and lets nothing be disturbed beyond maxDisruption", async (t) => {
+onLab("bookworm", "the preview of a whole program", (lab) => {
+  test("predicts where new resources start, and refuses changes that exceed maxDisruption", async (t) => {
     await makeUnit(t, lab(), "gate-one");
     // The machine that the clients are on has that address.
     const taken = await makeProject(t, lab(), { program: stack(1) });
     assert.match(
       succeeded(await taken.preview()).output,
-      /lint: web_ip: 192\.0\.2\.1 answers, though the cluster runs it nowhere/,
+      /lint: web_ip: 192\.0\.2\.1 responds, although the cluster does not run it on any node/,
     );
     const env = { PACEMAKER_DEBUG: "1" };
     const project = await makeProject(t, lab(), { program: stack(31), env });
@@ -49,15 +49,15 @@ onLab("bookworm", "the whole of a program in preview", (lab) => {
     const [, node] =
       /web_ip: is new, and starts on (\S+)\./.exec(created.output) ??
       assert.fail(created.output);
-    assert.deepEqual(toldIn(created), [
-      "foreseen: altogether, deletions left out: 2 start.",
-      `foreseen: web_ip: is new, and starts on ${node}.`,
-      `foreseen: web_service: is new, and starts on ${node}.`,
+    assert.deepEqual(previewMessages(created), [
+      "expected: in total, not counting deletions: 2 starts.",
+      `expected: web_ip: is new, and starts on ${node}.`,
+      `expected: web_service: is new, and starts on ${node}.`,
     ]);
-    // Also of the first one that Pulumi asks about.
+    // Each message appears under its resource, including the first one that Pulumi checks.
     for (const id of members) {
       const told = created.diagnostics.find(({ message }) =>
-        message.startsWith(`foreseen: ${id}: `),
+        message.startsWith(`expected: ${id}: `),
       );
       assert.match(told?.urn ?? "", new RegExp(`::${id}$`));
     }
@@ -67,22 +67,22 @@ onLab("bookworm", "the whole of a program in preview", (lab) => {
     succeeded(await project.up());
     assert.equal(await whereAre(lab(), members), node);
 
-    // Another state knows nothing of them.
+    // A second stack has none of the resources in its state, so it adopts them.
     const other = await makeProject(t, lab(), { program: stack(31) });
-    assert.deepEqual(toldIn(succeeded(await other.preview())), [
-      "foreseen: altogether, deletions left out: nothing starts, stops or moves.",
+    assert.deepEqual(previewMessages(succeeded(await other.preview())), [
+      "expected: in total, not counting deletions: nothing starts, stops or moves.",
       ...["web", ...members].map(
         (id) =>
-          `foreseen: ${id}: is there as it is declared, and is taken over untouched.`,
+          `expected: ${id}: already exists as declared, and is adopted unchanged.`,
       ),
     ]);
 
-    // An address that is another one restarts what comes after it: neither preview nor an update without one does it.
+    // A new address would restart the later members. Both the preview and the update refuse that.
     const made = await configuration(lab());
     project.writeProgram(stack(32, { maxDisruption: "reload" }));
     failedWith(
       await project.preview(),
-      'this change would disturb more than is declared of web (maxDisruption "reload"): web_ip restarts on',
+      'this change would exceed the disruption limit of web (maxDisruption "reload"): web_ip restarts on',
       /web_service restarts on .* PACEMAKER_MAX_DISRUPTION=restart in the environment/,
     );
     const operations = await Operations.watch(lab());
@@ -95,9 +95,9 @@ onLab("bookworm", "the whole of a program in preview", (lab) => {
     );
     failedWith(
       await project.up(),
-      'this change would disturb more than is declared of web_ip (maxDisruption "reload"): web_ip restarts on',
+      'this change would exceed the disruption limit of web_ip (maxDisruption "reload"): web_ip restarts on',
     );
-    // The limit of the group counts when another one is changed, also where nobody has looked before; and so when one is deleted.
+    // The group's limit applies to a change of a member, even without a preview.
     const limited = group("web", members, { maxDisruption: "reload" });
     project.writeProgram(
       programOf(
@@ -108,7 +108,7 @@ onLab("bookworm", "the whole of a program in preview", (lab) => {
     );
     failedWith(
       await project.up(["--skip-preview"]),
-      'this change would disturb more than is declared of web (maxDisruption "reload"): web_ip restarts on',
+      'this change would exceed the disruption limit of web (maxDisruption "reload"): web_ip restarts on',
     );
     assert.equal(await configuration(lab()), made);
     assert.deepEqual(await operations.words(), []);
@@ -118,14 +118,14 @@ onLab("bookworm", "the whole of a program in preview", (lab) => {
     delete project.env.PACEMAKER_MAX_DISRUPTION;
   });
 
-  test("warns of the loss that what is to survive it would not, and touches nothing for that", async (t) => {
+  test("warns if a group would not survive a node loss, and writes neither limit to the CIB", async (t) => {
     await makeUnit(t, lab(), "gate-one");
     const project = await makeProject(t, lab(), {
       program: stack(31, { survives: 1 }),
     });
     succeeded(await project.up());
     const node = await whereAre(lab(), members);
-    assert.deepEqual(toldIn(succeeded(await project.preview())), []);
+    assert.deepEqual(previewMessages(succeeded(await project.preview())), []);
     const others = lab().nodes.flatMap(({ name }) =>
       name === node ? [] : [name],
     );
@@ -135,17 +135,19 @@ onLab("bookworm", "the whole of a program in preview", (lab) => {
         ...["location", "web", "avoids", one],
       );
     const banned = await configuration(lab());
-    const [warning = "", ...more] = toldIn(succeeded(await project.preview()));
+    const [warning = "", ...more] = previewMessages(
+      succeeded(await project.preview()),
+    );
     assert.deepEqual(more, []);
     assert.match(
       warning,
       new RegExp(
-        `^web: would not survive the loss of ${node}, though survives is 1: web_ip, web_service would run nowhere:\n`,
+        `^web: would not survive the loss of ${node}, although survives is 1: web_ip, web_service would not run on any node:\n`,
       ),
     );
     for (const one of others)
       assert.match(warning, new RegExp(`web is banned from ${one} by`));
-    // How much may be disturbed, and what is to be survived, is nothing of the cluster's.
+    // maxDisruption and survives are not stored in the CIB.
     project.writeProgram(stack(31, { maxDisruption: "none" }));
     assert.deepEqual(succeeded(await project.up()).changes, {
       same: 3,
@@ -153,7 +155,7 @@ onLab("bookworm", "the whole of a program in preview", (lab) => {
     });
     assert.equal(await configuration(lab()), banned);
 
-    // What cannot start anyway is disturbed by nobody.
+    // A resource that cannot start anyway does not count as disrupted.
     const pcs = (...words: string[]) => onNode(lab(), node, "pcs", ...words);
     const dummy = "ocf:pacemaker:Dummy";
     await pcs("resource", "create", "off", dummy, "--disabled");
@@ -164,7 +166,7 @@ onLab("bookworm", "the whole of a program in preview", (lab) => {
     succeeded(await project.preview());
     succeeded(await project.up());
 
-    // Who leaves a group that may be moved stands alone then; both changes are made at once.
+    // One run raises the group's limit to "move" and removes a member from the group.
     project.writeProgram(
       programOf(
         address("web_ip", 31, web),

@@ -22,8 +22,8 @@ const second = new pacemaker.FloatingIp("second", { connection, ip: "192.0.2.26"
 const smtp = new pacemaker.SmtpStack("${name}", { connection, ip, cidrNetmask, ${more} }, ${options});
 `;
 
-onLab("bookworm", "what changes hands", (lab) => {
-  test("units and addresses, whichever is declared first", async (t) => {
+onLab("bookworm", "changes to an SmtpStack", (lab) => {
+  test("passes a unit and an address to resources that are declared earlier, and refuses a unit that is still in use", async (t) => {
     const before = await configuration(lab());
     for (const unit of ["life-one", "life-two", "life-three"])
       await makeUnit(t, lab(), unit);
@@ -62,17 +62,16 @@ onLab("bookworm", "what changes hands", (lab) => {
     );
     failedWith(
       await project.preview(),
-      "the cluster's resource older manages systemd:life-two already",
+      "the cluster's resource older already manages systemd:life-two",
     );
     succeeded(await project.destroy());
     assert.equal(await configuration(lab()), before);
   });
 
-  test("a stack takes a second address, another name, and is looked at after a failover", async (t) => {
+  test("adds a second address, renames the stack, and checks its port after a failover", async (t) => {
     assert.equal(labConnection(lab()).hosts.length, 3);
     const project = await makeProject(t, lab(), { program: stackOf("smtp") });
-    const waits =
-      "second: its group smtp-stack does not name it among its members";
+    const waits = "second: its group smtp-stack does not list it as a member";
     const alone = succeeded(await project.up());
     assert.ok(alone.output.includes(waits), alone.output);
     const again = nothingChanged(await project.up());
@@ -117,7 +116,7 @@ onLab("bookworm", "what changes hands", (lab) => {
     );
     failedWith(await project.up(), "nothing listens on port 25 there");
     await configure("all");
-    // By Pacemaker: whoever restarts it behind its back races with its monitor.
+    // Restart through Pacemaker, because a direct restart races with the monitor.
     await onNode(
       lab(),
       now,

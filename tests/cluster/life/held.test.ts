@@ -113,13 +113,13 @@ for (const suite of suitesOr("trixie"))
       write("life-two", "other_ip", "solo2_ip");
       failedWith(
         await project.up(),
-        "solo is disabled by an operator (target-role=Stopped), and would be lost with its last member solo_ip",
+        "solo is disabled by an operator (target-role=Stopped), and that setting would be lost when the group is removed with its last member solo_ip",
       );
       await pcs("pcs resource enable solo");
       const replaced = succeeded(await project.up());
       assert.match(
         replaced.output,
-        /solo: is named by .*cli-ban-solo-on-\S+, the tag theirs/,
+        /solo: is referenced by .*cli-ban-solo-on-\S+, the tag theirs/,
       );
       assert.equal(await byId(lab(), "theirs"), undefined);
       assert.ok(await byId(lab(), "solo2_ip"));

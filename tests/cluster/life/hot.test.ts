@@ -32,8 +32,8 @@ const queued = (lab: Lab) =>
   );
 
 for (const suite of suitesOr("trixie"))
-  onLab(suite, "a stack that stands by hot", (lab) => {
-    test("runs on every node, moves only the address, changes to cold and back without a stop, and goes in order", async (t) => {
+  onLab(suite, "an SmtpStack with hot standby", (lab) => {
+    test("runs on every node, moves only the address, switches to cold and back without a stop, and is destroyed in order", async (t) => {
       const before = await configuration(lab());
       const project: Project = await makeProject(t, lab(), {
         program: stackOf("hot"),
@@ -80,7 +80,7 @@ for (const suite of suitesOr("trixie"))
         node = other;
       });
 
-      // Mail that waits on a node which serves nobody: nothing of what follows may touch it.
+      // Queue a message on a passive node. The following steps must leave it there.
       const passive = lab().nodes.find(({ name }) => name !== node)!.name;
       await onNode(
         lab(),
@@ -100,7 +100,7 @@ for (const suite of suitesOr("trixie"))
       project.writeProgram(stackOf("cold"));
       assert.match(
         failedWith(await project.preview(), "smtp-stack").output,
-        new RegExp(`no Postfix delivers it: on ${passive} 1 message`),
+        new RegExp(`no Postfix to deliver it: ${passive} has 1 message`),
       );
       const leave = `, strandedMail: "leave"`;
       for (const [standby, wanted] of [
@@ -143,7 +143,7 @@ for (const suite of suitesOr("trixie"))
     });
 
     if (suitesOr("bookworm").includes(suite))
-      test("a change between the two that fails is undone, while clients are served", async (t) => {
+      test("rolls back a failed change of the standby mode while it keeps serving clients", async (t) => {
         const rollback = ", rollback: true";
         const project: Project = await makeProject(t, lab(), {
           program: stackOf("cold", rollback),
@@ -216,7 +216,7 @@ for (const suite of suitesOr("trixie"))
         succeeded(await project.destroy());
       });
 
-    test("changes beside a template, which pcs 0.12 stumbles over", async (t) => {
+    test("changes its standby mode in a CIB with a template, which pcs 0.12 mishandles", async (t) => {
       const sh = (script: string) =>
         onNode(lab(), "node-01", "/bin/sh", "-ec", script);
       const dummy = `class="ocf" provider="pacemaker" type="Dummy"`;

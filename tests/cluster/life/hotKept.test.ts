@@ -1,4 +1,4 @@
-/** What a stack that stands by hot refuses, and what becomes of it where others have their hands on it. */
+/** Checks when hot standby is refused, and how it handles drift, replacement and adoption. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
@@ -18,8 +18,8 @@ import { takenOverWhole } from "../commands/adoptedProject";
 import { inAnyOrder, sampled, stackOf } from "./hotStack";
 
 // Nothing in it depends on Pacemaker's version.
-onLab("bookworm", "a stack that stands by hot, among others", (lab) => {
-  test("is refused where Postfix cannot, and kept as declared whatever others do", async (t) => {
+onLab("bookworm", "an SmtpStack with hot standby and manual changes", (lab) => {
+  test("is refused if Postfix binds to the address, and is restored after drift and replacement", async (t) => {
     const before = await configuration(lab());
     const project: Project = await makeProject(t, lab(), { program: "" });
     const second = `, members: [{ id: second.resourceId, place: "before" }]`;
@@ -35,7 +35,7 @@ ${stackOf("hot", second)}`);
     );
     failedWith(
       await project.preview(),
-      `on node-02: inet_interfaces names ${lab().floatingAddress}, and where that is not, Postfix cannot bind to it`,
+      `on node-02: inet_interfaces contains ${lab().floatingAddress}, so on a node without that address Postfix cannot bind to it`,
     );
     await sh("node-02", "postconf -X inet_interfaces");
     assert.equal((await configuration(lab())).includes("smtp_service"), false);
@@ -51,7 +51,7 @@ ${stackOf("hot", second)}`);
     nothingChanged(await project.up(["--refresh", "--expect-no-changes"]));
     await takenOverWhole(t, lab());
 
-    // What others change is shown, and mended.
+    // An update with a refresh repairs manual changes.
     for (const script of [
       `pcs resource meta smtp_service-clone interleave=false
         pcs constraint delete order-smtp_service-clone-smtp_ip-mandatory
@@ -65,7 +65,7 @@ ${stackOf("hot", second)}`);
       await servesHot(lab());
     }
 
-    // Replaced by force, it stands by as before.
+    // A forced replacement restores the same configuration.
     await sampled(t, lab(), "replaced", async () => {
       for (const [flag, name] of [
         ["--target-replace", "smtp_service"],
@@ -82,7 +82,7 @@ ${stackOf("hot", second)}`);
       }
     });
 
-    // What was made by hand in the same words is taken over untouched.
+    // An identical existing configuration is adopted unchanged.
     const others = (await project.resources()).filter(
       ({ type }) => !/Stack$|providers/.test(type),
     );

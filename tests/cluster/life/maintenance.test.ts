@@ -56,7 +56,7 @@ for (const suite of suitesOr("bookworm"))
       assert.doesNotMatch(succeeded(await project.preview()).output, /refused/);
       assert.match(
         succeeded(await project.up()).output,
-        /The change is in the CIB, and waits until "pcs property set maintenance-mode=false" ends that/,
+        /The change is in the CIB, and takes effect after you run "pcs property set maintenance-mode=false"/,
       );
       nothingChanged(await project.up());
       await pcs("property", "set", "maintenance-mode=false");
@@ -69,7 +69,7 @@ for (const suite of suitesOr("bookworm"))
       const { output } = succeeded(await project.up());
       assert.ok(
         output.includes(
-          `waits until "pcs node unmaintenance ${node}" ends that`,
+          `takes effect after you run "pcs node unmaintenance ${node}"`,
         ),
         output,
       );

@@ -62,7 +62,7 @@ onLab("bookworm", "a group whose members change", (lab) => {
     assert.deepEqual(await membersOf(lab(), "web"), five);
     assert.match(
       inserted.outcome.output,
-      /web: d joins before b, c: Pacemaker restarts what comes after it/,
+      /web: d is inserted before b, c: Pacemaker restarts the members after it/,
     );
 
     // Reordered: the new order counts from the next start on.
@@ -135,8 +135,8 @@ onLab("bookworm", "a group whose members change", (lab) => {
 });
 
 // A service takes its time to start and stop, and must not run where its address is not.
-onLab("bookworm", "a service among the members", (lab) => {
-  test("never runs without its address, whatever joins, leaves or moves", async (t) => {
+onLab("bookworm", "a group that contains a service", (lab) => {
+  test("never runs the service without its address while members join, leave or move", async (t) => {
     const before = await configuration(lab());
     const project = await makeProject(t, lab(), { program: "" });
     const whole = await Operations.watch(lab());

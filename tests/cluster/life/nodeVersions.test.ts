@@ -18,7 +18,7 @@ import { copyModules } from "../harness/modules";
 
 onLab("trixie", "an SmtpStack", (lab) => {
   for (const { node, pulumi } of otherVersions)
-    test(`comes up, stays and goes with Node.js ${node} and @pulumi/pulumi ${pulumi}`, async (t) => {
+    test(`is created, refreshed and destroyed with Node.js ${node} and @pulumi/pulumi ${pulumi}`, async (t) => {
       const clean = await configuration(lab());
       const folder = mkdtempSync(join(tmpdir(), "pacemaker-test-modules-"));
       t.after(() => rmSync(folder, { recursive: true, force: true }));
@@ -31,10 +31,10 @@ onLab("trixie", "an SmtpStack", (lab) => {
         nodeModules,
       });
       project.env.PATH = pathWith(ensureNode(node), project.env.PATH);
-      // Words under their resource rest on what the SDK does not promise.
+      // Attaching a message to its resource relies on undocumented behaviour of the SDK.
       const { diagnostics } = succeeded(await project.preview());
       const told = diagnostics.find(({ message }) =>
-        message.startsWith("foreseen: smtp_ip: is new"),
+        message.startsWith("expected: smtp_ip: is new"),
       );
       assert.match(told?.urn ?? "", /::smtp_ip$/);
       succeeded(await project.up());

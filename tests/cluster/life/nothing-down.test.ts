@@ -33,14 +33,15 @@ onLab("bookworm", "an update that cannot succeed", (lab) => {
   const hide = `mv ${agent} /root/IPaddr2`;
   const heal = `rm -f ${filler}; [ ! -e /root/IPaddr2 ] || mv /root/IPaddr2 ${agent}`;
 
-  test("leaves every unit running and enabled, and says why; another node stages where one has no room", async (t) => {
+  test("leaves every unit running and enabled, reports the cause, and stages on another node if one disk is full", async (t) => {
     t.after(() => onEveryNode(lab(), heal));
     const before = await states();
     const project = await makeProject(t, lab(), {
       program: smtpStack.program,
     });
     const everywhere = (command: string) => () => onEveryNode(lab(), command);
-    const optIn = "smtp_service: Pacemaker would not start it as things stand";
+    const optIn =
+      "smtp_service: Pacemaker would not start it in the cluster's current state";
     const refused = async (
       how: "preview" | "up",
       words: string,
@@ -51,7 +52,7 @@ onLab("bookworm", "an update that cannot succeed", (lab) => {
       const made = await configuration(lab());
       const { output } = failedWith(await project[how](), words);
       assert.deepEqual(await states(), before, output);
-      // What nothing forbids waits for the next run.
+      // In an opt-in cluster, the resources that were not refused stay in the CIB for the next run.
       if (words !== optIn)
         assert.equal(await configuration(lab()), made, output);
       await end();
@@ -70,7 +71,7 @@ onLab("bookworm", "an update that cannot succeed", (lab) => {
     );
     await refused(
       "up",
-      "the cluster's resource theirs holds the address 192.0.2.25 already",
+      "the cluster's resource theirs already manages the address 192.0.2.25",
       () =>
         pcs(
           "pcs resource create theirs ocf:heartbeat:IPaddr2 ip=192.0.2.25 meta target-role=Stopped",
@@ -104,11 +105,11 @@ onLab("bookworm", "an update that cannot succeed", (lab) => {
   });
 });
 
-onLab("bookworm", "a unit that gives way to another", (lab) => {
+onLab("bookworm", "a change of a resource's unit", (lab) => {
   const pcs = (script: string) =>
     onNode(lab(), "node-01", "/bin/sh", "-ec", script);
 
-  test("leaves no failure on record: a wrapper to its instance, by adopt to an alias, and behind what is disabled", async (t) => {
+  test("records no failure for a wrapper's instance, an adopted alias, or a member after a disabled one", async (t) => {
     await makeUnit(t, lab(), "wrap", [
       ...["Type=oneshot", "RemainAfterExit=yes"],
       ...["[Unit]", "Wants=wrap@-.service"],
@@ -142,8 +143,11 @@ onLab("bookworm", "a unit that gives way to another", (lab) => {
       program: declare("wrap", { followWrapper: true }),
     });
     const made = succeeded(await project.up());
-    assert.match(made.output, /Set unit to "wrap@-" to have that one run/);
-    assert.match(made.output, /off is disabled by an operator .* left so/);
+    assert.match(made.output, /Set unit to "wrap@-" to run that unit instead/);
+    assert.match(
+      made.output,
+      /off is disabled by an operator .* it was left stopped/,
+    );
     // As the warning says.
     project.writeProgram(declare("wrap@-", {}));
     succeeded(await project.up());

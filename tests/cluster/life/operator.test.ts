@@ -84,7 +84,7 @@ onLab("bookworm", "what operators do", (lab) => {
       assert.match(
         told.output,
         new RegExp(
-          `${disabled} is disabled by an operator \\(target-role=Stopped\\); left so`,
+          `${disabled} is disabled by an operator \\(target-role=Stopped\\); it was left stopped`,
         ),
       );
       noWaitTimedOut(told);
@@ -148,9 +148,9 @@ onLab("bookworm", "what operators do", (lab) => {
     // Gone with what named it, and with nothing else.
     const gone = succeeded(await project.destroy());
     for (const words of [
-      /web_service: is named by .*location-web_service-\S+/,
-      /web_ip: is named by the tag mixed/,
-      /web: is named by .*cli-ban-web-on-/,
+      /web_service: is referenced by .*location-web_service-\S+/,
+      /web_ip: is referenced by the tag mixed/,
+      /web: is referenced by .*cli-ban-web-on-/,
     ])
       assert.match(gone.output, words);
     const left = await configuration(lab());

@@ -1,4 +1,4 @@
-/** What `pulumi-pacemaker preview` says of a change, held against what Pacemaker then did. */
+/** Compares the predictions of `pulumi-pacemaker preview` with what Pacemaker then does. */
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -63,7 +63,7 @@ for (const suite of suitesOr("trixie"))
       return JSON.parse(stdout) as Report;
     };
 
-    test("says what Pacemaker then does, of every kind of change", async (t) => {
+    test("predicts what Pacemaker does for every kind of change", async (t) => {
       for (const unit of ["one", "two"])
         await makeUnit(t, lab(), `lab-${unit}`);
       const sh = (script: string) =>
@@ -209,7 +209,7 @@ for (const suite of suitesOr("trixie"))
       await stand("delete all", []);
     });
 
-    test("says what the loss of a node would stop, and that is what it stops", async (t) => {
+    test("predicts which resources stop when a node is lost", async (t) => {
       const [first, ...others] = lab().nodes.map(({ name }) => name);
       const agent = "ocf:pacemaker:Dummy";
       const all3 = ["addr", "free", "pinned"];
@@ -245,7 +245,7 @@ for (const suite of suitesOr("trixie"))
       assert.equal(pairs.losses!.length, 6);
       for (const { lost, noQuorum, stopped } of pairs.losses!.slice(3)) {
         assert.equal(lost.length, 2);
-        assert.match(noQuorum!, /of 3 votes 2 are needed, and 2 would be/);
+        assert.match(noQuorum!, /quorum needs 2 of 3 votes, and 2 would be/);
         assert.deepEqual(Object.keys(stopped).sort(), all3);
         assert.match(stopped.free!.join("\n"), /quorum/);
       }
@@ -265,7 +265,7 @@ for (const suite of suitesOr("trixie"))
       );
       await onNode1("pcs property set stonith-enabled=false");
 
-      // So it is.
+      // A real node loss confirms the prediction.
       await stopNode(lab(), first!);
       await waitMissed(lab(), first!);
       await onNode(lab(), others[0]!, "/usr/sbin/crm_resource", "--wait");

@@ -132,7 +132,7 @@ for (const suite of suitesOr("trixie"))
       );
       failedWith(
         await project.up(),
-        "[conflict] web_ip holds web_ip-meta_attributes, to which shares refers (id-ref)",
+        "[conflict] web_ip contains web_ip-meta_attributes, which is referenced by shares (id-ref)",
       );
       write("life-two", 4);
       succeeded(await project.up());
@@ -143,7 +143,7 @@ for (const suite of suitesOr("trixie"))
       const gone = succeeded(await project.destroy());
       assert.match(
         gone.output,
-        /web_service: is named by the ACL role watcher/,
+        /web_service: is referenced by the ACL role watcher/,
       );
       const left = await configuration(lab());
       assert.doesNotMatch(
@@ -245,7 +245,7 @@ onLab("bookworm", "a cluster with clones", (lab) => {
       ],
       [
         address("other_ip", 71),
-        "other_ip: the cluster's resource in_ip holds the address 192.0.2.71 already. It is in the clone inner-clone",
+        "other_ip: the cluster's resource in_ip already manages the address 192.0.2.71. It is in the clone inner-clone",
       ],
       [
         group("inner", ["in_ip", "in_service"]),
@@ -257,7 +257,7 @@ onLab("bookworm", "a cluster with clones", (lab) => {
       ],
       [
         address("free_ip", 77, { group: "box" }),
-        "free_ip: the cluster's configuration uses the id of its group, box, already, for a <bundle>",
+        "free_ip: the cluster's configuration already uses the id of its group, box, for a <bundle>",
       ],
     ] as const) {
       project.writeProgram(programOf(declared));
@@ -265,7 +265,7 @@ onLab("bookworm", "a cluster with clones", (lab) => {
     }
     failedWith(
       await project.up(),
-      "free_ip: the cluster's configuration uses the id of its group, box,",
+      "free_ip: the cluster's configuration already uses the id of its group, box,",
     );
     // Its container has a systemd of its own, and is no node that could be asked.
     project.writeProgram(programOf(service("other", "demo-three")));

@@ -18,7 +18,7 @@ import { makeUnit } from "./programs";
 const starters = {
   "s-upholds": ["Upholds", "again whenever Pacemaker stops it"],
   [String.raw`s-on\x2dfailure`]: ["OnFailure", "whenever it fails"],
-  "s-success": ["OnSuccess", "whenever it ends"],
+  "s-success": ["OnSuccess", "whenever it exits successfully"],
 };
 
 for (const suite of suitesOr("bookworm"))
@@ -91,7 +91,7 @@ for (const suite of suitesOr("bookworm"))
       }
       assert.match(
         preview,
-        /"systemctl disable s-binds\.service" there ends it/,
+        /"systemctl disable s-binds\.service" there to prevent this/,
       );
       assert.deepEqual(
         findings.flatMap(({ command }) => command ?? []),

@@ -97,7 +97,7 @@ for (const suite of suitesOr("bookworm"))
     const pcs = (script: string) =>
       onNode(lab(), "node-01", "/bin/sh", "-ec", script);
 
-    test("what another resource manages under any name, and what cannot run everywhere, is refused in preview", async (t) => {
+    test("the preview refuses a unit that another resource manages under any name, or that is unusable on a node", async (t) => {
       const units = [
         ...["u-service", "u-dot", "u-clone", "u-real", "u-base"],
         "u-template",
@@ -165,10 +165,10 @@ for (const suite of suitesOr("bookworm"))
         k: "u-template",
       });
       const conflict = (id: string, agent: string, more: string) =>
-        `[conflict] ${id}: the cluster's resource ${agent.replace(" ", " manages ")} already. ${more} ${
+        `[conflict] ${id}: the cluster's resource ${agent.replace(" ", " already manages ")}. ${more} ${
           more.startsWith("Remove") || more.startsWith("It is in")
             ? ""
-            : "Where it is this one under another Pulumi name, keep its id (an SmtpStack's: idPrefix) and name the old one in aliases. "
+            : "If you renamed this resource in the program, keep its id (idPrefix for an SmtpStack) and list the old name in aliases. "
         }Nothing was changed.`;
       assert.deepEqual(refused, {
         a: conflict(
@@ -177,7 +177,7 @@ for (const suite of suitesOr("bookworm"))
         ),
         b: conflict(
           ...["b", "by-dot systemd:u-dot.service"],
-          'Set resourceId to "by-dot" to take it over, or remove it first.',
+          'Set resourceId to "by-dot" to adopt it, or remove it first.',
         ),
         c: conflict(
           ...["c", "by-script lsb:u-old"],
@@ -185,22 +185,22 @@ for (const suite of suitesOr("bookworm"))
         ),
         d: conflict(
           ...["d", "by-clone systemd:u-clone"],
-          "It is in the clone by-clone-clone: leave the service to that, or remove it first.",
+          "It is in the clone by-clone-clone: let the clone manage the service, or remove the clone first.",
         ),
         e: conflict(
           ...["e", "by-alias systemd:u-alias"],
-          'That is u-real, or stops and starts it. Set resourceId to "by-alias" and adopt to "update" to take it over, or remove it first.',
+          'That unit is an alias of u-real, or stops and starts it. Set resourceId to "by-alias" and adopt to "update" to adopt it, or remove it first.',
         ),
         f: conflict(
           ...["f", "by-wrapper systemd:postfix"],
           hasWrapper
-            ? 'That is postfix@-, or stops and starts it. Set resourceId to "by-wrapper" and adopt to "update" to take it over, or remove it first.'
-            : 'Set resourceId to "by-wrapper" to take it over, or remove it first.',
+            ? 'That unit is an alias of postfix@-, or stops and starts it. Set resourceId to "by-wrapper" and adopt to "update" to adopt it, or remove it first.'
+            : 'Set resourceId to "by-wrapper" to adopt it, or remove it first.',
         ),
         g:
-          "[conflict] g: Pacemaker alone must start u-base, so it has to be stopped on node-01, node-02, node-03 first, and with it " +
-          'systemd stops u-part.service there. Stop that by hand ("systemctl stop u-part.service"), or have it depend on u-base ' +
-          "no more. Nothing was changed.",
+          "[conflict] g: only Pacemaker may start u-base, so it has to be stopped on node-01, node-02, node-03 first, but then " +
+          'systemd would also stop u-part.service there. Stop the dependent units manually ("systemctl stop u-part.service"), or ' +
+          "remove their dependency on u-base. Nothing was changed.",
         h: unusable("h", "u-lost", "node-03 (LoadState=not-found)"),
         i: unusable(
           ...["i", "u-masked"],
@@ -209,14 +209,14 @@ for (const suite of suitesOr("bookworm"))
         j: unusable("j", "u-bad", "node-03 (LoadState=bad-setting)"),
         k: conflict(
           ...["k", "by-template systemd:u-template"],
-          'Set resourceId to "by-template" to take it over, or remove it first.',
+          'Set resourceId to "by-template" to adopt it, or remove it first.',
         ),
       });
       assert.equal(await configuration(lab()), config);
       assert.deepEqual(await states(lab(), ...units, "u-part", mail), before);
     });
 
-    test("an alias is registered as the unit that it names, and lasts", async (t) => {
+    test("an alias is registered under the unit's real name, which later updates keep", async (t) => {
       await install(t, lab(), ["maria"], {
         maria: ["[Install]", "Alias=mysqldemo.service"],
       });
@@ -227,7 +227,7 @@ for (const suite of suitesOr("bookworm"))
       const made = succeeded(await project.up());
       assert.match(
         made.output,
-        /db: its unit "mysqldemo" is another name of maria\.service/,
+        /db: its unit "mysqldemo" is an alias of maria\.service/,
       );
       assert.match(await configuration(lab()), /id="db"[^>]*type="maria"/);
       const registered = async () =>
@@ -248,7 +248,7 @@ for (const suite of suitesOr("bookworm"))
       assert.deepEqual(await checks(t, lab(), { db: "mysqldemo" }), {});
     });
 
-    test("what systemd does to others with a unit is said in preview, and once", async (t) => {
+    test("side effects on other units are reported once in the preview and once in the update", async (t) => {
       await install(t, lab(), ["co-main", "co-also", "co-rival", "co-idle"], {
         "co-main": [
           "[Install]",
@@ -263,9 +263,9 @@ for (const suite of suitesOr("bookworm"))
       const program = programOf(service("main", "co-main"));
       const project = await makeProject(t, lab(), { program });
       const said = [
-        "main: where Pacemaker starts co-main, systemd stops co-rival.service, which conflicts with it and runs on node-02: ",
-        "main: disabling co-main disables co-also.service with it on node-01, node-02, node-03 (Also= in its [Install] section): ",
-        "main: while co-main is disabled, systemd does not know it as co-alias.service (Alias= in its [Install] section): ",
+        "main: when Pacemaker starts co-main, systemd stops co-rival.service, which conflicts with it and runs on node-02: ",
+        "main: disabling co-main also disables co-also.service on node-01, node-02, node-03 (Also= in its [Install] section), ",
+        "main: while co-main is disabled, systemd does not recognize the alias co-alias.service (Alias= in its [Install] section): ",
       ];
       const saysAll = ({ diagnostics }: Outcome): void => {
         for (const text of said)
@@ -303,7 +303,7 @@ for (const suite of suitesOr("bookworm"))
     });
 
     if (hasWrapper)
-      test("the other instance of a wrapper runs on, now and at the next boot", async (t) => {
+      test("another instance of a wrapper unit keeps running and stays enabled", async (t) => {
         await onEveryNode(
           lab(),
           `cp -a /etc/postfix/main.cf /root/main.cf.kept
@@ -332,9 +332,9 @@ for (const suite of suitesOr("bookworm"))
         const { mail } = await checks(t, lab(), { mail: "postfix@-" });
         assert.equal(
           mail,
-          `[conflict] mail: postfix must not start postfix@- at boot, but it is all that starts ${out} there ` +
-            `(node-01, node-02, node-03). Run "systemctl enable ${out}" and "systemctl disable postfix" on those nodes first: ` +
-            `that stops nothing. Nothing was changed.`,
+          `[conflict] mail: postfix must not start postfix@- at boot, but it is the only unit that starts ${out} there ` +
+            `(node-01, node-02, node-03). Run "systemctl enable ${out}" and "systemctl disable postfix" on those nodes first; ` +
+            `these commands do not stop any service. Nothing was changed.`,
         );
         assert.equal(await configuration(lab()), config);
         assert.deepEqual(await states(lab(), out), running);
@@ -397,11 +397,11 @@ for (const suite of suitesOr("bookworm"))
         });
         assert.match(
           changed.mail ?? "",
-          /^\[conflict\] mail: to run postfix@-, Pacemaker first stops postfix on node-0\d, and with it systemd stops postfix@postfix-out\.service there\./,
+          /^\[conflict\] mail: to run postfix@-, Pacemaker first stops postfix on node-0\d, and systemd would then also stop postfix@postfix-out\.service there\./,
         );
       });
 
-    test("a service that an agent of its own runs is not started a second time", async (t) => {
+    test("a service that an OCF agent already runs is refused", async (t) => {
       await onEveryNode(lab(), "systemctl disable --now --quiet postfix");
       await pcs("pcs resource create theirs ocf:heartbeat:postfix");
       const { smtp_service } = await checks(t, lab(), {
@@ -410,8 +410,8 @@ for (const suite of suitesOr("bookworm"))
       });
       assert.equal(
         smtp_service,
-        `[conflict] smtp_service: the cluster's resource theirs (ocf:heartbeat:postfix) runs the service of ${mail} already, ` +
-          'without its unit. To have smtp_service run it, remove that one first ("pcs resource delete theirs": the service is ' +
+        `[conflict] smtp_service: the cluster's resource theirs (ocf:heartbeat:postfix) already runs the same service as ${mail}, ` +
+          'without using the systemd unit. To have smtp_service run it, remove theirs first ("pcs resource delete theirs": the service is ' +
           "down until smtp_service starts it). Nothing was changed.",
       );
     });

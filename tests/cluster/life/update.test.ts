@@ -27,8 +27,8 @@ import {
 const postfix = { bookworm: "postfix@-", trixie: "postfix" };
 
 for (const suite of suitesOr("trixie"))
-  onLab(suite, "a stack that changes", (lab) => {
-    test("restarts nothing, or what it must, once and in order", async (t) => {
+  onLab(suite, "updates of a running group", (lab) => {
+    test("restart only the resources that must restart, once and in order", async (t) => {
       const before = await configuration(lab());
       await makeUnit(t, lab(), "life-one");
       await onEveryNode(lab(), "systemctl enable --now --quiet life-one");
@@ -62,7 +62,7 @@ for (const suite of suitesOr("trixie"))
       const process = () => processOf(lab(), node, postfix[suite]);
       const first = await process();
 
-      // What Pacemaker takes in its stride.
+      // These changes need no restart.
       const calm = {
         monitorInterval: "20s",
         timeouts: { start: "70s", stop: "80s", monitor: "25s" },
@@ -163,11 +163,11 @@ for (const suite of suitesOr("trixie"))
       assert.deepEqual([moved.tasks, moved.steps], [[], 0]);
       nothingChanged(await project.up(["--expect-no-changes"]));
 
-      // Gone, with what named it and nothing else of theirs.
+      // The destroy removes the references to the resources, and nothing else.
       const gone = succeeded(await project.destroy());
       assert.match(
         gone.output,
-        /mail_service: is named by the constraint location-mail_service\S*, the tag ours/,
+        /mail_service: is referenced by the constraint location-mail_service\S*, the tag ours/,
       );
       assert.equal(
         (await configuration(lab())).replace("\n  <tags>", ""),

@@ -6,7 +6,7 @@ import type { Outcome, Project } from "../harness";
 
 /** Asserts that no wait for the cluster reached its time limit. */
 export function noWaitTimedOut({ output }: Outcome): void {
-  assert.doesNotMatch(output, /but it did not within \d+ s/);
+  assert.doesNotMatch(output, /but timed out after \d+ s/);
   // The provider catches some of these errors. It reports progress after 10 s, 20 s, 40 s and so on, so a wait that
   // timed out has also left a report from the second half of its limit.
   const reports = output.matchAll(

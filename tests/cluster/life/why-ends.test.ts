@@ -9,10 +9,10 @@ const template = (id: string, name: string, value: string) =>
   `<template id="${id}" class="ocf" provider="pacemaker" type="Dummy">${meta(id, name, value)}</template>`;
 const property = (name: string, value: string) =>
   `<crm_config><cluster_property_set id="cib-bootstrap-options"><nvpair id="p-${name}" name="${name}" value="${value}"/></cluster_property_set></crm_config>`;
-const withdrawn = `which this cluster has not been granted: "booth grant T" brings it here; without booth, revoke it at the site that has it, and only then "crm_ticket --ticket T --grant --force"`;
+const withdrawn = `which this cluster has not been granted: run "booth grant T" to grant it to this site; without booth, revoke it at the site that has it, and only then run "crm_ticket --ticket T --grant --force"`;
 
 for (const suite of suitesOr("bookworm"))
-  onLab(suite, "what the named command ends", (lab) => {
+  onLab(suite, "the commands that a diagnosis suggests", (lab) => {
     const sh = (script: string, node = "node-01") =>
       onNode(lab(), node, "/bin/sh", "-ec", script);
     const until = (what: string, id: string, role: string, on?: string) =>
@@ -21,13 +21,13 @@ for (const suite of suitesOr("bookworm"))
         const isThere = on === undefined || found?.nodes.includes(on);
         return found?.role === role && isThere ? found : undefined;
       });
-    /** Looks what is said, and does what it says. */
+    /** Asserts the diagnosis, and runs the commands that it suggests. */
     const ended = async (id: string, lines: readonly string[]) => {
       assert.deepEqual(await causes(lab(), id), lines, id);
       for (const command of commandsIn(lines)) await sh(command);
     };
 
-    test("what keeps Pacemaker from acting, or from a node", async () => {
+    test("fix unmanaged, frozen and multiply active resources, and a clone limit", async () => {
       await modify(
         lab(),
         `<resources>${template("tmpl", "is-managed", "false")}<primitive id="templated" template="tmpl"/>
@@ -39,12 +39,12 @@ for (const suite of suitesOr("bookworm"))
       await until("start", "frozen", "Started");
 
       await ended("templated", [
-        `templated is unmanaged by the template tmpl (is-managed=false): ` +
-          `"cibadmin --delete --force --xpath "//meta_attributes[@id='tmpl-meta']/nvpair[@name='is-managed']"" ends it`,
+        `templated is unmanaged because of the template tmpl (is-managed=false): run ` +
+          `"cibadmin --delete --force --xpath "//meta_attributes[@id='tmpl-meta']/nvpair[@name='is-managed']"" to undo this`,
       ]);
       await until("start", "templated", "Started");
       await ended("no", [
-        `no-clone runs on no node (clone-node-max=0): "pcs resource meta no-clone clone-node-max=" ends it`,
+        `no-clone runs on no node (clone-node-max=0): run "pcs resource meta no-clone clone-node-max=" to undo this`,
       ]);
       await until("start", "no", "Started");
 
@@ -55,8 +55,8 @@ for (const suite of suitesOr("bookworm"))
       );
       await until("be seen", "late", "Stopped");
       await ended("late", [
-        `late is unmanaged by the resource defaults (hands-off) (is-managed=false): ` +
-          `"pcs resource defaults set update hands-off meta is-managed=" ends it`,
+        `late is unmanaged because of the resource defaults (hands-off) (is-managed=false): run ` +
+          `"pcs resource defaults set update hands-off meta is-managed=" to undo this`,
       ]);
       await until("start", "late", "Started");
 
@@ -72,11 +72,11 @@ for (const suite of suitesOr("bookworm"))
           ? true
           : undefined,
       );
-      const left = `frozen is left as it is (loss-policy=freeze of the constraint tied) without the ticket T, ${withdrawn}`;
+      const left = `frozen is frozen in its current state (loss-policy=freeze in the constraint tied) because it needs the ticket T, ${withdrawn}`;
       assert.deepEqual(await causes(lab(), "frozen"), [left]);
       await assert.rejects(
         removePrimitive(clusterAs(lab()), "frozen", undefined),
-        /Pacemaker leaves frozen as it is on node-0\d, and does not stop it. frozen is left as it is \(loss-policy=freeze of the constraint tied\) without the ticket T, which this cluster has not been granted: "booth grant T" brings it here; without booth, revoke it at the site that has it, and only then "crm_ticket --ticket T --grant --force", and run this again\./,
+        /frozen is blocked on node-0\d, so Pacemaker does not stop it. frozen is frozen in its current state \(loss-policy=freeze in the constraint tied\) because it needs the ticket T, which this cluster has not been granted: run "booth grant T" to grant it to this site; without booth, revoke it at the site that has it, and only then run "crm_ticket --ticket T --grant --force", and run this again\./,
       );
       for (const command of commandsIn([left])) await sh(command);
       await until("stop", "frozen", "Stopped");
@@ -91,8 +91,8 @@ for (const suite of suitesOr("bookworm"))
           : undefined,
       );
       assert.deepEqual(await causes(lab(), "twice"), [
-        `twice is active on ${[first, second].sort().join(" and ")}, and twice says multiple-active=block: ` +
-          `stop it by hand on all but one, then "pcs resource refresh twice"`,
+        `twice is active on ${[first, second].sort().join(" and ")}, and twice sets multiple-active=block: ` +
+          `stop it manually on all nodes but one, then run "pcs resource refresh twice"`,
       ]);
       await sh("rm /run/Dummy-twice.state", second);
       await sh("pcs resource refresh twice");
@@ -103,7 +103,7 @@ for (const suite of suitesOr("bookworm"))
       );
     });
 
-    test("a node that was shut down, and one that is lost", async () => {
+    test("start a resource whose node was shut down or lost", async () => {
       await modify(
         lab(),
         `${property("shutdown-lock", "true")}<resources>${dummy("locked")}</resources>
@@ -114,8 +114,8 @@ for (const suite of suitesOr("bookworm"))
       await until("stop", "locked", "Stopped");
       await ended("locked", [
         "offline: node-03",
-        `locked waits for node-03, which was shut down while it ran there (shutdown-lock): start that node, or ` +
-          `"crm_resource --refresh --resource locked --node node-03" lets it run elsewhere`,
+        `locked waits for node-03, which was shut down while it ran there (shutdown-lock): start that node, or run ` +
+          `"crm_resource --refresh --resource locked --node node-03" to let the resource run elsewhere`,
       ]);
       await until("start", "locked", "Started");
       await sh("systemctl start pacemaker", "node-03");
@@ -137,8 +137,8 @@ for (const suite of suitesOr("bookworm"))
       );
       await ended("locked", [
         "offline: node-03",
-        `node-03 has to be fenced first (UNCLEAN), and nothing that may run there starts before: see "pcs stonith history"; ` +
-          `where node-03 is surely off, "stonith_admin --confirm node-03" says so`,
+        `node-03 has to be fenced first (UNCLEAN), and nothing that may run there starts until then: see "pcs stonith history"; ` +
+          `if you are sure that node-03 is powered off, run "stonith_admin --confirm node-03" to confirm it`,
       ]);
       await eventually("locked to run elsewhere", async () => {
         const found = (await statuses(lab())).get("locked");

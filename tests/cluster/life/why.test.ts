@@ -140,7 +140,7 @@ for (const suite of suitesOr("bookworm"))
           suite === "bookworm" ? "Master" : "Promoted",
         ),
       );
-    /** What the messages say ends it. Constraints go all at once: a start of pcs takes as long as all of them. */
+    /** Runs the suggested commands. One pcs call deletes all constraints, because pcs is slow to start. */
     const end = async (lines: readonly string[]) => {
       const commands = commandsIn(lines);
       const isPart = (one: string) => one.startsWith("pcs constraint delete ");
@@ -168,7 +168,7 @@ for (const suite of suitesOr("bookworm"))
         (await statuses(lab())).get(id)?.role === "Stopped" ? true : undefined,
       );
 
-    test("each cause is named with its object and its end", async () => {
+    test("reports each cause with its CIB object and a command that fixes it", async () => {
       await patch(`
         <resources>${resources}</resources>
         <tags><tag id="marked"><obj_ref id="tagged"/></tag></tags>
@@ -190,13 +190,13 @@ for (const suite of suitesOr("bookworm"))
       await stopped("fails");
       await idle();
       const ends = (id: string) =>
-        `left so. "pcs constraint delete ${id}" ends it`;
+        `left unchanged. Run "pcs constraint delete ${id}" to undo this`;
       const eachBan = (id: string, by: string, more = "") =>
         ["1", "2", "3"].map(
           (n) =>
             `${id} is banned from node-0${n} by the constraint ${by}-${n}${more}; ${ends(`${by}-${n}`)}`,
         );
-      const disabled = `off is disabled by an operator (target-role=Stopped); left so. "pcs resource enable off" ends it`;
+      const disabled = `off is disabled by an operator (target-role=Stopped); left unchanged. Run "pcs resource enable off" to undo this`;
       const expected: Record<string, string[]> = {
         banned: eachBan("banned", "ban"),
         by_kind: [
@@ -208,7 +208,7 @@ for (const suite of suitesOr("bookworm"))
         pat_one: eachBan("pat_one", "ban-pattern", " (rsc-pattern ^pat)"),
         avoids: ["1", "2", "3"].map(
           (n) =>
-            `avoids is kept from node-0${n} by the constraint avoid-${n} (score -50); ${ends(`avoid-${n}`)}`,
+            `avoids is excluded from node-0${n} by the constraint avoid-${n} (score -50); ${ends(`avoid-${n}`)}`,
         ),
         tagged: eachBan("tagged", "ban-tag"),
         in_set: eachBan("in_set", "ban-set"),
@@ -216,63 +216,63 @@ for (const suite of suitesOr("bookworm"))
         free: [],
         ticketed: [
           `ticketed needs the ticket T1 (constraint ticket-T1), which this cluster has not been granted: ` +
-            `"booth grant T1" brings it here; without booth, revoke it at the site that has it, and only then ` +
+            `run "booth grant T1" to grant it to this site; without booth, revoke it at the site that has it, and only then run ` +
             `"crm_ticket --ticket T1 --grant --force"`,
         ],
         exclusive: [
           `exclusive is banned from node-01 by the constraint only; ${ends("only")}`,
-          `exclusive is kept from node-02 and node-03 because resource-discovery is exclusive in only; ${ends("only")}`,
+          `exclusive is excluded from node-02 and node-03 because resource-discovery is exclusive in only; ${ends("only")}`,
         ],
         off: [disabled],
         beside: [
-          `beside runs only where off does, and that is Stopped (constraint colo): "pcs constraint delete colo" parts them`,
+          `beside runs only on the same node as off, which is Stopped (constraint colo): run "pcs constraint delete colo" to remove the dependency`,
           disabled,
         ],
         after: [
-          `after starts only after off, and that is Stopped (constraint order): "pcs constraint delete order" parts them`,
+          `after starts only after off, which is Stopped (constraint order): run "pcs constraint delete order" to remove the dependency`,
           disabled,
         ],
         set_beside: [
-          `set_beside runs only where off does, and that is Stopped (constraint colo-set): "pcs constraint delete colo-set" parts them`,
+          `set_beside runs only on the same node as off, which is Stopped (constraint colo-set): run "pcs constraint delete colo-set" to remove the dependency`,
           disabled,
         ],
         set_after: [
-          `set_after starts only after off, and that is Stopped (constraint order-set): "pcs constraint delete order-set" parts them`,
+          `set_after starts only after off, which is Stopped (constraint order-set): run "pcs constraint delete order-set" to remove the dependency`,
           disabled,
         ],
         templated: [
-          `templated is disabled by the template tmpl (target-role=Stopped); left so. ` +
-            `"cibadmin --delete --force --xpath "//meta_attributes[@id='tmpl-meta']/nvpair[@name='target-role']"" ends it`,
+          `templated is disabled by the template tmpl (target-role=Stopped); left unchanged. Run ` +
+            `"cibadmin --delete --force --xpath "//meta_attributes[@id='tmpl-meta']/nvpair[@name='target-role']"" to undo this`,
         ],
         ruled: [
-          `ruled is disabled by a rule of ruled (target-role=Stopped); left so. ` +
-            `"cibadmin --delete --force --xpath "//meta_attributes[@id='ruled-meta']/nvpair[@name='target-role']"" ends it`,
+          `ruled is disabled by a rule of ruled (target-role=Stopped); left unchanged. Run ` +
+            `"cibadmin --delete --force --xpath "//meta_attributes[@id='ruled-meta']/nvpair[@name='target-role']"" to undo this`,
         ],
         unruled: [],
         with_none: [
-          `with_none runs only where none-clone does, and none in it is Stopped (constraint colo-none): "pcs constraint delete colo-none" parts them`,
-          `none-clone runs on at most 0 of the nodes (clone-max=0): "pcs resource meta none-clone clone-max=" ends it`,
+          `with_none runs only on the same node as none-clone, and none in it is Stopped (constraint colo-none): run "pcs constraint delete colo-none" to remove the dependency`,
+          `none-clone runs on at most 0 of the nodes (clone-max=0): run "pcs resource meta none-clone clone-max=" to undo this`,
         ],
         without_all: [
-          `without_all is kept from ${nodes}, because all-clone runs there (constraint apart): "pcs constraint delete apart" lets it run beside it`,
+          `without_all is excluded from ${nodes}, because all-clone runs there (constraint apart): run "pcs constraint delete apart" to let it run on the same node`,
         ],
         with_promoted: [
-          `with_promoted runs only where unpromoted-clone does, and that is promoted nowhere (constraint colo-promoted): ` +
-            `"pcs constraint delete colo-promoted" parts them`,
-          `unpromoted-clone is promoted on at most 0 of the nodes (promoted-max=0): "pcs resource meta unpromoted-clone promoted-max=" ends it`,
+          `with_promoted runs only on the same node as unpromoted-clone, which is not promoted on any node (constraint colo-promoted): ` +
+            `run "pcs constraint delete colo-promoted" to remove the dependency`,
+          `unpromoted-clone is promoted on at most 0 of the nodes (promoted-max=0): run "pcs resource meta unpromoted-clone promoted-max=" to undo this`,
         ],
         grp_one: [],
         grp_three: [
           ...eachBan("grp_two", "ban-two"),
-          `grp_three comes after grp_two in the group grp, and that is Stopped`,
+          `grp_three comes after grp_two in the group grp, and grp_two is Stopped`,
         ],
         lax_two: [
           `lax_two is banned from ${here} by the constraint ban-lax; ${ends("ban-lax")}`,
-          `lax_two is kept from ${others.join(" and ")}, because the group lax runs on ${here} and does not move for a member that is ` +
-            `not critical (critical=false): "pcs resource meta lax_two critical=" lets it`,
+          `lax_two is excluded from ${others.join(" and ")}, because the group lax runs on ${here} and does not move for a member that is ` +
+            `not critical (critical=false): run "pcs resource meta lax_two critical=" to let the group move`,
         ],
         fails: [
-          `fails is kept from ${nodes} by its failures there (fail-count 3, migration-threshold 3): "pcs resource cleanup fails" forgets them`,
+          `fails is excluded from ${nodes} because it failed there (fail-count 3, migration-threshold 3): run "pcs resource cleanup fails" to clear the failures`,
         ],
       };
       for (const [id, lines] of Object.entries(expected))
@@ -291,16 +291,16 @@ for (const suite of suitesOr("bookworm"))
           `//nvpair[@id='opt-in']`,
           [
             `free is banned from node-01 by the constraint ban-free; ${ends("ban-free")}`,
-            `free is kept from node-02 and node-03 because symmetric-cluster is false and no location constraint lets it run there: ` +
-              `"pcs constraint location free prefers NODE=0" does`,
+            `free is excluded from node-02 and node-03 because symmetric-cluster is false and no location constraint lets it run there: ` +
+              `run "pcs constraint location free prefers NODE=0" to allow it`,
           ],
         ],
         [
           `<rsc_defaults><meta_attributes id="all-off"><nvpair id="all-off-role" name="target-role" value="Stopped"/></meta_attributes></rsc_defaults>`,
           `//meta_attributes[@id='all-off']`,
           [
-            `free is disabled by the resource defaults (all-off) (target-role=Stopped); left so. ` +
-              `"pcs resource defaults set update all-off meta target-role=" ends it`,
+            `free is disabled by the resource defaults (all-off) (target-role=Stopped); left unchanged. Run ` +
+              `"pcs resource defaults set update all-off meta target-role=" to undo this`,
           ],
         ],
         ...["only-green", "migrate-on-red", "progressive"].map(
@@ -313,8 +313,8 @@ for (const suite of suitesOr("bookworm"))
                 `free is banned from node-01 by the constraint ban-free; ${ends("ban-free")}`,
                 ...["node-02", "node-03"].map(
                   (name) =>
-                    `${name} is unhealthy: #health-disk is red there (node-health-strategy=${strategy}). Fix what it watches, or ` +
-                    `"crm_attribute --node ${name} --name '#health-disk' --delete" ends it`,
+                    `${name} is unhealthy: #health-disk is red there (node-health-strategy=${strategy}). Fix the condition that it monitors, or run ` +
+                    `"crm_attribute --node ${name} --name '#health-disk' --delete" to clear it`,
                 ),
               ],
             ] as const,
@@ -326,7 +326,7 @@ for (const suite of suitesOr("bookworm"))
           [
             `free is banned from node-01 by the constraint ban-free; ${ends("ban-free")}`,
             `free needs mem=8, and 0 of 0 is left on ${nodes} (placement-strategy=utilization): ` +
-              `"pcs node utilization NODE mem=..." raises it, "pcs resource utilization" lowers the need`,
+              `run "pcs node utilization NODE mem=..." to raise the capacity, or "pcs resource utilization" to lower the requirement`,
           ],
         ],
       ] as const) {
@@ -348,11 +348,11 @@ for (const suite of suitesOr("bookworm"))
       }
     });
 
-    test("a user in haclient whom an ACL forbids it is told so", async () => {
+    test("explains that an ACL denies access to a user in haclient", async () => {
       const advice =
-        `operator is in the group haclient, so it is an ACL of the cluster that forbids it ("pcs acl" shows them). ` +
-        `Give it a role that may: "pcs acl role create pulumi write xpath /cib", then "pcs acl user create operator pulumi" ` +
-        `("pcs acl role assign pulumi to user operator" where it has roles already); or let it use sudo.`;
+        `operator is in the group haclient, so a cluster ACL is denying access ("pcs acl" lists the ACLs). ` +
+        `Give the user a role with write access: "pcs acl role create pulumi write xpath /cib", then "pcs acl user create operator pulumi" ` +
+        `("pcs acl role assign pulumi to user operator" if it already has roles); or let it use sudo.`;
       const refused = async (work: Promise<unknown>, words: string) => {
         const error = await work.then(
           () => assert.fail("it was allowed"),
