@@ -8,7 +8,6 @@ import {
   makeProject,
   nothingChanged,
   onLab,
-  onNode,
   statuses,
   succeeded,
   suitesOr,
@@ -55,24 +54,9 @@ const restricted =
   `const tag = new pacemaker.Tag("tag", { connection, resources: [tagged] });\n` +
   constraint("Ticket", "tag-ticket", `ticket: "siteA", resource: tag`);
 
-const ticketSet = (...ids: string[]) =>
-  ids.map((id) => dummy(id)).join("") +
-  constraint(
-    "Ticket",
-    "all",
-    `ticket: "siteA", sets: [{ resources: [${ids.join(", ")}] }]`,
-  );
-
 for (const suite of suitesOr("bookworm"))
   onLab(suite, "constraints during deletes", (lab) => {
     const watchStarts = () => Operations.watch(lab(), ["start", "promote"]);
-    const pcs = (...words: string[]) =>
-      onNode(lab(), "node-01", "pcs", ...words);
-    const running = async () =>
-      [...(await statuses(lab()))]
-        .filter(([, { nodes }]) => nodes.length > 0)
-        .map(([id]) => id)
-        .sort();
 
     test("a destroy starts, moves and promotes nothing, as its preview says", async (t) => {
       const project = await makeProject(t, lab(), { program: restricted });
@@ -118,72 +102,6 @@ for (const suite of suitesOr("bookworm"))
         "site stops on node-02",
       ]);
       assert.deepEqual([...(await statuses(lab())).keys()], []);
-      assert.deepEqual(await constraintIds(lab()), []);
-    });
-
-    test("a resource that leaves the program stays stopped, and one that loses its constraint starts", async (t) => {
-      const project = await makeProject(t, lab(), {
-        program: ticketSet("a", "b", "c"),
-      });
-      succeeded(await project.up());
-      const starts = await watchStarts();
-
-      project.writeProgram(ticketSet("a", "b"));
-      succeeded(await project.up());
-      assert.deepEqual(await starts.tasks(), []);
-      assert.deepEqual(await constraintIds(lab()), ["all"]);
-
-      project.writeProgram(dummy("a"));
-      succeeded(await project.up());
-      assert.deepEqual(await starts.tasks(), ["start a"]);
-      assert.deepEqual(await constraintIds(lab()), []);
-      succeeded(await project.destroy());
-    });
-
-    test("a constraint is removed if its resource is targeted out, retained or not declared", async (t) => {
-      await pcs("resource", "create", "theirs", "ocf:pacemaker:Dummy");
-      const ticket = (resource: string, id: string) =>
-        constraint("Ticket", id, `ticket: "siteA", resource: ${resource}`);
-      const project = await makeProject(t, lab(), {
-        program:
-          dummy("own") +
-          dummy("retained", "", "{ retainOnDelete: true }") +
-          ticket("own", "on-own") +
-          ticket("retained", "on-retained") +
-          ticket(`"theirs"`, "on-theirs"),
-      });
-      succeeded(await project.up());
-      assert.deepEqual(await running(), []);
-
-      succeeded(await project.destroy(["--target", "**::on-own"]));
-      assert.deepEqual(await running(), ["own"]);
-
-      succeeded(await project.destroy());
-      assert.deepEqual(await running(), ["retained", "theirs"]);
-      assert.deepEqual(await constraintIds(lab()), []);
-      for (const id of ["retained", "theirs"])
-        await pcs("resource", "delete", id);
-    });
-
-    test("after a destroy that fails, the constraints still hold and the next up ends the holds", async (t) => {
-      const program = (avoids: string) => dummy("web", avoids);
-      const project = await makeProject(t, lab(), {
-        program: program(`avoids: ["node-01", "node-02"]`),
-      });
-      succeeded(await project.up());
-      const starts = await watchStarts();
-      // The provider refuses to delete a member of a group that the program does not declare.
-      await pcs("resource", "group", "add", "other", "web");
-      assert.notEqual((await project.destroy()).code, 0);
-      assert.deepEqual(await starts.words(), []);
-      await pcs("resource", "ungroup", "other");
-
-      project.writeProgram(program(`avoids: "node-01"`));
-      succeeded(await project.up());
-      assert.deepEqual(await constraintIds(lab()), [
-        "location-web-node-01--INFINITY",
-      ]);
-      succeeded(await project.destroy(["--run-program"]));
       assert.deepEqual(await constraintIds(lab()), []);
     });
   });

@@ -6,33 +6,13 @@ import {
   failedWith,
   makeProject,
   onLab,
-  onNode,
   succeeded,
   whereAre,
-  type Outcome,
 } from "../harness";
+import { members, previewMessages, stack, web } from "../config/previewProgram";
 import { remoteCommands } from "./commands";
 import { Operations } from "./operations";
 import { address, group, makeUnit, programOf, service } from "./programs";
-
-const web = { group: "web" };
-const members = ["web_ip", "web_service"];
-
-const stack = (last: number, inputs: Record<string, unknown> = {}) =>
-  programOf(
-    address("web_ip", last, web),
-    service("web_service", "gate-one", web),
-    group("web", members, inputs),
-  );
-
-/** Returns the predictions and the group's warnings, sorted. A message can have several lines. */
-function previewMessages({ diagnostics }: Outcome): string[] {
-  return diagnostics
-    .filter(({ message }) => !message.includes("pacemaker: "))
-    .map(({ message }) => message.trim())
-    .filter((message) => /^(expected|web): /.test(message))
-    .sort();
-}
 
 onLab("bookworm", "the preview of a whole program", (lab) => {
   test("predicts where new resources start, and refuses changes that exceed maxDisruption", async (t) => {
@@ -116,65 +96,5 @@ onLab("bookworm", "the preview of a whole program", (lab) => {
     succeeded(await project.up());
     assert.notEqual(await configuration(lab()), made);
     delete project.env.PACEMAKER_MAX_DISRUPTION;
-  });
-
-  test("warns if a group would not survive a node loss, and writes neither limit to the CIB", async (t) => {
-    await makeUnit(t, lab(), "gate-one");
-    const project = await makeProject(t, lab(), {
-      program: stack(31, { survives: 1 }),
-    });
-    succeeded(await project.up());
-    const node = await whereAre(lab(), members);
-    assert.deepEqual(previewMessages(succeeded(await project.preview())), []);
-    const others = lab().nodes.flatMap(({ name }) =>
-      name === node ? [] : [name],
-    );
-    for (const one of others)
-      await onNode(
-        ...([lab(), node, "pcs", "constraint"] as const),
-        ...["location", "web", "avoids", one],
-      );
-    const banned = await configuration(lab());
-    const [warning = "", ...more] = previewMessages(
-      succeeded(await project.preview()),
-    );
-    assert.deepEqual(more, []);
-    assert.match(
-      warning,
-      new RegExp(
-        `^web: would not survive the loss of ${node}, although survives is 1: web_ip, web_service would not run on any node:\n`,
-      ),
-    );
-    for (const one of others)
-      assert.match(warning, new RegExp(`web is banned from ${one} by`));
-    // maxDisruption and survives are not stored in the CIB.
-    project.writeProgram(stack(31, { maxDisruption: "none" }));
-    assert.deepEqual(succeeded(await project.up()).changes, {
-      same: 3,
-      update: 1,
-    });
-    assert.equal(await configuration(lab()), banned);
-
-    // A resource that cannot start anyway does not count as disrupted.
-    const pcs = (...words: string[]) => onNode(lab(), node, "pcs", ...words);
-    const dummy = "ocf:pacemaker:Dummy";
-    await pcs("resource", "create", "off", dummy, "--disabled");
-    await pcs("resource", "create", "waiting", dummy);
-    await pcs("constraint", "order", "off", "then", "waiting");
-    const calm = { maxDisruption: "none", meta: { priority: 5 } };
-    project.writeProgram(stack(31, calm));
-    succeeded(await project.preview());
-    succeeded(await project.up());
-
-    // One run raises the group's limit to "move" and removes a member from the group.
-    project.writeProgram(
-      programOf(
-        address("web_ip", 31, web),
-        service("web_service", "gate-one"),
-        group("web", ["web_ip"], { maxDisruption: "move" }),
-      ),
-    );
-    succeeded(await project.preview());
-    succeeded(await project.up());
   });
 });

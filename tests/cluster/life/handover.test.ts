@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
-  configuration,
   eventually,
   failedWith,
   labConnection,
@@ -15,7 +14,6 @@ import {
   whereAre,
 } from "../harness";
 import { membersOf } from "./observe";
-import { address, makeUnit, programOf, service } from "./programs";
 
 const stackOf = (name: string, more = "", options = "{}") => `
 const second = new pacemaker.FloatingIp("second", { connection, ip: "192.0.2.26", cidrNetmask, group: "smtp-stack" });
@@ -23,51 +21,6 @@ const smtp = new pacemaker.SmtpStack("${name}", { connection, ip, cidrNetmask, $
 `;
 
 onLab("bookworm", "changes to an SmtpStack", (lab) => {
-  test("passes a unit and an address to resources that are declared earlier, and refuses a unit that is still in use", async (t) => {
-    const before = await configuration(lab());
-    for (const unit of ["life-one", "life-two", "life-three"])
-      await makeUnit(t, lab(), unit);
-    const project = await makeProject(t, lab(), {
-      program: programOf(
-        service("old", "life-one"),
-        address("old_ip", 31),
-        service("older", "life-two"),
-      ),
-    });
-    succeeded(await project.up());
-    project.writeProgram(
-      programOf(
-        service("new", "life-one"),
-        address("new_ip", 31),
-        service("old", "life-three"),
-        address("old_ip", 32),
-        service("older", "life-two"),
-      ),
-    );
-    succeeded(await project.preview());
-    const outcome = succeeded(await project.up());
-    assert.deepEqual(outcome.changes, { create: 2, update: 2, same: 2 });
-    for (const id of ["new", "old", "older", "new_ip", "old_ip"])
-      await eventually(id, () => whereAre(lab(), [id]));
-    nothingChanged(await project.up(["--expect-no-changes"]));
-    project.writeProgram(
-      programOf(
-        service("newest", "life-two"),
-        service("new", "life-one"),
-        address("new_ip", 31),
-        service("old", "life-three"),
-        address("old_ip", 32),
-        service("older", "life-two"),
-      ),
-    );
-    failedWith(
-      await project.preview(),
-      "the cluster's resource older already manages systemd:life-two",
-    );
-    succeeded(await project.destroy());
-    assert.equal(await configuration(lab()), before);
-  });
-
   test("adds a second address, renames the stack, and checks its port after a failover", async (t) => {
     assert.equal(labConnection(lab()).hosts.length, 3);
     const project = await makeProject(t, lab(), { program: stackOf("smtp") });

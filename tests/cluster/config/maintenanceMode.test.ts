@@ -1,3 +1,4 @@
+/** Checks updates while the cluster or a node is in maintenance mode. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
@@ -6,7 +7,7 @@ import {
   failedWith,
   makeProject,
   nothingChanged,
-  onLab,
+  onFileCluster,
   onNode,
   statuses,
   succeeded,
@@ -20,7 +21,7 @@ const dummy = (name: string, more = "") =>
   `new pacemaker.Primitive("${name}", { connection, agent: "ocf:pacemaker:Dummy", ${more} })`;
 
 for (const suite of suitesOr("bookworm"))
-  onLab(suite, "changes during maintenance", (lab) => {
+  onFileCluster(suite, "changes during maintenance", (lab) => {
     const pcs = (...words: string[]) =>
       onNode(lab(), "node-01", "pcs", ...words);
     const untilStarted = (...ids: string[]) =>
@@ -31,7 +32,7 @@ for (const suite of suitesOr("bookworm"))
         );
       });
 
-    test("are refused before they are written, or succeed and wait", async (t) => {
+    test("refuses a new address, and writes new resources that start when maintenance ends", async (t) => {
       const project = await makeProject(t, lab(), { program: address(31) });
       succeeded(await project.up());
 

@@ -1,3 +1,4 @@
+/** Checks changes that would stop resources which an operator has put in maintenance, unmanaged or disabled. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
@@ -6,21 +7,21 @@ import {
   eventually,
   failedWith,
   makeProject,
-  onLab,
+  onFileCluster,
   onNode,
   statuses,
   succeeded,
   whereAre,
 } from "../harness";
-import { byId, values } from "./observe";
-import { address, group, makeUnit, programOf, service } from "./programs";
+import { byId, values } from "../life/observe";
+import { address, group, makeUnit, programOf, service } from "../life/programs";
 
 const web = { group: "web" };
 const members = ["web_ip", "web_service"];
 
 for (const suite of suitesOr("trixie"))
-  onLab(suite, "what would stop resources", (lab) => {
-    test("is refused where an operator keeps them, and keeps what is disabled", async (t) => {
+  onFileCluster(suite, "changes that stop resources", (lab) => {
+    test("are refused for unmanaged resources, and leave disabled resources disabled", async (t) => {
       await makeUnit(t, lab(), "life-one");
       await makeUnit(t, lab(), "life-two");
       const project = await makeProject(t, lab(), { program: "" });
@@ -40,7 +41,7 @@ for (const suite of suitesOr("trixie"))
       succeeded(await project.up());
       const node = await whereAre(lab(), members);
 
-      for (const [begin, end, words, attempts] of [
+      for (const [begin, end, reason, attempts] of [
         [
           "pcs property set maintenance-mode=true",
           "pcs property set maintenance-mode=false",
@@ -61,7 +62,7 @@ for (const suite of suitesOr("trixie"))
         ],
       ] as const) {
         await pcs(begin);
-        await eventually("the cluster to know it", async () =>
+        await eventually("web_service to be unmanaged", async () =>
           (await statuses(lab())).get("web_service")?.managed === false
             ? true
             : undefined,
@@ -72,24 +73,24 @@ for (const suite of suitesOr("trixie"))
             attempt === "replace" ? "other_ip" : "web_ip",
             "solo_ip",
           );
-          const hindered = failedWith(
+          const refused = failedWith(
             await (attempt === "destroy" ? project.destroy() : project.up()),
-            `cannot be stopped, ${words}`,
+            `cannot be stopped, ${reason}`,
             "Nothing was changed.",
           );
           // It is refused before the stop, not reported after a wait for it.
-          assert.doesNotMatch(hindered.output, /waited for .* to stop, but/);
+          assert.doesNotMatch(refused.output, /waited for .* to stop, but/);
         }
         write("life-one", "web_ip", "solo_ip");
         for (const id of members)
           assert.ok(!("target-role" in values(await byId(lab(), id))), id);
         await pcs(end);
-        // What was destroyed meanwhile is made again.
+        // Recreate the resources that the failed destroy has deleted.
         succeeded(await project.up(["--refresh"]));
         assert.equal(await whereAre(lab(), members), node);
       }
 
-      // Disabled: changed and replaced all the same, and left disabled.
+      // A disabled member does not prevent an update or a replacement, and stays disabled.
       await pcs("pcs resource disable web_service");
       await eventually("it to stop", async () =>
         (await statuses(lab())).get("web_service")?.role === "Stopped"
@@ -104,7 +105,7 @@ for (const suite of suitesOr("trixie"))
       });
       await pcs("pcs resource enable web_service");
 
-      // A group of one: what an operator has said of it is not lost unsaid.
+      // Replacing the only member removes the group. The operator's settings on it cause an error or a warning.
       await pcs(`
         pcs resource disable solo
         pcs tag create theirs solo

@@ -1,3 +1,4 @@
+/** Checks that updates preserve an operator's manual changes, and report those that block them. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
@@ -6,21 +7,21 @@ import {
   failedWith,
   makeProject,
   nothingChanged,
-  onLab,
+  onFileCluster,
   onNode,
   statuses,
   succeeded,
   whereAre,
 } from "../harness";
-import { byId, values } from "./observe";
-import { address, group, makeUnit, programOf, service } from "./programs";
-import { noWaitTimedOut } from "./waits";
+import { byId, values } from "../life/observe";
+import { address, group, makeUnit, programOf, service } from "../life/programs";
+import { noWaitTimedOut } from "../life/waits";
 
 const web = { group: "web" };
 const members = ["web_ip", "web_service"];
 
-onLab("bookworm", "what operators do", (lab) => {
-  test("is left as it is, and said where it hinders", async (t) => {
+onFileCluster("bookworm", "an operator's manual changes", (lab) => {
+  test("are preserved, and are reported when they block an update", async (t) => {
     await makeUnit(t, lab(), "life-one");
     const project = await makeProject(t, lab(), { program: "" });
     const write = (interval: string, last = 31) =>
@@ -34,12 +35,12 @@ onLab("bookworm", "what operators do", (lab) => {
     const pcs = (script: string) =>
       onNode(lab(), "node-01", "/bin/sh", "-ec", script);
     const before = await configuration(lab());
-    /** The configuration without what differs by the program's own change. */
-    const theirs = async () =>
+    /** Returns the configuration without the values that the program changes in this test. */
+    const otherSettings = async () =>
       (await configuration(lab()))
         .replace(/(<op id="web_ip-monitor)[^>]*/, "$1")
         .replace(/(<nvpair id="web_ip-instance_attributes-ip")[^>]*/, "$1")
-        // What "pcs resource enable" leaves behind.
+        // "pcs resource enable" leaves an empty attribute set behind.
         .replace(/\n( *)<meta_attributes [^>]*>(?!\n\1 )/g, "");
     write("30s");
     succeeded(await project.up());
@@ -48,7 +49,7 @@ onLab("bookworm", "what operators do", (lab) => {
       .nodes.map(({ name }) => name)
       .filter((name) => name !== node) as [string, string];
 
-    // Their nodes, constraints, tags and resources.
+    // The operator adds resources, constraints and tags, and puts a node in standby.
     await pcs(`
       pcs resource create theirs ocf:heartbeat:IPaddr2 ip=192.0.2.61 cidr_netmask=24
       pcs resource create last ocf:heartbeat:IPaddr2 ip=192.0.2.62 cidr_netmask=24
@@ -60,15 +61,15 @@ onLab("bookworm", "what operators do", (lab) => {
       pcs constraint location theirs avoids ${passive}
       pcs tag create mixed web_ip theirs
       pcs tag create ours web_service`);
-    const hand = await theirs();
+    const manual = await otherSettings();
     write("20s");
     succeeded(await project.up());
-    assert.equal(await theirs(), hand);
+    assert.equal(await otherSettings(), manual);
     nothingChanged(await project.refresh(["--expect-no-changes"]));
     nothingChanged(await project.up(["--expect-no-changes"]));
-    assert.equal(await theirs(), hand);
+    assert.equal(await otherSettings(), manual);
 
-    // A member, then the group, disabled: changed all the same, and left disabled.
+    // A disabled member or group is updated, and stays disabled.
     for (const [disabled, stopped, interval] of [
       ["web_service", "web_service", "21s"],
       ["web", "web_ip", "22s"],
@@ -80,14 +81,14 @@ onLab("bookworm", "what operators do", (lab) => {
           : undefined,
       );
       write(interval);
-      const told = succeeded(await project.up());
+      const updated = succeeded(await project.up());
       assert.match(
-        told.output,
+        updated.output,
         new RegExp(
           `${disabled} is disabled by an operator \\(target-role=Stopped\\); it was left stopped`,
         ),
       );
-      noWaitTimedOut(told);
+      noWaitTimedOut(updated);
       assert.equal(
         values(await byId(lab(), disabled))["target-role"],
         "Stopped",
@@ -96,9 +97,9 @@ onLab("bookworm", "what operators do", (lab) => {
       await pcs(`pcs resource enable ${disabled}`);
       await eventually("the group", () => whereAre(lab(), members));
     }
-    assert.equal(await theirs(), hand);
+    assert.equal(await otherSettings(), manual);
 
-    // Unmanaged, and maintenance mode: what needs no restart works; another address is refused.
+    // While resources are unmanaged or in maintenance, a new interval is accepted, but a new address is refused.
     for (const [begin, end, words, last] of [
       [
         "pcs resource unmanage web_ip web_service",
@@ -114,21 +115,21 @@ onLab("bookworm", "what operators do", (lab) => {
       ],
     ] as const) {
       await pcs(begin);
-      const frozen = await theirs();
+      const frozen = await otherSettings();
       write("23s", last - 1);
       succeeded(await project.up());
       const written = await configuration(lab());
       write("23s", last);
-      const hindered = failedWith(await project.up(), words);
+      const refused = failedWith(await project.up(), words);
       assert.equal(await configuration(lab()), written);
-      noWaitTimedOut(hindered);
-      assert.equal(await theirs(), frozen);
+      noWaitTimedOut(refused);
+      assert.equal(await otherSettings(), frozen);
       await pcs(end);
       succeeded(await project.up());
       assert.equal(await whereAre(lab(), members), node);
     }
 
-    // Nowhere to run: said at once.
+    // If no node can run the group, the update fails without waiting.
     await pcs(`pcs node standby ${node}`);
     await eventually("the group to stop", async () =>
       (await statuses(lab())).get("web_ip")?.role === "Stopped"
@@ -145,14 +146,14 @@ onLab("bookworm", "what operators do", (lab) => {
     await pcs(`pcs node unstandby ${node}`);
     succeeded(await project.up());
 
-    // Gone with what named it, and with nothing else.
-    const gone = succeeded(await project.destroy());
+    // The destroy removes the references to the resources, and nothing else.
+    const destroyed = succeeded(await project.destroy());
     for (const words of [
       /web_service: is referenced by .*location-web_service-\S+/,
       /web_ip: is referenced by the tag mixed/,
       /web: is referenced by .*cli-ban-web-on-/,
     ])
-      assert.match(gone.output, words);
+      assert.match(destroyed.output, words);
     const left = await configuration(lab());
     assert.doesNotMatch(left, /"web|web_/);
     assert.match(left, /<obj_ref id="theirs"/);

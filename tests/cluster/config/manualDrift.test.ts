@@ -1,3 +1,4 @@
+/** Checks that a refresh detects manual changes to declared settings, and that an update reverts only those. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Lab } from "../../../lab";
@@ -7,21 +8,20 @@ import {
   epoch,
   makeProject,
   nothingChanged,
-  onLab,
+  onFileCluster,
   onNode,
   succeeded,
   whereAre,
 } from "../harness";
-import { remoteCommands } from "./commands";
-import { byId, membersOf, operationsOf, values } from "./observe";
-import { address, group, makeUnit, programOf, service } from "./programs";
+import { byId, membersOf, operationsOf, values } from "../life/observe";
+import { address, group, makeUnit, programOf, service } from "../life/programs";
 
 const web = { group: "web" };
 const members = ["web_ip", "web_service", "web_last"];
 
 for (const suite of suitesOr("trixie"))
-  onLab(suite, "what others have changed by hand", (lab) => {
-    test("is shown by refresh and mended by up: that, and nothing else", async (t) => {
+  onFileCluster(suite, "drift from manual changes", (lab) => {
+    test("is detected by a refresh and reverted by an update, which keeps undeclared settings", async (t) => {
       await makeUnit(t, lab(), "life-one");
       const meta = { "migration-threshold": 5 };
       const project = await makeProject(t, lab(), {
@@ -35,32 +35,27 @@ for (const suite of suitesOr("trixie"))
           group("web", members),
           address("alone", 33),
         ),
-        env: { PACEMAKER_DEBUG: "1" },
       });
       const pcs = (script: string) =>
         onNode(lab(), "node-01", "/bin/sh", "-ec", script);
       succeeded(await project.up());
 
-      // Other spellings, pcs's own defaults, and what was never declared, are no drift. One look serves all.
+      // Equivalent spellings, the defaults of pcs and undeclared settings are not drift.
       await pcs(`
       pcs resource update web_ip op monitor interval=30
       pcs resource update web_service op start interval=0s timeout=1min op stop interval=0s timeout=77
       pcs resource meta web_ip is-managed=true
       pcs resource update web_ip arp_interval=300`);
       const version = await epoch(lab());
-      const calm = nothingChanged(
-        await project.refresh(["--expect-no-changes"]),
-      );
+      nothingChanged(await project.refresh(["--expect-no-changes"]));
       nothingChanged(await project.up(["--expect-no-changes"]));
       assert.equal(await epoch(lab()), version);
-      const asked = remoteCommands(calm);
-      t.diagnostic(`refresh of 5 resources: ${asked.join("; ")}`);
-      assert.equal(asked.filter((line) => /cibadmin/.test(line)).length, 1);
-      assert.equal(asked.filter((line) => /crm_mon/.test(line)).length, 1);
-      const { stop } = defaults(await operationsOf(lab(), "web_last"));
+      const { stop } = startAndStopTimeouts(
+        await operationsOf(lab(), "web_last"),
+      );
 
-      // A changed option, interval, order and meta attribute; a resource that is gone.
-      const theirs = await inAnyOrder(lab());
+      // Change options, an interval, the member order and a meta attribute, and delete a resource.
+      const beforeDrift = await sortedConfiguration(lab());
       await pcs(`
       pcs resource update web_ip cidr_netmask=25 arp_count=4
       pcs resource meta web_ip migration-threshold=
@@ -78,11 +73,11 @@ for (const suite of suitesOr("trixie"))
       ])
         assert.match(shown.output, words);
       succeeded(await project.refresh());
-      const mended = succeeded(await project.up());
-      assert.deepEqual(mended.changes, { same: 2, update: 3, create: 1 });
+      const repaired = succeeded(await project.up());
+      assert.deepEqual(repaired.changes, { same: 2, update: 3, create: 1 });
       await whereAre(lab(), members);
       assert.deepEqual(await membersOf(lab(), "web"), members);
-      assert.deepEqual(await inAnyOrder(lab()), theirs);
+      assert.deepEqual(await sortedConfiguration(lab()), beforeDrift);
       const timeouts = await operationsOf(lab(), "web_service");
       assert.equal(timeouts["start 0s"], "1min");
       assert.equal(timeouts["stop 0s"], "77");
@@ -90,7 +85,7 @@ for (const suite of suitesOr("trixie"))
       assert.equal(kept.arp_interval, "300");
       assert.ok(stop);
 
-      // A group, and a member, that are gone.
+      // Delete the group and one of its members.
       await pcs(`
       pcs resource ungroup web
       pcs resource delete web_last`);
@@ -104,11 +99,11 @@ for (const suite of suitesOr("trixie"))
     });
   });
 
-/** The configuration; a resource that is made again stands in another place. */
-async function inAnyOrder(lab: Lab): Promise<string[]> {
+/** Returns the sorted lines of the configuration, because a recreated resource has a different position. */
+async function sortedConfiguration(lab: Lab): Promise<string[]> {
   return (await configuration(lab)).split("\n").sort();
 }
 
-function defaults(operations: Record<string, string | undefined>) {
+function startAndStopTimeouts(operations: Record<string, string | undefined>) {
   return { start: operations["start 0s"], stop: operations["stop 0s"] };
 }

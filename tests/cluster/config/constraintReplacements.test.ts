@@ -1,15 +1,15 @@
-/** A dependent stays stopped while its dependency is replaced. Pacemaker's log is the evidence. */
+/** Checks that a dependent resource stays stopped while its dependency is replaced. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
   makeProject,
   nothingChanged,
-  onLab,
+  onFileCluster,
   succeeded,
   suitesOr,
 } from "../harness";
-import { constraint, constraintIds, dummy } from "./constraintPrograms";
-import { Operations } from "./operations";
+import { constraint, constraintIds, dummy } from "../life/constraintPrograms";
+import { Operations } from "../life/operations";
 
 const agents = ["ocf:pacemaker:Dummy", "ocf:heartbeat:Dummy"] as const;
 
@@ -80,9 +80,9 @@ const cases: Record<string, [program: string, needed: string][]> = {
 };
 
 for (const suite of suitesOr("trixie"))
-  onLab(suite, "constraints during replacements", (lab) => {
+  onFileCluster(suite, "constraints during replacements", (lab) => {
     for (const [title, [first, ...later]] of Object.entries(cases))
-      test(title, async (t) => {
+      test(`stops the dependent first and starts it last: ${title}`, async (t) => {
         const project = await makeProject(t, lab(), { program: first![0] });
         succeeded(await project.up());
         let [, before] = first!;
