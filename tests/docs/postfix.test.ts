@@ -37,7 +37,7 @@ const configuration = "tests/cluster/postfix/configuration.test.ts";
 
 const instances = "tests/cluster/postfix/instances.test.ts";
 const onCall = "tests/cluster/commands/onCall.test.ts";
-const operator = "tests/cluster/life/operator.test.ts";
+const operator = "tests/cluster/config/operatorChanges.test.ts";
 
 /** Those tests take the lines from the page itself. */
 const byThePage = 'linesBelow("### A killed master on Debian 12")';

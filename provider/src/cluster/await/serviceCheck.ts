@@ -230,7 +230,7 @@ function findAddressMismatches(
           {
             resource,
             text:
-              `is Started on ${node}, but the address there is ${formatAddresses(matching)}, but the program declares ` +
+              `is Started on ${node}, but the address there is ${formatAddresses(matching)}, while the program declares ` +
               `${ip}/${cidrNetmask}. Declare the existing prefix length, or remove that address from the node and run this again.`,
           },
         ];

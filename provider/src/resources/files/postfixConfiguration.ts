@@ -449,7 +449,7 @@ function planActivation(
   if (serviceNodes.length > 1)
     throw new PacemakerError(
       "conflict",
-      `${resourceId}: a change of ${restartRequiredParameters.join(" or ")} requires a restart of Postfix, which runs on ` +
+      `${resourceId}: a change of ${restartRequiredParameters.join(" or ")} requires a full stop and start of Postfix, which runs on ` +
         `${[...serviceNodes].sort().join(", ")} at once. Set standby to "cold" for this change, or make it on each node by hand while that node is ` +
         `in standby.`,
     );
