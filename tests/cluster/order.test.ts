@@ -1,3 +1,4 @@
+/** The order in which a program registers its resources does not affect the cluster. */
 import { test } from "node:test";
 import type { Suite } from "../../lab";
 import { onLab, wholeLife } from "./harness";
@@ -13,7 +14,7 @@ const makeGroup = (members) =>
 `;
 
 interface Order {
-  /** One suite each: the whole life of a stack takes a while, and every order makes the same in the same cluster. */
+  /** Each order runs on one Debian release only, because a full lifecycle is slow. */
   suite: Suite;
   program: string;
 }
@@ -27,8 +28,8 @@ const address = makeIp();
 makeGroup([address.resourceId, service.resourceId]);
 `,
   },
-  // Pulumi knows of no dependency: it creates, and deletes, all three at the same time.
-  "the group first, ids as texts": {
+  // Pulumi sees no dependencies, so it creates and deletes all three concurrently.
+  "the group first, ids as strings": {
     suite: "trixie",
     program: `${parts}
 makeGroup(["smtp_ip", "smtp_service"]);
@@ -39,8 +40,8 @@ makeIp();
 };
 
 for (const [order, { suite, program }] of Object.entries(orders))
-  onLab(suite, "the order of the steps in a program", (lab) => {
-    test(`${order}: the cluster's order and configuration are the same`, async (t) => {
+  onLab(suite, "resource registration order", (lab) => {
+    test(`${order}: produces the same configuration and start order`, async (t) => {
       await wholeLife(t, lab(), { program });
     });
   });

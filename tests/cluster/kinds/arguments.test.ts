@@ -1,4 +1,4 @@
-/** Options that are secrets stand in the arguments of no process, whichever way pcs is run on the node. */
+/** Secret options never appear in the arguments of a process, with or without the pcs runner. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
@@ -17,7 +17,7 @@ import { byId, values } from "../life/observe";
 const { password } = fenceAgent;
 const canary = "canary-of-an-option";
 
-/** Each of the agents checks what it is given (validate-all). */
+/** Each agent validates its options (validate-all). */
 const program = (fake: string, operation: Record<string, string>) => `
 new pacemaker.Primitive("dummy", { connection, agent: "ocf:pacemaker:Dummy",
   options: { fake: "${fake}", passwd: pulumi.secret("${canary}") },
@@ -29,15 +29,15 @@ new pacemaker.Alert("told", { connection, path: "/bin/true",
 `;
 
 for (const suite of suitesOr("trixie"))
-  onLab(suite, "what is a secret", (lab) => {
-    // Without it the runner cannot be started, and pcs is called in the ordinary way.
+  onLab(suite, "secret options", (lab) => {
+    // Without mkfifo the runner cannot start, and pcs is called directly.
     const pipes = "/usr/bin/mkfifo";
 
     for (const [way, isOrdinary, before, after] of [
-      ["by the runner", false, "true", "true"],
-      ["where it cannot be started", true, `mv ${pipes} ${pipes}.away`, `mv ${pipes}.away ${pipes}`], // prettier-ignore
+      ["with the pcs runner", false, "true", "true"],
+      ["without the pcs runner", true, `mv ${pipes} ${pipes}.away`, `mv ${pipes}.away ${pipes}`], // prettier-ignore
     ] as const)
-      test(`is made, changed and refused without an argument, ${way}`, async (t) => {
+      test(`stay out of process arguments in a create, an update and a refused update, ${way}`, async (t) => {
         await installFenceAgent(lab());
         await onEveryNode(lab(), before);
         t.after(() => onEveryNode(lab(), after));
@@ -54,17 +54,17 @@ for (const suite of suitesOr("trixie"))
         );
         assert.equal(calls.some((one) => one.includes(ordinary)), isOrdinary); // prettier-ignore
         const again = watchArguments(t, lab(), [canary, password, ordinary]);
-        // pcs alone knows that there is no such word, and says it in an ordinary call.
+        // Only pcs detects the unknown operation option, and it reports it in a direct call.
         project.writeProgram(
           program("two", { interval: "15s", nonsense: "1" }),
         );
         failedWith(await project.up(), 'refused "pcs resource');
-        const looks = await again.stop();
-        calls.push(...Object.values(looks).flatMap(({ found }) => found));
+        const samples = await again.stop();
+        calls.push(...Object.values(samples).flatMap(({ found }) => found));
         for (const one of calls)
           assert.ok(!one.includes(canary) && !one.includes(password), one);
-        for (const [node, { count }] of Object.entries(looks))
-          assert.ok(count > 20, `${count} looks on ${node}`);
+        for (const [node, { count }] of Object.entries(samples))
+          assert.ok(count > 20, `${count} samples on ${node}`);
         assert.equal(values(await byId(lab(), "dummy")).passwd, canary);
         assert.equal(values(await byId(lab(), "power")).switch, "two");
         assert.equal(values(await byId(lab(), "told")).token, canary);

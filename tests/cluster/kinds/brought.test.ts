@@ -1,3 +1,4 @@
+/** Resources whose unit, agent or alert agent is installed by SynchronizedFiles in the same program. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
@@ -30,8 +31,8 @@ new pacemaker.Alert("told", { connection, path: "/usr/local/bin/brought" }, afte
 `;
 
 for (const suite of suitesOr("trixie"))
-  onLab(suite, "what a program brings to the nodes itself", (lab) => {
-    test("is not missed by the preview that comes before it", async (t) => {
+  onLab(suite, "files that the same program installs", (lab) => {
+    test("are not reported as missing by the first preview, and the resources start", async (t) => {
       t.after(() =>
         onEveryNode(lab(), `rm -f ${Object.keys(files).join(" ")}`),
       );
@@ -40,7 +41,9 @@ for (const suite of suitesOr("trixie"))
       for (const name of ["app", "own", "told"])
         assert.match(
           output,
-          new RegExp(`${name}: needs /\\S+, which files brings`),
+          new RegExp(
+            `${name}: needs /\\S+, which files must first copy to the nodes`,
+          ),
         );
       assert.doesNotMatch(output, /refused/);
       succeeded(await project.up());

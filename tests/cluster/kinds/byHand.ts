@@ -1,12 +1,12 @@
-/** A whole cluster as somebody makes it by hand, of each kind something: what is typed, and what a program says of it. */
+/** A manually configured cluster with objects of every type: the pcs commands, and the equivalent declarations. */
 import type { Lab } from "../../../lab";
 import { fenceAgent, installFenceAgent, onEveryNode, onNode } from "../harness";
 
-/** One object of the cluster: what somebody typed for it, and what a program says of it. */
+/** One object of the cluster: the command that creates it, and its declaration. */
 export interface One {
   typed: string;
   kind: string;
-  /** Its name in the program is its id in the cluster, unless the inputs say otherwise. */
+  /** The Pulumi name. It is also the id in the cluster, unless the inputs set another. */
   name: string;
   inputs: Record<string, unknown>;
 }
@@ -230,7 +230,7 @@ export const objects: readonly One[] = [
   ),
 ];
 
-/** Types all of it, and waits until the cluster has done what comes of it. */
+/** Runs all the commands, and waits until the cluster is idle. */
 export async function makeByHand(lab: Lab): Promise<void> {
   await installFenceAgent(lab);
   await onEveryNode(lab, "systemctl disable --now cron");

@@ -1,46 +1,18 @@
-/** A promotable database on a live cluster: its monitors per role, and the preview of what depends on its promotion. */
+/** The preview of a resource that depends on a promotion is compared with what the cluster does. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Lab } from "../../../lab";
-import { parseCib } from "../../../provider/src/model/cib";
-import {
-  cibText,
-  epoch,
-  failedWith,
-  makeProject,
-  nothingChanged,
-  onLab,
-  onNode,
-  succeeded,
-  suitesOr,
-  whereAre,
-} from "../harness";
+import { makeProject, onLab, succeeded, suitesOr, whereAre } from "../harness";
 import { oursIn } from "../postfix/command";
-
-const database = (monitor?: string) => `
-const db = new pacemaker.Primitive("db", { connection, agent: "ocf:pacemaker:Stateful"${monitor ? `, operations: { monitor: ${monitor} }` : ""} });
-const clone = new pacemaker.Clone("db-clone", { connection, resource: db, promotable: true });
-`;
+import { database, monitors } from "../config/promotableHelpers";
 
 const address = `
 new pacemaker.FloatingIp("vip", { connection, ip, cidrNetmask,
   with: { resource: clone, role: "Promoted" }, after: { resource: clone, action: "promote" } });
 `;
 
-async function monitors(lab: Lab): Promise<string[]> {
-  return parseCib(await cibText(lab))
-    .primitives.get("db")!
-    .operations.filter(({ name }) => name === "monitor")
-    .map(
-      ({ interval, attributes }) =>
-        `${attributes.role} ${interval} ${attributes.timeout}`,
-    )
-    .sort();
-}
-
 for (const suite of suitesOr("trixie"))
   onLab(suite, "a promotable database", (lab) => {
-    test("the preview says that its address starts after the promotion, and it does", async (t) => {
+    test("starts its address after the promotion, as the preview predicts", async (t) => {
       const program =
         database(
           `[{ role: "Promoted", timeout: "30s" }, { role: "Unpromoted", timeout: "30s" }]`,
@@ -70,7 +42,7 @@ for (const suite of suitesOr("trixie"))
       const banned = succeeded(await project.preview()).output;
       assert.match(
         banned,
-        /vip: would not run once it is made[^]*constraint never/,
+        /vip: would not run after it is created[^]*constraint never/,
       );
 
       project.writeProgram(program);
@@ -79,46 +51,6 @@ for (const suite of suitesOr("trixie"))
       assert.deepEqual(await monitors(lab()), [
         "Promoted 60s 30s",
         "Unpromoted 61s 30s",
-      ]);
-    });
-
-    test("a monitor without a role is refused, and a list changes, adds and deletes monitors", async (t) => {
-      await onNode(
-        ...([lab(), "node-01", "/bin/sh", "-ec"] as const),
-        `pcs resource create db ocf:pacemaker:Stateful op monitor interval=15s timeout=10s role=Promoted \\
-          op monitor interval=16s timeout=10s role=Unpromoted
-        pcs resource promotable db
-        crm_resource --wait`,
-      );
-      const project = await makeProject(t, lab(), { program: database() });
-      succeeded(await project.up());
-      const version = await epoch(lab());
-      project.writeProgram(database(`{ timeout: "30s" }`));
-      const refusal =
-        /db has a monitor per role in the cluster.*monitor: \[\{ role: "Promoted"/;
-      assert.match(
-        (await project.preview()).output.replace(/\s+/g, " "),
-        refusal,
-      );
-      failedWith(await project.up(), refusal);
-      assert.equal(await epoch(lab()), version);
-
-      const both = `{ role: "Promoted", timeout: "30s" }, { role: "Unpromoted", timeout: "30s" }`;
-      project.writeProgram(
-        database(`[${both}, { role: "Stopped", timeout: "5s" }]`),
-      );
-      succeeded(await project.up());
-      assert.deepEqual(await monitors(lab()), [
-        "Promoted 15s 30s",
-        "Stopped 60s 5s",
-        "Unpromoted 16s 30s",
-      ]);
-      nothingChanged(await project.refresh(["--expect-no-changes"]));
-      project.writeProgram(database(`[${both}]`));
-      succeeded(await project.up());
-      assert.deepEqual(await monitors(lab()), [
-        "Promoted 15s 30s",
-        "Unpromoted 16s 30s",
       ]);
     });
   });

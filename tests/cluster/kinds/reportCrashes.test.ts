@@ -1,4 +1,4 @@
-/** `reportCrashes` for a service that is in no group. The monitor runs once an hour, so only a report starts a recovery. */
+/** `reportCrashes` for an ungrouped service. The monitor runs hourly, so only a report starts a recovery. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startNode, stopNode, waitMissed, waitOnline } from "../../../lab";
@@ -52,7 +52,7 @@ for (const suite of suitesOr("bookworm"))
     const sh = (node: string, script: string) =>
       onNode(lab(), node, "sh", "-ec", script);
 
-    test("reports only an end that nobody requested, where Pacemaker manages the service", async (t) => {
+    test("reports only unrequested exits, and only on a node where Pacemaker manages the service", async (t) => {
       await onEveryNode(lab(), `${writeUnits}systemctl daemon-reload`);
       const project = await makeProject(t, lab(), {
         program: program({ unit: "app-oneshot" }),
@@ -107,7 +107,7 @@ for (const suite of suitesOr("bookworm"))
       assert.equal(await loggedReports(lab(), active), 1);
     });
 
-    test("follows the unit and the id, also past a node that is down and a rollback", async (t) => {
+    test("updates the drop-in after a change of unit or id, an offline node and a rollback", async (t) => {
       await onEveryNode(lab(), `${writeUnits}systemctl daemon-reload`);
       const project = await makeProject(t, lab(), {
         program: program({ unit: "app-one" }),
@@ -119,7 +119,7 @@ for (const suite of suitesOr("bookworm"))
       project.writeProgram(program({ unit: "app-two" }));
       assert.match(
         succeeded(await project.up()).output,
-        /reportCrashes could not be brought up to date on node-03: offline/,
+        /reportCrashes could not be updated on node-03 \(offline\)/,
       );
       await startNode(lab(), "node-03");
       await waitOnline(lab());

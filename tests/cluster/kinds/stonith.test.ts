@@ -1,15 +1,13 @@
-/** Fencing devices and levels through their whole life; and a node that is lost is really switched off. */
+/** Fencing on a live cluster: the password stays out of process arguments, and a lost node is powered off. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
-import { execOnNode, type Lab } from "../../../lab";
+import { execOnNode } from "../../../lab";
 import {
-  cib,
   configuration,
   epoch,
   eventually,
   failedWith,
-  fenceAgent,
   installFenceAgent,
   makeProject,
   nothingChanged,
@@ -20,44 +18,27 @@ import {
   suitesOr,
   watchArguments,
 } from "../harness";
-import { all } from "../harness/xml";
 import { byId, operationsOf, values } from "../life/observe";
-
-const { password: canary } = fenceAgent;
-
-const device = (id: string, inputs: Record<string, unknown>) =>
-  `const ${id} = new pacemaker.StonithDevice("${id}", { connection, ...${JSON.stringify(inputs)} });\n`;
-
-const level = (id: string, inputs: string) =>
-  `new pacemaker.StonithLevel("${id}", { connection, ${inputs} });\n`;
-
-const pcs = (lab: Lab, ...args: string[]) =>
-  onNode(lab, lab.nodes[0]!.name, "pcs", ...args);
-
-const declared = {
-  agent: fenceAgent.name,
-  options: { switch: "one", password: canary, pcmk_delay_base: "0s" },
-  hosts: ["node-01", "node-02", "node-03"],
-  operations: { monitor: { interval: "60s", timeout: "20s" } },
-};
-
-const levelsOf = async (lab: Lab) =>
-  all(await cib(lab), "fencing-level").map(({ attributes }) => {
-    const entries = Object.entries(attributes);
-    return Object.fromEntries(entries.filter(([name]) => name !== "id"));
-  });
+import {
+  canary,
+  device,
+  level,
+  pcs,
+  declared,
+  levelsOf,
+} from "../config/stonithHelpers";
 
 for (const suite of suitesOr("bookworm"))
   onLab(suite, "fencing", (lab) => {
-    test("devices and levels are made, left alone, changed, mended and deleted", async (t) => {
+    test("creates, updates, repairs and deletes devices and levels without exposing the password", async (t) => {
       await installFenceAgent(lab());
       const first = await configuration(lab());
       let watch = watchArguments(t, lab(), [canary]);
-      const nowhereInArguments = async () => {
+      const assertPasswordNotInArguments = async () => {
         for (const [node, { count, found }] of Object.entries(
           await watch.stop(),
         )) {
-          assert.ok(count > 50, `${count} looks on ${node}`);
+          assert.ok(count > 50, `${count} samples on ${node}`);
           assert.deepEqual(found, [], node);
         }
       };
@@ -81,7 +62,7 @@ for (const suite of suitesOr("bookworm"))
       });
       assert.equal((await operationsOf(lab(), "power"))["monitor 60s"], "20s");
       assert.equal((await statuses(lab())).get("power")?.role, "Started");
-      // They are made side by side, in whatever order.
+      // The levels are created concurrently, so their order varies.
       const made = await levelsOf(lab());
       const expected = [
         { target: "node-02", index: "1", devices: "power" },
@@ -102,9 +83,9 @@ for (const suite of suitesOr("bookworm"))
       nothingChanged(await project.refresh(["--expect-no-changes"]));
       assert.equal(await epoch(lab()), version);
 
-      // What an operator changes of ours is shown, and put back; what is his in the same device stays. pcs 0.12 itself has the
-      // agent check it, with the password among the arguments.
-      await nowhereInArguments();
+      // Drift in declared values is shown and repaired. Values that an operator added are kept.
+      // The watch pauses here, because pcs 0.12 itself passes the password to the agent as an argument.
+      await assertPasswordNotInArguments();
       await pcs(
         lab(),
         ...["stonith", "update", "power", "switch=two", "tries=3"],
@@ -116,13 +97,13 @@ for (const suite of suitesOr("bookworm"))
       texts.push(drift.output);
       assert.match(drift.output, /switch +: "two" => "one"/);
       texts.push(succeeded(await project.up(["--refresh"])).output);
-      const mended = values(await byId(lab(), "power"));
-      assert.equal(mended.switch, "one");
-      assert.equal(mended.tries, "3");
-      assert.equal(mended.pcmk_host_list, "node-01 node-02 node-03");
+      const repaired = values(await byId(lab(), "power"));
+      assert.equal(repaired.switch, "one");
+      assert.equal(repaired.tries, "3");
+      assert.equal(repaired.pcmk_host_list, "node-01 node-02 node-03");
       assert.equal((await levelsOf(lab())).length, 3);
 
-      // Another option, a meta attribute, plugs in the place of names, and a second device for a level.
+      // Change an option, add a meta attribute, map hosts to plugs, and add a second device to a level.
       project.writeProgram(
         device("power", {
           ...declared,
@@ -145,7 +126,7 @@ for (const suite of suitesOr("bookworm"))
       );
       nothingChanged(await project.refresh(["--expect-no-changes"]));
 
-      // What the agent does not take, or nobody has, is refused in preview.
+      // The preview refuses invalid inputs.
       const other = await makeProject(t, lab(), { program: "" });
       const before = await configuration(lab());
       const refusals: [program: string, ...words: string[]][] = [
@@ -155,7 +136,7 @@ for (const suite of suitesOr("bookworm"))
             options: { password: canary, swich: "one", tries: "many" },
           }),
           "node-02: switch is missing: the agent requires it",
-          "node-02: swich is no parameter of the agent",
+          "node-02: swich is not a parameter of the agent",
           "node-02: tries must be a whole number",
         ],
         [
@@ -172,11 +153,11 @@ for (const suite of suitesOr("bookworm"))
         ],
         [
           level("new", `level: 1, devices: ["power"]`),
-          `must be given, or else one of "pattern" and "attribute"`,
+          `or "pattern" or "attribute" must be set, but only one of the three`,
         ],
         [
           level("new", `node: "node-02", level: 1, devices: ["second"]`),
-          "its devices are power, second, declared are second",
+          "its devices are power, second, but the program declares second",
         ],
       ];
       for (const [program, ...words] of refusals) {
@@ -192,86 +173,10 @@ for (const suite of suitesOr("bookworm"))
       texts.push(await project.exportText());
       for (const text of texts)
         assert.ok(!text.includes(canary), "the password was shown");
-      await nowhereInArguments();
+      await assertPasswordNotInArguments();
     });
 
-    test("those made by hand are taken over untouched, refused where they differ, changed when told to, and replaced", async (t) => {
-      await installFenceAgent(lab());
-      const before = await configuration(lab());
-      const options = { switch: "one", password: canary };
-      await pcs(
-        lab(),
-        ...["stonith", "create", "hand", fenceAgent.name],
-        ...Object.entries(options).map((entry) => entry.join("=")),
-        ...["pcmk_host_list=node-01 node-02", "op", "monitor"],
-        ...["interval=60s", "timeout=20s"],
-      );
-      await pcs(lab(), "stonith", "level", "add", "1", "node-01", "hand");
-      const idOfLevel = all(await cib(lab()), "fencing-level")[0]!.attributes
-        .id!;
-      const hand = (more: Record<string, unknown> = {}) => ({
-        ...declared,
-        options,
-        hosts: ["node-01", "node-02"],
-        ...more,
-      });
-      const ofHand = (more = "") =>
-        level(
-          "first",
-          `node: "node-01", level: 1, devices: [hand.resourceId]${more}`,
-        );
-      const known = `, resourceId: "${idOfLevel}"`;
-      const project = await makeProject(t, lab(), {
-        program: device("hand", hand({ options: { ...options, tries: "2" } })),
-      });
-      failedWith(
-        await project.preview(),
-        "its tries is not set",
-        'adopt to "update"',
-      );
-      const version = await epoch(lab());
-      project.writeProgram(device("hand", hand()) + ofHand(known));
-      succeeded(await project.up());
-      assert.equal(await epoch(lab()), version);
-      nothingChanged(await project.up(["--expect-no-changes"]));
-
-      // Under another id, both are others; the device is in its level at the end as at the beginning.
-      project.writeProgram(
-        device("hand", hand({ resourceId: "newer" })) +
-          ofHand(`, resourceId: "newer-first"`),
-      );
-      const replaced = succeeded(await project.up());
-      assert.equal(
-        replaced.changes.replace,
-        2,
-        JSON.stringify(replaced.changes),
-      );
-      assert.equal(await byId(lab(), "hand"), undefined);
-      assert.deepEqual(await levelsOf(lab()), [
-        { target: "node-01", index: "1", devices: "newer" },
-      ]);
-      assert.equal((await statuses(lab())).get("newer")?.role, "Started");
-      nothingChanged(await project.up(["--expect-no-changes"]));
-
-      const other = await makeProject(t, lab(), {
-        program: device(
-          "newer",
-          hand({
-            options: { ...options, switch: "two" },
-            adopt: "update",
-          }),
-        ),
-      });
-      succeeded(await other.up());
-      assert.equal(values(await byId(lab(), "newer")).switch, "two");
-      succeeded(await project.destroy());
-      succeeded(await other.destroy());
-      const empty = (text: string) =>
-        text.replace(/\n *<fencing-topology>(?!\n +<fencing-level)/, "");
-      assert.equal(empty(await configuration(lab())), empty(before));
-    });
-
-    test("a node that is lost is switched off, by the second level where the first one fails", async (t) => {
+    test("powers off a lost node with the second level when the first one fails", async (t) => {
       await installFenceAgent(lab());
       const project = await makeProject(t, lab(), {
         program:
@@ -296,7 +201,7 @@ new pacemaker.ClusterProperties("fencing", { connection, adopt: "update", proper
         }
       });
       const history = await eventually(
-        "the fencing to be on record",
+        "the fencing to appear in the history",
         async () => {
           const text = await onNode(
             lab(),

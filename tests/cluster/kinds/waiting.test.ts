@@ -1,36 +1,21 @@
-/** What is made together with constraints never runs where these forbid it, on both versions, at a look every 50 ms. */
+/** A new resource never runs on a node that its constraints forbid. The nodes are sampled every 50 ms. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
   configuration,
-  eventually,
   makeProject,
   nothingChanged,
   onLab,
-  onNode,
   Sampler,
   statuses,
   succeeded,
   suitesOr,
 } from "../harness";
-
-const dummies = (...ids: string[]): string =>
-  ids
-    .map(
-      (id) =>
-        `const ${id} = new pacemaker.Primitive("${id}", { connection, agent: "ocf:pacemaker:Dummy" });\n`,
-    )
-    .join("");
-
-const constraint = (kind: string, id: string, inputs: string): string =>
-  `new pacemaker.${kind}Constraint("${id}", { connection, ${inputs} });\n`;
-
-const tag = (what: string): string =>
-  `const night = new pacemaker.Tag("night", { connection, resources: [${what}] });\n`;
+import { constraint, dummies, tag } from "../config/constraintHelpers";
 
 for (const suite of suitesOr("trixie"))
-  onLab(suite, "what constraints are on", (lab) => {
-    test("runs at no time where they forbid it", async (t) => {
+  onLab(suite, "a resource that is created with its constraints", (lab) => {
+    test("never runs on a forbidden node", async (t) => {
       const address = `const address = new pacemaker.FloatingIp("address", { connection, ip, cidrNetmask });\n`;
       const project = await makeProject(t, lab(), { program: address });
       succeeded(await project.up());
@@ -77,7 +62,7 @@ for (const suite of suitesOr("trixie"))
         assert.equal((await statuses(lab())).get(id)?.role, "Started");
         const [node] = (await statuses(lab())).get(id)!.nodes;
         await sampler.stop();
-        // It was on no other node, not for a moment.
+        // The address was never on another node.
         for (const name of nodes)
           assert.equal(
             sampler.samples(name).some(({ holds }) => holds),
@@ -89,59 +74,5 @@ for (const suite of suitesOr("trixie"))
         nothingChanged(await project.up(["--expect-no-changes"]));
         succeeded(await project.destroy());
       }
-    });
-
-    test("starts where it is replaced, and its tag has gone with it", async (t) => {
-      const away = `resource: night, node: "node-03", score: "-INFINITY"`;
-      const project = await makeProject(t, lab(), {
-        program: dummies("a") + tag("a") + constraint("Location", "away", away),
-      });
-      succeeded(await project.up());
-      const made = await configuration(lab());
-      const foreseen = succeeded(await project.preview(["--replace", "**::a"]));
-      assert.doesNotMatch(foreseen.output, /would not run|will stop|refused/);
-      succeeded(await project.up(["--replace", "**::a"]));
-      assert.equal(await configuration(lab()), made);
-      succeeded(await project.up(["--target-replace", "**::a"]));
-      assert.equal((await statuses(lab())).get("a")?.role, "Started");
-      // As a run leaves it that is killed between the deletion and the creation: the state still has the tag and the constraint.
-      await onNode(
-        lab(),
-        "node-01",
-        "pcs",
-        "resource",
-        "delete",
-        "a",
-        "--force",
-      );
-      assert.doesNotMatch(await configuration(lab()), /"night"/);
-      succeeded(await project.up(["--replace", "**::a"]));
-      assert.equal((await statuses(lab())).get("a")?.role, "Started");
-      assert.equal(await configuration(lab()), made);
-      nothingChanged(await project.up());
-      succeeded(await project.destroy());
-    });
-
-    test("starts where they are gone from the program", async (t) => {
-      const away = constraint(
-        "Location",
-        "away",
-        `resource: a, node: "node-03", score: "-INFINITY"`,
-      );
-      const project = await makeProject(t, lab(), {
-        program: dummies("a") + away,
-      });
-      const targets = ["--target", "**a"];
-      succeeded(await project.up(targets));
-      assert.match(
-        await configuration(lab()),
-        /name="pulumi-staged" value="away"/,
-      );
-      project.writeProgram(dummies("a"));
-      succeeded(await project.up(["--refresh"]));
-      await eventually("a to start", async () =>
-        (await statuses(lab())).get("a")?.role === "Started" ? true : undefined,
-      );
-      succeeded(await project.destroy());
     });
   });

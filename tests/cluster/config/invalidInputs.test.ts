@@ -1,3 +1,4 @@
+/** The preview reports invalid inputs before anything is changed. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
@@ -5,23 +6,23 @@ import {
   failedWith,
   labConnection,
   makeProject,
-  onLab,
+  onFileCluster,
   onEveryNode,
   onNode,
   succeeded,
   whereAre,
-} from "./harness";
+} from "../harness";
 
 const words = (text: string): string[] => text.split(" ");
 
-interface Mistaken {
+interface InvalidProgram {
   program: string;
-  /** By property: what was given, and what would be right. */
+  /** The expected error for each property. */
   expected: Record<string, RegExp>;
 }
 
-// The engine ends a preview at the first resource with mistakes; all of that resource's are reported together.
-const mistakes: Record<string, Mistaken> = {
+// The engine ends a preview at the first invalid resource, and reports all errors of that resource.
+const invalidPrograms: Record<string, InvalidProgram> = {
   FloatingIp: {
     program: `new pacemaker.FloatingIp("1st", {
       connection: { ...connection, hosts: ["root@192.0.2.11", "192.0.2.12"], hostKeys: {}, port: 0 },
@@ -34,14 +35,14 @@ const mistakes: Record<string, Mistaken> = {
     })`,
     expected: {
       resourceId: /"1st".* such as "smtp_ip"/,
-      "connection.hosts.0": /the user goes into `user`/,
+      "connection.hosts.0": /put the user name in `user`/,
       "connection.port": /from 1 to 65535/,
       ip: /"192\.0\.2\.25\/24".* without a prefix, such as "192\.0\.2\.25"/,
       cidrNetmask: /240.* 1 to 32 for IPv4/,
       nic: /"eth0 eth1".* such as "eth0"/,
       monitorInterval: /"soon".* such as "30s"/,
       netmask: /not an input/,
-      "options.cidr_netmask": /an input of its own/,
+      "options.cidr_netmask": /use the dedicated input instead/,
     },
   },
   SystemdResource: {
@@ -71,24 +72,32 @@ const mistakes: Record<string, Mistaken> = {
   },
 };
 
-onLab("bookworm", "mistakes in a program", (lab) => {
-  test("are found in preview, each with the property and what would be right", async (t) => {
+onFileCluster("bookworm", "invalid inputs", (lab) => {
+  test("reports each invalid property with the expected value", async (t) => {
     const before = await configuration(lab());
     const project = await makeProject(t, lab(), { program: "" });
-    for (const [kind, { program, expected }] of Object.entries(mistakes)) {
+    for (const [kind, { program, expected }] of Object.entries(
+      invalidPrograms,
+    )) {
       project.writeProgram(program);
       const outcome = failedWith(await project.preview());
 
-      // The engine's words: "... property NAME value {VALUE} has a problem: REASON"
+      // The engine's format: "... property NAME value {VALUE} has a problem: REASON"
       const reasons = outcome.diagnostics
         .filter(({ severity }) => severity === "error")
         .map(({ message }) =>
           message.split(" has a problem: [validation] ")[1]?.trim(),
         );
       for (const [property, right] of Object.entries(expected)) {
-        const said = reasons.filter((text) => text?.startsWith(`${property} `));
-        assert.equal(said.length, 1, `${kind}.${property}: ${outcome.output}`);
-        assert.match(said[0]!, right, `${kind}.${property}`);
+        const matching = reasons.filter((text) =>
+          text?.startsWith(`${property} `),
+        );
+        assert.equal(
+          matching.length,
+          1,
+          `${kind}.${property}: ${outcome.output}`,
+        );
+        assert.match(matching[0]!, right, `${kind}.${property}`);
       }
       assert.equal(reasons.length, Object.keys(expected).length, kind);
       assert.doesNotMatch(outcome.output, / at .*\.js:\d+/, "a stack trace");
@@ -98,7 +107,7 @@ onLab("bookworm", "mistakes in a program", (lab) => {
     assert.equal(await configuration(lab()), before);
   });
 
-  test("two of one id, and a clone of what runs on one node, are found in preview, whatever they are called", async (t) => {
+  test("refuses duplicate ids and clones of single-node resources, whatever their Pulumi names", async (t) => {
     const before = await configuration(lab());
     const project = await makeProject(t, lab(), { program: "" });
     const dummy = `{ connection, resourceId: "demo", agent: "ocf:pacemaker:Dummy" }`;
@@ -136,7 +145,7 @@ onLab("bookworm", "mistakes in a program", (lab) => {
     assert.equal(await configuration(lab()), before);
   });
 
-  test("what a node lacks for an address is found there too, before it would go down", async (t) => {
+  test("refuses an address that the agent could not start on some node, and leaves the running one alone", async (t) => {
     const nodes = lab().nodes.map(({ name }) => name);
     const last = nodes.at(-1)!;
     const agent = "/usr/lib/ocf/resource.d/heartbeat/IPaddr2";
@@ -152,15 +161,18 @@ onLab("bookworm", "mistakes in a program", (lab) => {
     const before = await configuration(lab());
     const on = await whereAre(lab(), ["lone_ip"]);
 
-    const bringBack = `test ! -e ${agent}.away || mv ${agent}.away ${agent}`;
+    const restoreAgent = `test ! -e ${agent}.away || mv ${agent}.away ${agent}`;
     t.after(() =>
-      onEveryNode(lab(), `ip link delete web0 2>/dev/null || :; ${bringBack}`),
+      onEveryNode(
+        lab(),
+        `ip link delete web0 2>/dev/null || :; ${restoreAgent}`,
+      ),
     );
     for (const node of nodes.slice(0, -1))
       await onNode(lab(), node, ...words("ip link add web0 type veth"));
     await onNode(lab(), last, "mv", agent, `${agent}.away`);
     const everywhere = nodes.join(", ");
-    const looks: [object, string, RegExp][] = [
+    const cases: [object, string, RegExp][] = [
       [{ nic: "eth0" }, last, /it is not installed\n *Install the agent there/],
       [{ nic: "eth9" }, everywhere, /Invalid interface name \[eth9\]/],
       [{ nic: "web0", cidrNetmask: 24 }, last, /Invalid .* \[web0\]/],
@@ -168,13 +180,13 @@ onLab("bookworm", "mistakes in a program", (lab) => {
       [{ ip: "2001:db8::5", cidrNetmask: 64 }, everywhere, /Unable to find/],
       [{ options: { arp_count: "many" } }, everywhere, /arp_count \[many\]/],
     ];
-    for (const [inputs, names, reason] of looks) {
+    for (const [inputs, names, reason] of cases) {
       declare(inputs);
       const { output } = failedWith(await project.preview(), names);
-      const named = new RegExp(`could not start it on ${names}:`);
+      const named = new RegExp(`would not be able to start it on ${names}:`);
       assert.match(output, named);
       assert.match(output, reason);
-      await onNode(lab(), last, "/bin/sh", "-ec", bringBack);
+      await onNode(lab(), last, "/bin/sh", "-ec", restoreAgent);
     }
     assert.equal(await configuration(lab()), before);
     assert.equal(await whereAre(lab(), ["lone_ip"]), on);

@@ -1,6 +1,6 @@
-/** Where resources run, and after what, said with the resources: they hold from the first start on. */
+/** The inputs prefers, avoids, with and after, which declare constraints on a resource. */
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { test, type TestContext } from "node:test";
 import { type Lab } from "../../../lab";
 import {
   cib,
@@ -9,45 +9,25 @@ import {
   failedWith,
   makeProject,
   nothingChanged,
-  onEveryNode,
-  onLab,
+  onFileCluster,
   onNode,
   statuses,
   succeeded,
   suitesOr,
 } from "../harness";
 import { one } from "../harness/xml";
+import { Operations } from "../life/operations";
+import { makeUnit } from "../life/programs";
 
 const names = ["a", "b", "c", "d"];
 
-/** Services that write down when they start and stop. */
-async function makeUnits(lab: Lab): Promise<void> {
-  const write = (what: string, name: string) =>
-    `/bin/sh -c 'echo "$(date +%%%%s%%%%N) ${what} ${name}" >>/run/placed'`;
-  for (const name of names)
-    await onEveryNode(
-      lab,
-      `printf '[Service]\\nType=oneshot\\nRemainAfterExit=yes\\nExecStart=${write("start", name).replaceAll("'", `'\\''`)}\\n` +
-        `ExecStop=${write("stop", name).replaceAll("'", `'\\''`)}\\n' >/etc/systemd/system/placed-${name}.service; ` +
-        `rm -f /run/placed; systemctl daemon-reload`,
-    );
+async function makeUnits(t: TestContext, lab: Lab): Promise<void> {
+  for (const name of names) await makeUnit(t, lab, `placed-${name}`);
 }
 
-/** What has started and stopped since the last look, in its order: "start a node-03". */
-async function happened(lab: Lab): Promise<string[]> {
-  const found = await onEveryNode(
-    lab,
-    `touch /run/placed; cat /run/placed; rm /run/placed`,
-  );
-  return Object.entries(found)
-    .flatMap(([node, text]) =>
-      text
-        .split("\n")
-        .filter(Boolean)
-        .map((line) => `${line} ${node}`),
-    )
-    .sort()
-    .map((line) => line.replace(/^\d+ /, ""));
+/** Returns the starts and stops in order and without clone instance numbers, such as "start a node-03". */
+async function startsAndStops(operations: Operations): Promise<string[]> {
+  return (await operations.words()).map((line) => line.replace(/:\d+ /, " "));
 }
 
 const primitive = (name: string, more = "") =>
@@ -62,7 +42,7 @@ const placed =
   primitive("d") +
   `new pacemaker.Clone("d-clone", { connection, resource: d, after: a, avoids: ["node-02"] });\n`;
 
-/** By id: what the constraint says. */
+/** Returns the attributes of each constraint, by id. */
 async function constraints(lab: Lab): Promise<Record<string, string>> {
   return Object.fromEntries(
     one(await cib(lab), "constraints").children.map(({ attributes }) => {
@@ -71,7 +51,7 @@ async function constraints(lab: Lab): Promise<Record<string, string>> {
         id!,
         Object.entries(rest)
           .map(([name, value]) => `${name}=${value}`)
-          // pcs writes down what it means without it.
+          // pcs writes the default action explicitly.
           .filter((text) => !text.endsWith("-action=start"))
           .sort()
           .join(" "),
@@ -80,7 +60,7 @@ async function constraints(lab: Lab): Promise<Record<string, string>> {
   );
 }
 
-const made = {
+const expected = {
   "location-a-node-03-50": "node=node-03 rsc=a score=50",
   "location-a-node-01--INFINITY": "node=node-01 rsc=a score=-INFINITY",
   "colocation-b-a-INFINITY": "rsc=b score=INFINITY with-rsc=a",
@@ -93,14 +73,17 @@ const made = {
 };
 
 for (const suite of suitesOr("bookworm"))
-  onLab(suite, "what is said of its place with a resource", (lab) => {
-    test("holds from the first start on", async (t) => {
-      await makeUnits(lab());
+  onFileCluster(suite, "placement inputs", (lab) => {
+    test("apply from the first start until the resources are deleted", async (t) => {
+      await makeUnits(t, lab());
+      const creation = await Operations.watch(lab());
       const before = await configuration(lab());
       const project = await makeProject(t, lab(), { program: placed });
       succeeded(await project.up());
-      assert.deepEqual(await constraints(lab()), made);
-      const starts = await happened(lab());
+      assert.deepEqual(await constraints(lab()), expected);
+      const starts = await startsAndStops(creation);
+      const repair = await Operations.watch(lab());
+
       const at = (line: string) => {
         const found = starts.indexOf(line);
         assert.notEqual(found, -1, `${line}: ${starts.join("; ")}`);
@@ -119,7 +102,7 @@ for (const suite of suitesOr("bookworm"))
       nothingChanged(await project.refresh(["--expect-no-changes"]));
       assert.equal(await epoch(lab()), version);
 
-      // An operator's hand on one of them is shown, and mended; the resource itself is left alone.
+      // A deleted constraint is shown as drift and restored, without restarting anything.
       await onNode(
         lab(),
         ...(["node-01", "pcs", "constraint", "delete"] as const),
@@ -128,20 +111,21 @@ for (const suite of suitesOr("bookworm"))
       const drift = succeeded(await project.preview(["--refresh", "--diff"]));
       assert.match(drift.output, /g-after-b/);
       succeeded(await project.up(["--refresh"]));
-      assert.deepEqual(await constraints(lab()), made);
-      assert.deepEqual(await happened(lab()), []);
+      assert.deepEqual(await constraints(lab()), expected);
+      assert.deepEqual(await startsAndStops(repair), []);
 
+      const deletion = await Operations.watch(lab());
       succeeded(await project.destroy());
-      const ends = await happened(lab());
+      const ends = await startsAndStops(deletion);
       const last = (line: string) => {
         const found = ends.lastIndexOf(line);
         assert.notEqual(found, -1, `${line}: ${ends.join("; ")}`);
         return found;
       };
-      // It stops where it runs, and does not start where it must not in the meantime.
-      const wandered = ends.filter((line) => line.startsWith("start d "));
-      assert.deepEqual(wandered, []);
-      // What comes after a has gone for good before a stops.
+      // During the deletion, the clone does not start on the node that it avoids.
+      const cloneStarts = ends.filter((line) => line.startsWith("start d "));
+      assert.deepEqual(cloneStarts, []);
+      // Everything that is ordered after a has stopped for the last time before a stops.
       const a = ends.findIndex((line) => line.startsWith("stop a "));
       for (const one of ["b node-03", "d node-01", "d node-03"])
         assert.ok(last(`stop ${one}`) < a, ends.join("; "));
@@ -152,8 +136,8 @@ for (const suite of suitesOr("bookworm"))
       assert.equal(await configuration(lab()), before);
     });
 
-    test("is taken over as pcs made it, and follows the program", async (t) => {
-      await makeUnits(lab());
+    test("adopt the constraints that pcs created, follow changes, and refuse invalid values", async (t) => {
+      await makeUnits(t, lab());
       for (const words of [
         ...names.map(
           (name) => `resource create ${name} systemd:placed-${name} --disabled`,
@@ -173,13 +157,13 @@ for (const suite of suitesOr("bookworm"))
         await onNode(lab(), "node-01", "pcs", ...words.split(" "));
       await onNode(lab(), "node-01", "crm_resource", "--wait");
       const version = await epoch(lab());
-      await happened(lab());
+      const operations = await Operations.watch(lab());
       const project = await makeProject(t, lab(), { program: placed });
       succeeded(await project.up());
       assert.equal(await epoch(lab()), version);
       nothingChanged(await project.refresh(["--expect-no-changes"]));
 
-      // Of what changes, and what goes, the constraints alone are touched.
+      // Changing or removing placement inputs changes only the constraints.
       project.writeProgram(
         placed
           .replace("score: 50", "score: 60")
@@ -191,20 +175,20 @@ for (const suite of suitesOr("bookworm"))
         "location-a-node-03-50": gone,
         "location-d-clone-node-02--INFINITY": away,
         ...kept
-      } = made;
+      } = expected;
       void [gone, away];
       assert.deepEqual(await constraints(lab()), {
         ...kept,
         "location-a-node-03-60": "node=node-03 rsc=a score=60",
       });
-      assert.deepEqual(await happened(lab()), ["start d node-02"]);
+      assert.deepEqual(await startsAndStops(operations), ["start d node-02"]);
 
-      // What cannot be is refused, and nothing is touched.
+      // The preview refuses invalid inputs, and the CIB does not change.
       const now = await epoch(lab());
       for (const [program, words] of [
         [
           primitive("e", `group: "g", prefers: "node-01"`),
-          "e: prefers cannot be given to a member of a group",
+          "e: prefers cannot be set on a member of a group",
         ],
         [
           primitive("e", `avoids: { node: "node-01", score: -5 }`),
@@ -215,11 +199,11 @@ for (const suite of suitesOr("bookworm"))
             "e",
             `resourceId: a.resourceId.apply((id) => id + "e"), after: a`,
           ),
-          "e: after needs a resourceId that is known at once",
+          "e: after needs a resourceId that is a plain string, not an Output",
         ],
         [
           primitive("e", `after: a.resourceId.apply((id) => id)`),
-          "e: after needs resources whose id is known at once",
+          "e: after needs resources whose id is known immediately",
         ],
         [
           primitive("e", `prefers: { node: "node-01", score: "much" }`),

@@ -1,4 +1,4 @@
-/** A whole cluster that was made by hand, of each kind something, is taken over by one program as it stands. */
+/** One program adopts a manually configured cluster that has objects of every type. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
@@ -10,15 +10,15 @@ import {
   makeProject,
   nothingChanged,
   onEveryNode,
-  onLab,
+  onFileCluster,
   succeeded,
   suitesOr,
 } from "../harness";
 import { all } from "../harness/xml";
 import { makeYamlProject } from "../harness/yaml";
-import { makeByHand, objects, type One } from "./byHand";
+import { makeByHand, objects, type One } from "../kinds/byHand";
 
-/** What they name of each other they name as a program does: by the object that was made before. */
+/** Returns a program in which the objects refer to each other by their resourceId outputs. */
 const declared = (wanted: readonly One[]): string =>
   ["const made = {};"]
     .concat(
@@ -40,8 +40,8 @@ const declared = (wanted: readonly One[]): string =>
     .join("\n");
 
 for (const suite of suitesOr("trixie"))
-  onLab(suite, "a whole cluster made by hand", (lab) => {
-    test("is taken over by one program, untouched; where one thing differs, that is named", async (t) => {
+  onFileCluster(suite, "a manually configured cluster", (lab) => {
+    test("is adopted unchanged from JavaScript and YAML, and a differing resource is refused", async (t) => {
       assert.ok(objects.length >= 40, `${objects.length} objects`);
       await makeByHand(lab());
       const version = await epoch(lab());
@@ -66,7 +66,7 @@ for (const suite of suitesOr("trixie"))
       assert.equal(await epoch(lab()), version);
       assert.deepEqual(await history(), operations);
 
-      // Another program, of which one thing is otherwise than it stands.
+      // A second program differs from the cluster in one option.
       const differing = objects.map((object) =>
         object.name === "mail_b"
           ? { ...object, inputs: { ...object.inputs, options: { fake: "x" } } }
@@ -81,7 +81,7 @@ for (const suite of suitesOr("trixie"))
       );
       assert.equal(await epoch(lab()), version);
 
-      // So is it by a program in YAML, which has every kind as well.
+      // A YAML program adopts the same objects.
       const yaml = await makeYamlProject(t, lab(), "whole", {
         resources: Object.fromEntries(
           objects.map(({ kind, name, inputs }) => [

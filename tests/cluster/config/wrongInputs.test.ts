@@ -1,4 +1,4 @@
-/** Node names, rules and the options of agents, with the real CLI, pcs and Pacemaker. */
+/** Validation of node names, rules and agent options, with the real Pulumi CLI and pcs. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { invalidRules, validRules } from "../../model/ruleCases";
@@ -8,7 +8,7 @@ import {
   failedWith,
   makeProject,
   nothingChanged,
-  onLab,
+  onFileCluster,
   onNode,
   succeeded,
   suitesOr,
@@ -21,11 +21,11 @@ const night = (rule: string) =>
   `new pacemaker.LocationConstraint("night", { connection, resource: job, rule: "${rule}", score: 5 });\n`;
 
 for (const suite of suitesOr("trixie"))
-  onLab(suite, "wrong inputs", (lab) => {
+  onFileCluster(suite, "wrong inputs", (lab) => {
     const run = (...argv: string[]) =>
       onNode(lab(), lab().nodes[0]!.name, ...argv);
 
-    test("a wrong node or rule is refused if it is new, and stays with a warning if the cluster has it", async (t) => {
+    test("refuses a new unknown node or invalid rule, and only warns if the cluster already has it", async (t) => {
       const before = await configuration(lab());
       const wrong =
         job(`options: { fake: "false" }, avoids: "node-1"`) +
@@ -95,7 +95,7 @@ for (const suite of suitesOr("trixie"))
       assert.equal(await configuration(lab()), before);
     });
 
-    test("a remote node can be named, and gets a capacity", async (t) => {
+    test("accepts a remote node in a constraint and sets its utilization", async (t) => {
       await run(
         "pcs",
         "resource",
@@ -119,7 +119,7 @@ for (const suite of suitesOr("trixie"))
 
     // pcs 0.11 has an older parser for location rules, which knows fewer of them and checks less.
     if (suite === "trixie")
-      test("pcs 0.12 accepts and refuses the same rules", async () => {
+      test("pcs 0.12 accepts and refuses the same rules as the provider", async () => {
         const file = "/tmp/rules.xml";
         await run(
           "pcs",

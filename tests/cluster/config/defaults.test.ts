@@ -1,4 +1,4 @@
-/** Sets of defaults, for resources and for operations, through their whole life. */
+/** The lifecycle of ResourceDefaults and OperationDefaults in the CIB. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Lab } from "../../../lab";
@@ -8,7 +8,7 @@ import {
   failedWith,
   makeProject,
   nothingChanged,
-  onLab,
+  onFileCluster,
   onNode,
   succeeded,
   suitesOr,
@@ -28,8 +28,8 @@ const pcs = (lab: Lab, ...args: string[]) =>
 const office = "date-spec hours=8-17 weekdays=1-5";
 
 for (const suite of suitesOr("bookworm"))
-  onLab(suite, "sets of defaults", (lab) => {
-    test("are made, left alone, changed, mended, replaced and deleted", async (t) => {
+  onFileCluster(suite, "ResourceDefaults and OperationDefaults", (lab) => {
+    test("creates, updates, repairs, replaces and deletes sets of defaults", async (t) => {
       await pcs(
         lab(),
         ...["resource", "defaults", "set", "create", "id=theirs"],
@@ -62,7 +62,7 @@ for (const suite of suitesOr("bookworm"))
       nothingChanged(await project.refresh(["--expect-no-changes"]));
       assert.equal(await epoch(lab()), version);
 
-      // What an operator changes of ours is shown, and put back; what is his in the same set stays.
+      // Drift in declared values is shown and repaired. Values that an operator added are kept.
       await pcs(
         lab(),
         ...["resource", "defaults", "set", "update", "stay"],
@@ -86,7 +86,7 @@ for (const suite of suitesOr("bookworm"))
       });
       assert.equal(values(await byId(lab(), "patience")).timeout, "45s");
 
-      // Another value, score and rule are changed where they stand, and what an operator has added stays.
+      // Values, score and rule are updated in place. Values that an operator added are kept.
       await pcs(
         lab(),
         ...[
@@ -123,7 +123,7 @@ for (const suite of suitesOr("bookworm"))
       assert.doesNotMatch(JSON.stringify(day), /weekdays/);
       nothingChanged(await project.refresh(["--expect-no-changes"]));
 
-      // What cannot be is refused in preview.
+      // The preview refuses invalid inputs.
       const refusals: [inputs: Record<string, unknown>, ...words: string[]][] =
         [
           [
@@ -137,11 +137,11 @@ for (const suite of suitesOr("bookworm"))
           [
             { ...declared, resourceId: "theirs" },
             "theirs exists in the cluster and differs from what is declared:",
-            "its resource-stickiness is not set, declared is 100",
+            "its resource-stickiness is not set, but the program declares 100",
           ],
           [
             { ...declared, resourceId: "cib-bootstrap-options" },
-            "uses this id already, for a <cluster_property_set>",
+            "already uses this id for a <cluster_property_set>",
           ],
         ];
       const before = await configuration(lab());
@@ -152,13 +152,13 @@ for (const suite of suitesOr("bookworm"))
       }
       assert.equal(await configuration(lab()), before);
 
-      // Another id is another set, and what an operator has added stays in the old one.
+      // A new id replaces the set. Values that an operator added stay in the old one.
       project.writeProgram(
         program({ values: { priority: 1 }, resourceId: "stays" }),
       );
       assert.match(
         succeeded(await project.up()).output,
-        /stay: stays, since it still holds priority, which others have set in it/,
+        /stay: is left in the cluster, because it still contains priority, which someone else added/,
       );
       assert.deepEqual(values(await byId(lab(), "stay")), { priority: "2" });
       assert.deepEqual(values(await byId(lab(), "stays")), { priority: "1" });
@@ -168,13 +168,13 @@ for (const suite of suitesOr("bookworm"))
         lab(),
         ...["resource", "defaults", "set", "delete", "stay", "day"],
       );
-      // pcs leaves the section.
+      // pcs leaves the empty section in the CIB.
       const withoutEmpty = (text: string) =>
         text.replace(/\n *<op_defaults>(?!\n +<)/, "");
       assert.equal(withoutEmpty(await configuration(lab())), first);
     });
 
-    test("made by hand are taken over, and what they do is foretold", async (t) => {
+    test("adopts an existing set, and previews the effect of a new one", async (t) => {
       await pcs(
         lab(),
         ...["resource", "defaults", "set", "create", "id=day", "score=5"],
@@ -201,7 +201,7 @@ for (const suite of suitesOr("bookworm"))
       );
       assert.match(
         succeeded(await project.preview()).output,
-        /foreseen: none: this change will stop dummy on /,
+        /expected: none: this change will stop dummy on /,
       );
       succeeded(await project.destroy());
     });

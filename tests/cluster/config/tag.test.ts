@@ -1,4 +1,4 @@
-/** A tag through its whole life, beside what others put into it. */
+/** The lifecycle of a Tag in the CIB, including members that others add. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Lab } from "../../../lab";
@@ -9,7 +9,7 @@ import {
   failedWith,
   makeProject,
   nothingChanged,
-  onLab,
+  onFileCluster,
   onNode,
   statuses,
   succeeded,
@@ -20,7 +20,7 @@ import { all } from "../harness/xml";
 const pcs = (lab: Lab, words: string) =>
   onNode(lab, lab.nodes[0]!.name, "pcs", ...words.split(" "));
 
-/** What each tag names, in any order. */
+/** Returns the sorted members of each tag. */
 async function tags(lab: Lab): Promise<Record<string, string[]>> {
   return Object.fromEntries(
     all(await cib(lab), "tag").map((tag) => [
@@ -40,8 +40,8 @@ const tag = (members: string, more = "") =>
   `const night = new pacemaker.Tag("night", { connection, resources: [${members}]${more} });\n`;
 
 for (const suite of suitesOr("trixie"))
-  onLab(suite, "a tag", (lab) => {
-    test("is made, left alone, changed, mended, replaced, taken over and deleted", async (t) => {
+  onFileCluster(suite, "Tag", (lab) => {
+    test("creates, updates, repairs, replaces, adopts and deletes a tag", async (t) => {
       const before = await configuration(lab());
       const project = await makeProject(t, lab(), {
         program: resources + tag("a, b.resourceId"),
@@ -53,7 +53,7 @@ for (const suite of suitesOr("trixie"))
       nothingChanged(await project.refresh(["--expect-no-changes"]));
       assert.equal(await epoch(lab()), version);
 
-      // A constraint holds of all that it names, and goes before it.
+      // A constraint on the tag applies to all its members.
       const away = `new pacemaker.LocationConstraint("away", { connection, resource: night, node: "node-01", score: "-INFINITY" });`;
       project.writeProgram(resources + tag("a, b, c") + away);
       succeeded(await project.up());
@@ -64,7 +64,7 @@ for (const suite of suitesOr("trixie"))
       succeeded(await project.up());
       assert.deepEqual(await tags(lab()), { night: ["a", "b"] });
 
-      // What an operator takes out is shown, and put back; what he adds stays.
+      // A member that an operator removed is restored. A member that an operator added is kept.
       await pcs(lab(), "resource create theirs ocf:pacemaker:Dummy");
       await pcs(lab(), "tag update night add theirs remove a");
       const drift = succeeded(await project.preview(["--refresh", "--diff"]));
@@ -75,13 +75,16 @@ for (const suite of suitesOr("trixie"))
       succeeded(await project.up());
       assert.deepEqual(await tags(lab()), { night: ["b", "c", "theirs"] });
 
-      // Under another id, and without ours, his stays.
+      // A new id replaces the tag. The operator's member stays in the old one.
       project.writeProgram(resources + tag("b", `, resourceId: "late"`));
       const replaced = succeeded(await project.up());
-      assert.match(replaced.output, /night: stays, since it still names their/);
+      assert.match(
+        replaced.output,
+        /night: is left in the cluster, because it still contains their/,
+      );
       assert.deepEqual(await tags(lab()), { night: ["theirs"], late: ["b"] });
 
-      // What is wrong is refused in preview.
+      // The preview refuses invalid inputs.
       for (const [members, more, words] of [
         ["", "", "is empty, but a tag must have at least one resource"],
         ["a, a", "", "names a resource twice"],
@@ -89,7 +92,7 @@ for (const suite of suitesOr("trixie"))
         [
           "b",
           `, resourceId: "cib-bootstrap-options"`,
-          "uses this id already, for a <cluster_property_set>",
+          "already uses this id for a <cluster_property_set>",
         ],
         [
           "b",
@@ -101,15 +104,15 @@ for (const suite of suitesOr("trixie"))
         failedWith(await project.preview(), words);
       }
 
-      // One that was made by hand is taken over as it is, refused where it differs, changed where that is asked for.
+      // An existing object is adopted if it matches, refused if it differs, and changed with adopt: "update".
       await pcs(lab(), "tag create hand a c");
-      const taking = (members: string, more = "") =>
+      const adopting = (members: string, more = "") =>
         resources +
         tag("b", `, resourceId: "late"`) +
         tag(members, `, resourceId: "hand"${more}`)
           .replace("const night", "const hand")
           .replace(`Tag("night"`, `Tag("hand"`);
-      project.writeProgram(taking("a, c"));
+      project.writeProgram(adopting("a, c"));
       const kept = await epoch(lab());
       succeeded(await project.up());
       assert.equal(await epoch(lab()), kept);
@@ -118,7 +121,7 @@ for (const suite of suitesOr("trixie"))
       failedWith(
         await other.preview(),
         /hand exists in the cluster and differs/,
-        "it names a, c, declared is a, b",
+        "it contains a, c, but the program declares a, b",
       );
       other.writeProgram(
         tag(`"a", "b"`, `, resourceId: "hand", adopt: "update"`),
@@ -132,7 +135,7 @@ for (const suite of suitesOr("trixie"))
       assert.deepEqual(await tags(lab()), { night: ["theirs"] });
       await pcs(lab(), "tag remove night");
       await pcs(lab(), "resource delete theirs");
-      // The empty section stays, as after pcs alone.
+      // pcs leaves the empty section in the CIB.
       const after = await configuration(lab());
       assert.equal(after.replace(/\n *<tags>$/m, ""), before);
     });
