@@ -48,7 +48,7 @@ for (const suite of suitesOr("trixie"))
       const made = await configuration(lab());
       const history = async () =>
         all(await cib(lab()), "lrm_rsc_op")
-          .map(({ attributes: { id, call_id } }) => `${id} ${call_id}`)
+          .map(({ attributes: { id, "call-id": callId } }) => `${id} ${callId}`)
           .sort();
       const operations = await history();
 

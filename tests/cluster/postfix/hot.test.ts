@@ -177,7 +177,7 @@ onLab(
       );
       failedWith(
         await project.preview(),
-        "smtp_postfix: a change of inet_interfaces or inet_protocols requires a restart of Postfix, which runs on node-01, node-02, node-03 at once.",
+        "smtp_postfix: a change of inet_interfaces or inet_protocols requires a full stop and start of Postfix, which runs on node-01, node-02, node-03 at once.",
       );
       failedWith(
         await project.up(),
