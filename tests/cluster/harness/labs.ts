@@ -49,35 +49,42 @@ export function bringUp(suite: Suite, nodes?: number): Promise<Lab> {
 interface LabInUse {
   lab: TestLab;
   reset: () => Promise<void>;
-  /** Resets the lab, so that no resource keeps running beside the next test's, and prints where the time went. */
+  /** Leaves nothing running that would compete with the next suite, and prints where the time went. */
   finish: () => Promise<void>;
 }
 
-async function useLab(suite: Suite): Promise<LabInUse> {
+/** Brings a lab up, and returns it with a function that prints where the time has gone since. */
+async function bringUpTimed(
+  suite: Suite,
+): Promise<{ lab: Lab; printTimes: () => void }> {
   const started = performance.now();
   const lab = await bringUp(suite);
   const processorBefore = processorTimes(lab);
-  const reset = (): Promise<void> => timed("lab reset", () => labReset(lab));
-  const finish = async (): Promise<void> => {
-    await reset();
+  const printTimes = (): void => {
     console.log(elapsedTimes(started));
     console.log(processorTimesSince(lab, processorBefore));
   };
-  return { lab, reset, finish };
+  return { lab, printTimes };
+}
+
+async function useLab(suite: Suite): Promise<LabInUse> {
+  const { lab, printTimes } = await bringUpTimed(suite);
+  const reset = (): Promise<void> => timed("lab reset", () => labReset(lab));
+  return { lab, reset, finish: () => reset().then(printTimes) };
 }
 
 async function useFileCluster(suite: Suite): Promise<LabInUse> {
-  const live = await useLab(suite);
-  await live.reset();
-  const cluster = await FileCluster.start(live.lab);
-  const inProcess = InProcessHost.start(live.lab);
+  const { lab, printTimes } = await bringUpTimed(suite);
+  await timed("lab reset", () => labReset(lab));
+  const cluster = await FileCluster.start(lab);
+  const inProcess = InProcessHost.start(lab);
   return {
-    lab: { ...live.lab, inProcess },
+    lab: { ...lab, inProcess },
     reset: () => timed("lab reset", () => cluster.reset()),
     finish: async () => {
       await inProcess.stop();
       await cluster.stop();
-      await live.finish();
+      printTimes();
     },
   };
 }

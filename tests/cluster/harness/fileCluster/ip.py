@@ -1,6 +1,7 @@
 #!/usr/bin/python3 -IS
 """Is mounted over `ip` on a node. It reports every floating address of the shared CIB file as assigned."""
 
+import ipaddress
 import json
 import os
 import subprocess
@@ -19,10 +20,9 @@ def main() -> None:
     for primitive in cib.findall(".//primitive[@type='IPaddr2']"):
         options = {pair.get("name"): pair.get("value", "") for pair in primitive.iter("nvpair")}
         if "ip" in options:
-            family = "inet6" if ":" in options["ip"] else "inet"
-            addresses.append(
-                {"family": family, "local": options["ip"], "prefixlen": int(options.get("cidr_netmask", "24"))}
-            )
+            address = ipaddress.ip_interface("{}/{}".format(options["ip"], options.get("cidr_netmask", "24")))
+            family = "inet6" if address.version == 6 else "inet"
+            addresses.append({"family": family, "local": str(address.ip), "prefixlen": address.network.prefixlen})
     print(json.dumps(interfaces))
 
 
