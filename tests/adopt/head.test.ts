@@ -1,4 +1,4 @@
-/** The commands at the head of the program, as a shell runs them. */
+/** Runs the commands in the header of the generated program with a real shell. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import {
@@ -20,7 +20,7 @@ import type { Connection } from "../../provider/src/common/connection";
 
 const secret = { key: "key", id: "power", name: "passwd", isOption: true };
 
-/** The one that sets the secret. */
+/** The command that sets the secret. */
 const commandFor = (connection: Connection, told?: HeaderOptions): string =>
   programHeader(connection, [secret], () => ({}), told)
     .split("\n")
@@ -70,7 +70,7 @@ const asked = [
   ...["--get-parameter", "passwd"],
 ];
 
-test("a node tells the secret, and where it cannot, none is set", () => {
+test("reads the secret from a node, and sets no secret if that fails", () => {
   const connection = { hosts: ["192.0.2.11"] };
   const said = `it's "$HOME" \\n %s`;
   assert.deepEqual(run(connection, `cat <<'end'\n${said}\nend`), {
@@ -85,7 +85,7 @@ test("a node tells the secret, and where it cannot, none is set", () => {
   );
 });
 
-test("it is asked by way of each jump host, and as root where that is needed", () => {
+test("reads the secret through each jump host, and as root if necessary", () => {
   const hosts = ["2001:db8::11"];
   const proxy = {
     ...{ hosts: ["2001:db8::1"], user: "jump", port: 2222 },
@@ -108,7 +108,7 @@ test("it is asked by way of each jump host, and as root where that is needed", (
   ]);
 });
 
-test("it is asked with the files that adopt itself was given", () => {
+test("reads the secret with the identity and known_hosts files that adopt was given", () => {
   const connection = { hosts: ["192.0.2.11"] };
   const words = (told: HeaderOptions) => run(connection, "echo x", told).words;
   assert.deepEqual(
@@ -125,16 +125,16 @@ test("it is asked with the files that adopt itself was given", () => {
   ]);
 });
 
-test("it promises that nothing changes only where adopt has found that", () => {
+test("promises that nothing changes only if adopt has verified it", () => {
   const head = (told?: HeaderOptions) =>
     programHeader({ hosts: ["192.0.2.11"] }, [], () => ({}), told);
-  assert.match(head(), /takes all of it over, and changes nothing/);
+  assert.match(head(), /adopts everything declared here, and changes nothing/);
   const warned = head({ hasChanges: true });
   assert.doesNotMatch(warned, /changes nothing/);
-  assert.match(warned, /First read its messages/);
+  assert.match(warned, /Read its messages first/);
 });
 
-test("pasted as one block, each command that asks for a value is given its own", () => {
+test("each prompting command reads its own value when the commands are pasted as one block", () => {
   const connection = {
     ...{ hosts: ["192.0.2.11"], password: "a" },
     proxy: { hosts: ["192.0.2.1"], user: "jump", privateKeyPassword: "b" },

@@ -11,7 +11,7 @@ import { dummy, primitive } from "./primitives";
 
 const noAgents: AgentActions = new Map();
 
-/** What stands below the head, the imports and the settings that each cluster has. */
+/** Returns the program without its header, its imports and the settings that every cluster has. */
 function programOf(text: string, ids: readonly string[] = []): string {
   const cib = parseCib(text);
   const all = adoptCib(cib, noAgents);
@@ -27,7 +27,7 @@ function programOf(text: string, ids: readonly string[] = []): string {
 
 describe("the program for a cluster", () => {
   for (const suite of suites)
-    test(`is an SmtpStack where the group is what that makes (${suite})`, () => {
+    test(`declares an SmtpStack for a group that matches one (${suite})`, () => {
       assert.equal(
         programOf(fixture(suite, "cib-smtp.xml")),
         `// Resources
@@ -36,7 +36,7 @@ new pacemaker.SmtpStack("smtp", { ip: "192.0.2.25", cidrNetmask: 24 });
       );
     });
 
-  test("has the parts of a group before it, and spells values as the classes do", () => {
+  test("declares the members before their group, and formats values as the classes expect", () => {
     const group = (members: string) => `<group id="web">${members}</group>`;
     const address = primitive("web_ip", "ocf:heartbeat:IPaddr2", {
       options: { ip: "192.0.2.80", cidr_netmask: "255.255.255.0" },
@@ -55,7 +55,7 @@ const webIp = new pacemaker.FloatingIp("web_ip", {
   monitorInterval: "10s",
   group: "web",
 });
-// Left as it is: target-role=Stopped, which is the operator's to say.
+// Left unchanged: target-role=Stopped, which is controlled by the operator.
 const webService = new pacemaker.SystemdResource("web_service", {
   unit: "nginx",
   group: "web",
@@ -68,7 +68,7 @@ new pacemaker.ResourceGroup("web", {
     );
   });
 
-  test("says constraints with the resource where they stand under the ids that this gives them", () => {
+  test("declares constraints as inputs of a resource if they have the ids that those inputs generate", () => {
     const constraints = `
       <rsc_location id="location-b-node-01-50" rsc="b" node="node-01" score="50"/>
       <rsc_location id="location-b-node-03--INFINITY" rsc="b" node="node-03" score="-INFINITY"/>
@@ -103,14 +103,14 @@ new pacemaker.ColocationConstraint("apart", {
   score: -100,
 });
 
-// Not declared, and left as it is:
-// - cli-prefer-a is an operator's move or ban ("pcs resource clear a" ends it)
-// - like is for several resources at once, by a pattern or by sets, and a LocationConstraint is for one
+// Not declared, and left unchanged:
+// - cli-prefer-a is an operator's move or ban (run "pcs resource clear a" to remove it)
+// - like applies to several resources through a pattern or resource sets, but a LocationConstraint applies to only one
 `,
     );
   });
 
-  test("says the kind of an order that old configurations say by a score", () => {
+  test("converts the legacy score of an order constraint to a kind", () => {
     const constraints = `
       <rsc_order id="advisory" score="0" first="a" then="b"/>
       <rsc_order id="binding" score="INFINITY" first="b" then="c"/>`;
@@ -129,7 +129,7 @@ new pacemaker.OrderConstraint("binding", { first: b, then: c });
     );
   });
 
-  test("leaves out the constraints that are there for a time only", () => {
+  test("omits temporary constraints", () => {
     const constraints = `
       <rsc_location id="drbd-fence-by-handler-r0-a" rsc="a">
         <rule id="drbd-fence-by-handler-r0-rule-a" role="Promoted" score="-INFINITY">
@@ -141,15 +141,15 @@ new pacemaker.OrderConstraint("binding", { first: b, then: c });
       `// Resources
 new pacemaker.Primitive("a", { agent: "ocf:pacemaker:Dummy" });
 
-// Not declared, and left as it is:
-// - drbd-fence-by-handler-r0-a is DRBD's, which takes it away itself once it has synchronized the data
-// - cli-standby-a is an operator's move or ban ("pcs constraint delete cli-standby-a" ends it)
-// - pcs-relocate-a is an operator's move or ban ("pcs resource relocate clear" ends it)
+// Not declared, and left unchanged:
+// - drbd-fence-by-handler-r0-a was created by DRBD, which removes it once the data is synchronized
+// - cli-standby-a is an operator's move or ban (run "pcs constraint delete cli-standby-a" to remove it)
+// - pcs-relocate-a is an operator's move or ban (run "pcs resource relocate clear" to remove it)
 `,
     );
   });
 
-  test("says a second constraint with the same one by itself: Pulumi would call both the same", () => {
+  test("declares a second constraint on the same two resources separately, to avoid a duplicate Pulumi name", () => {
     const constraints = `
       <rsc_colocation id="colocation-b-a-INFINITY" rsc="b" with-rsc="a" score="INFINITY"/>
       <rsc_colocation id="colocation-b-a-50" rsc="b" with-rsc="a" score="50"/>
@@ -188,7 +188,7 @@ new pacemaker.LocationConstraint("location-b-node-01-7", {
     );
   });
 
-  test("declares what old configurations call a master", () => {
+  test("declares a legacy master element as a clone", () => {
     assert.equal(
       programOf(cibWith(`<master id="ms">${dummy("db")}</master>`)),
       `// Resources
@@ -198,7 +198,7 @@ new pacemaker.Clone("ms", { resource: db, promotable: true });
     );
   });
 
-  test("says what of a resource it cannot declare", () => {
+  test("lists the settings of a resource that it cannot declare", () => {
     const ruled = (kind: string, id: string, name: string, value: string) =>
       `<${kind} id="${id}"><rule id="${id}-rule" score="0"><expression id="${id}-where" attribute="#uname" operation="eq" value="node-02"/></rule>` +
       `<nvpair id="${id}-one" name="${name}" value="${value}"/></${kind}>`;
@@ -215,13 +215,13 @@ new pacemaker.Clone("ms", { resource: db, promotable: true });
     const program = programOf(cibWith(resource + group));
     assert.match(program, /interval: "20s",\s+OCF_CHECK_LEVEL: 20/);
     assert.deepEqual(program.match(/^\/\/ Left.*/gm), [
-      "// Left as it is: description=Ask Jo; passwd=(a secret), which holds only while the rule of hidden does; " +
-        "state=/run/there, which holds only while the rule of there does; priority=5, which holds only while the rule of office does.",
-      "// Left as it is: fake=1 of all that it holds; priority=1, which holds only while the rule of night does.",
+      "// Left unchanged: description=Ask Jo; passwd=(a secret), which applies only while the rule of hidden matches; " +
+        "state=/run/there, which applies only while the rule of there matches; priority=5, which applies only while the rule of office matches.",
+      "// Left unchanged: fake=1 for all the resources that it contains; priority=1, which applies only while the rule of night matches.",
     ]);
   });
 
-  test("holds no secret, and no text of the cluster leaves its place", () => {
+  test("contains no secret, and escapes text from the cluster", () => {
     const options = {
       device: "//192.0.2.5/mail",
       options: "username=mail,password=canary",
@@ -250,13 +250,13 @@ new pacemaker.Primitive("spool", {
   },
 });
 
-// Not declared, and left as it is:
-// - boxes is a <bundle>, which no resource declares
+// Not declared, and left unchanged:
+// - boxes is a <bundle> element, which no resource type can declare
 `,
     );
   });
 
-  test("is of what is named, with what holds it and what is about it alone", () => {
+  test("declares the selected resources, their parents, and the objects that refer only to them", () => {
     const constraints = `
       <rsc_colocation id="inner" rsc="g" with-rsc="c" score="5"/>
       <rsc_colocation id="outer" rsc="g" with-rsc="d" score="5"/>`;
@@ -274,7 +274,7 @@ new pacemaker.Primitive("spool", {
     assert.deepEqual(named(["outer"]), ["outer"]);
   });
 
-  test("says of what is named which constraints cannot be declared", () => {
+  test("lists the undeclarable constraints of the selected resources", () => {
     const constraints = `
       <rsc_location id="cli-ban-a-on-node-01" rsc="a" node="node-01" score="-INFINITY"/>
       <rsc_location id="like-a" rsc-pattern="^a" node="node-01" score="5"/>
@@ -290,7 +290,7 @@ new pacemaker.Primitive("spool", {
     );
   });
 
-  test("is laid out as Prettier does it", async () => {
+  test("is formatted as Prettier formats it", async () => {
     const long = "a-name-that-is-so-long-that-it-hardly-fits-on-a-line-of";
     const text = programOf(
       cibWith(

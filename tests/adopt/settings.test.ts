@@ -1,4 +1,4 @@
-/** The cluster's own settings and those of its nodes: what of them is a program's to say. */
+/** Tests which cluster settings and node attributes adopt declares. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { adoptCib } from "../../provider/src/adopt";
@@ -76,7 +76,7 @@ function foundIn(parts: Parts): unknown[] {
   );
 }
 
-test("what agents write for themselves is no program's", () => {
+test("does not declare values that resource agents set", () => {
   assert.deepEqual(
     foundIn({
       nodes: {
@@ -102,15 +102,15 @@ test("what agents write for themselves is no program's", () => {
       [
         "node-01",
         { node: "node-01", attributes: { rack: "a" } },
-        "pgsql-data-status, master-db, lpa_ha1_lpt, hana_ha1_site, azure-events-az_curNodeState, db2hadr-a_b_c_reint, rmq-node-attr-last-known-rabbitmq, which an agent says itself",
+        "pgsql-data-status, master-db, lpa_ha1_lpt, hana_ha1_site, azure-events-az_curNodeState, db2hadr-a_b_c_reint, rmq-node-attr-last-known-rabbitmq, which a resource agent sets",
       ],
-      "properties has maintenance-mode=false, which is the operator's to say; redis_REPL_INFO, hana_ha1_site_srHook_one, which an agent says itself",
-      "node-02 has standby=on, which is the operator's to say; pgsql-data-status, which an agent says itself",
+      "properties has maintenance-mode=false, which is controlled by the operator; redis_REPL_INFO, hana_ha1_site_srHook_one, which a resource agent sets",
+      "node-02 has standby=on, which is controlled by the operator; pgsql-data-status, which a resource agent sets",
     ],
   );
 });
 
-test("a property that a rule sets too is left out, and no other", () => {
+test("omits only the properties that a rule also sets", () => {
   const properties = { "no-quorum-policy": "stop", "batch-limit": "4" };
   assert.deepEqual(foundIn({ properties, ruled: { "batch-limit": "9" } }), [
     [
@@ -118,11 +118,11 @@ test("a property that a rule sets too is left out, and no other", () => {
       { properties: { "no-quorum-policy": "stop" } },
       "batch-limit, which a rule sets too",
     ],
-    "night holds only while its rule does",
+    "night applies only while its rule matches",
   ]);
 });
 
-test("what a node has for resources is an agent's where that measures it", () => {
+test("omits node utilization that an agent measures", () => {
   const parts = {
     nodes: { "node-01": {} },
     utilization: { cpu: "4", disks: "2" },
@@ -135,12 +135,12 @@ test("what a node has for resources is an agent's where that measures it", () =>
   assert.deepEqual(declared, [
     "node-01",
     { node: "node-01", utilization: { disks: 2 } },
-    "cpu, which an agent says itself",
+    "cpu, which a resource agent sets",
   ]);
 });
 
-test("what a machine needs is its agent's where that measures it", () => {
-  const cpu = "cpu, which an agent says itself";
+test("omits the utilization of a virtual machine if its agent measures it", () => {
+  const cpu = "cpu, which a resource agent sets";
   for (const [agent, options, declared, ...left] of [
     ["VirtualDomain", {}, { disks: 2 }, cpu],
     ["VirtualDomain", { autoset_utilization_cpu: "no" }, { cpu: 4, disks: 2 }],
@@ -159,7 +159,7 @@ test("what a machine needs is its agent's where that measures it", () => {
   }
 });
 
-test("a node whose name begins with a digit", () => {
+test("declares a node whose name begins with a digit", () => {
   const rack = { rack: "a" };
   const nodes = { "2nd": rack, "node-2nd": rack, other: rack };
   const cib = cibOf({ nodes });
@@ -181,7 +181,7 @@ test("a node whose name begins with a digit", () => {
   ]);
 });
 
-test("a node without attributes is there, though there is nothing to declare of it", () => {
+test("recognizes a node without attributes, but declares nothing for it", () => {
   const cib = parseCib(cibWith(""));
   const ids = [...cib.nodes, "properties", "nothing"];
   assert.deepEqual(
@@ -190,7 +190,7 @@ test("a node without attributes is there, though there is nothing to declare of 
   );
 });
 
-test("an alert has more than it can be declared with", () => {
+test("lists the settings of an alert that cannot be declared", () => {
   const rule = `<rule id="by-day-rule" score="0"><date_expression id="by-day-date" operation="lt" end="2199-01-01"/></rule>`;
   const more =
     `<alerts><alert id="pager" path="/bin/true"><instance_attributes id="by-day">${rule}${pairs("by-day", { level: "2" })}</instance_attributes>` +
@@ -203,24 +203,24 @@ test("an alert has more than it can be declared with", () => {
         path: "/bin/true",
         recipients: [{ value: "on-call", options: { tone: "a" } }],
       },
-      "level=2, which holds only while the rule of by-day does",
+      "level=2, which applies only while the rule of by-day matches",
       "volume=9 of the recipient on-call",
     ],
   ]);
 });
 
-test("defaults that stand elsewhere", () => {
+test("reports defaults that are shared through an id-ref", () => {
   const more =
     `<rsc_defaults><meta_attributes id="own"><nvpair id="own-1" name="priority" value="1"/></meta_attributes>` +
     `<meta_attributes id-ref="own"/></rsc_defaults><op_defaults><meta_attributes id-ref="other"/></op_defaults>`;
   assert.deepEqual(foundIn({ more }), [
     ["own", { values: { priority: 1 } }],
-    "own counts for rsc_defaults too, which refers to it: no resource declares that",
-    "other counts for op_defaults too, which refers to it: no resource declares that",
+    "own also applies to rsc_defaults through an id-ref, which no resource type can declare",
+    "other also applies to op_defaults through an id-ref, which no resource type can declare",
   ]);
 });
 
-test("a recipient that is a secret is called by its id", () => {
+test("refers to a secret recipient by its id", () => {
   const sets = ["a", "b"].map(
     (name) =>
       `<instance_attributes id="${name}">${pairs(name, { [name]: "x" })}</instance_attributes>`,

@@ -1,4 +1,4 @@
-/** An SmtpStack that is written for what is there declares just that. */
+/** Checks that an adopted SmtpStack declares exactly the objects that the cluster has. */
 import assert from "node:assert/strict";
 import { before, test } from "node:test";
 import * as pulumi from "@pulumi/pulumi";
@@ -115,18 +115,18 @@ const cases: Record<
     args: Partial<SmtpStackArgs> | undefined;
   }
 > = {
-  "the usual one": {
+  "a default stack": {
     resources: group(ip, service("systemd:postfix")),
     args: {},
   },
-  "looked after more often, by the instance's own name": {
+  "a stack with a shorter monitor interval and the instance's unit name": {
     resources: group(
       address("smtp_ip", "192.0.2.25", "10s"),
       service("systemd:postfix@-.service", "10s"),
     ),
     args: { monitorInterval: "10s" },
   },
-  "with further members": {
+  "a stack with additional members": {
     resources: group(
       ip,
       address("second", "192.0.2.26"),
@@ -135,29 +135,29 @@ const cases: Record<
     ),
     args: { members: [{ id: "second", place: "before" }, "after"] },
   },
-  "one instance of several": {
+  "a stack for one of several Postfix instances": {
     resources:
       group(ip, service("systemd:postfix@mx")) +
       primitive("other", "systemd:postfix@-", { monitor: "30s" }),
     args: { unit: "postfix@mx" },
   },
-  "standing by hot": { ...hot, args: { standby: "hot" } },
-  "standing by hot, without interleave": {
+  "a hot standby": { ...hot, args: { standby: "hot" } },
+  "a hot standby without interleave": {
     ...hot,
     resources: hot.resources.replace('value="true"', 'value="false"'),
     args: undefined,
   },
-  "standing by hot, bound otherwise": {
+  "a hot standby without its constraints": {
     resources: hot.resources,
     args: undefined,
   },
-  "looked after at different times": {
+  "a stack whose members have different monitor intervals": {
     resources: group(ip, service("systemd:postfix", "10s")),
     args: { monitorInterval: "10s", ipMonitorInterval: "30s" },
   },
   ...Object.fromEntries(
     suites.map((suite) => [
-      `made by pcs with other ids (${suite})`,
+      `a stack created by pcs with custom ids (${suite})`,
       {
         resources: byPcs(timesOf[suite]),
         args: {
@@ -169,7 +169,7 @@ const cases: Record<
       },
     ]),
   ),
-  "made by pcs, with a meta attribute of the group": {
+  "a stack created by pcs with a meta attribute on the group": {
     resources: byPcs(
       timesOf.trixie,
       '<meta_attributes id="m"><nvpair id="m-s" name="resource-stickiness" value="5"/></meta_attributes>',
@@ -184,7 +184,7 @@ const cases: Record<
     ...joined(check(), cold),
     args: { healthCheck: {} },
   },
-  "hot, with a health check of other values and another id": {
+  "a hot standby whose health check has custom values and a custom id": {
     ...joined(
       hot,
       check({
@@ -266,7 +266,7 @@ for (const [what, { resources, constraints, args }] of Object.entries(cases))
     }
   });
 
-test("a stack whose ports are silent is one that nobody looks at", () => {
+test("keeps an empty listeningPorts in the inputs of a stack", () => {
   const all = adoptCib(
     parseCib(cibWith(group(ip, service("systemd:postfix")))),
     new Map(),
@@ -282,7 +282,7 @@ test("a stack whose ports are silent is one that nobody looks at", () => {
   assert.deepEqual(stack?.inputs.listeningPorts, []);
 });
 
-test("two stacks have different names, whatever their groups are called", () => {
+test("gives two stacks different names, regardless of their group ids", () => {
   const stack = (group: string, last: number, unit: string) =>
     `<group id="${group}">${address(`${group}_a`, `192.0.2.${last}`)}${primitive(`${group}_p`, `systemd:${unit}`, { monitor: "30s" })}</group>`;
   const cib = parseCib(
@@ -313,7 +313,7 @@ const hotCib = (more = "") =>
     }),
   );
 
-test("each part of what stands by hot stands for all of it, also by the clone's id", () => {
+test("selects a whole hot standby by the id of any part, including the clone", () => {
   const cib = hotCib();
   const all = adoptCib(cib, new Map());
   for (const id of [
@@ -331,7 +331,7 @@ test("each part of what stands by hot stands for all of it, also by the clone's 
   }
 });
 
-test("a constraint on the clone of a hot stack comes after the stack", () => {
+test("declares a constraint on the clone of a hot standby after the stack", () => {
   const { sections } = adoptCib(hotCib(), new Map());
   const all = buildStatements(sections.flatMap((one) => one.declarations));
   const { dependsOn } = all.find(({ name }) => name === "l")!;
@@ -382,7 +382,7 @@ test("the health check of a group that is no SmtpStack is declared by its object
     ],
   );
   assert.equal(all[1]!.inputs.reportCrashes, true);
-  assert.match(all[3]!.left.join(), /^the files of its agent on the nodes/);
+  assert.match(all[3]!.left.join(), /^its agent's files on the nodes/);
 });
 
 test("the program text has the primitive of a check that is declared by its objects", () => {

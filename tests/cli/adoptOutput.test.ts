@@ -58,8 +58,8 @@ describe("adopt --out", () => {
     fs.writeFileSync(file, "mine");
     fs.symlinkSync("missing", link);
     for (const [args, message] of [
-      [["--out", file], /index\.ts exists already: .* add --force/],
-      [["--out", link], /link\.ts exists already/],
+      [["--out", file], /index\.ts already exists: .* add --force/],
+      [["--out", link], /link\.ts already exists/],
       [["--out", folder, "--force"], /is a folder: name a file/],
       [["--out", `${folder}/new/`], /is a folder: name a file/],
       [["--out", `${folder}/no/index.ts`], /there is no folder .*\/no$/m],
@@ -95,7 +95,7 @@ describe("adopt --out", () => {
     const file = join(folder, "index.ts");
     checkOutFile(file, false);
     writeOutFile(file, "first", false);
-    assert.throws(() => writeOutFile(file, "second", false), /exists already/);
+    assert.throws(() => writeOutFile(file, "second", false), /already exists/);
     assert.deepEqual(fs.readdirSync(folder), ["index.ts"]);
     assert.equal(fs.readFileSync(file, "utf8"), "first");
   });

@@ -1,4 +1,4 @@
-/** How a command finds the connection of a stack, with a Pulumi CLI that says what the real one says. */
+/** Tests how a command finds the connection of a stack. A fake Pulumi CLI replays the real one's output. */
 import assert from "node:assert/strict";
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -36,7 +36,7 @@ function pulumiSays(t: TestContext, answers: Record<string, unknown>): void {
   });
 }
 
-test("a connection that is configured as one text, such as a secret, is the program's too", async (t) => {
+test("reads a connection that is configured as a single string, such as a secret", async (t) => {
   pulumiSays(t, {
     "config get pacemaker:connection": {
       value: JSON.stringify(connection),
@@ -46,7 +46,7 @@ test("a connection that is configured as one text, such as a secret, is the prog
   assert.deepEqual(await findConnection(createCli(), {}), connection);
 });
 
-test("so is a list of findings that are not looked for", async (t) => {
+test("reads pacemaker:ignore when it is configured as a single string", async (t) => {
   pulumiSays(t, {
     "config get pacemaker:ignore": { value: `["sticky"]`, secret: false },
   });
@@ -62,7 +62,7 @@ test("so is a list of findings that are not looked for", async (t) => {
   );
 });
 
-test("so is the longest outage that is promised", async (t) => {
+test("reads and validates pacemaker:longestOutage", async (t) => {
   pulumiSays(t, {
     "config get pacemaker:longestOutage": { value: "soon", secret: false },
   });
@@ -75,7 +75,7 @@ test("so is the longest outage that is promised", async (t) => {
   assert.match(said, /^pulumi-pacemaker: pacemaker:longestOutage soon: must /);
 });
 
-test("options count before what the stack's connection says, or a file's", async (t) => {
+test("options take precedence over the connection from a stack or a file", async (t) => {
   const whole = {
     ...connection,
     port: 2222,
@@ -136,7 +136,7 @@ for (const type of [
   "pulumi-nodejs:dynamic/pacemaker:Tag",
   "pacemaker:index:Tag",
 ])
-  test(`the state of a stack has it with a ${type}, whatever else is there`, async (t) => {
+  test(`finds the connection in the state of a ${type}, among other resources`, async (t) => {
     const deployment = {
       resources: [
         resource("pulumi:providers:pacemaker", { connection: "{}" }),
@@ -155,7 +155,7 @@ for (const type of [
     );
   });
 
-test("what is wrong with a connection is said in our words", async (t) => {
+test("reports an invalid connection with this package's messages instead of zod's", async (t) => {
   pulumiSays(t, { "config get": { value: JSON.stringify({ host: ["a"] }) } });
   await assert.rejects(findConnection(createCli(), {}), ({ message }) => {
     assert.match(message, /connection hosts: is missing: it must be a list/);
@@ -164,7 +164,7 @@ test("what is wrong with a connection is said in our words", async (t) => {
   });
 });
 
-test("a folder that is not there is said once, and is no missing program", async (t) => {
+test("reports a missing folder once, and not as a missing program", async (t) => {
   pulumiSays(t, {});
   await assert.rejects(
     findConnection(createCli(), { cwd: "/no/such" }),
@@ -176,7 +176,7 @@ test("a folder that is not there is said once, and is no missing program", async
   );
 });
 
-test("of a stack with resources in two clusters, none is taken by chance", async (t) => {
+test("refuses to choose a connection if the stack has resources in two clusters", async (t) => {
   const other = { hosts: ["192.0.2.21", "192.0.2.22"] };
   const stack = (...connections: object[]) => ({
     deployment: {
@@ -189,7 +189,7 @@ test("of a stack with resources in two clusters, none is taken by chance", async
   pulumiSays(t, { "stack export": stack(connection, other, further) });
   await assert.rejects(findConnection(createCli(), {}), {
     message:
-      "the stack has resources in 2 clusters: that of 192.0.2.11, and that of 192.0.2.21, 192.0.2.22. " +
+      "the stack has resources in 2 clusters: one with the hosts 192.0.2.11, and one with the hosts 192.0.2.21, 192.0.2.22. " +
       "Choose one: give its nodes with --host",
   });
   // A resource that was made before a node was added leads to the same one.
@@ -197,7 +197,7 @@ test("of a stack with resources in two clusters, none is taken by chance", async
   assert.deepEqual(await findConnection(createCli(), {}), connection);
 });
 
-test("the same private addresses behind another jump host are another cluster's", () => {
+test("treats the same private addresses behind another jump host as another cluster", () => {
   const behind = (...hosts: string[]) => ({ ...connection, proxy: { hosts } });
   const state = (found: object) =>
     JSON.stringify({
@@ -215,7 +215,7 @@ test("the same private addresses behind another jump host are another cluster's"
   assert.equal(key(behind("a", "b")), key(behind("b", "a")));
 });
 
-test("status --watch compares with the stack as it is now", async (t) => {
+test("status --watch compares with the current state of the stack", async (t) => {
   t.mock.timers.enable({ apis: ["Date"], now: Date.now() });
   const fake = new FakeCluster();
   const stack = (...resources: object[]) => ({
@@ -230,7 +230,7 @@ test("status --watch compares with the stack as it is now", async (t) => {
   assert.equal((await look()).drift, undefined);
 });
 
-test("a preview that cannot be made says why in the form that was asked for", async (t) => {
+test("a failed preview reports its error in the requested format", async (t) => {
   pulumiSays(t, {});
   const printed = async (...words: string[]) => {
     let text = "";

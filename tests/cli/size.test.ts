@@ -55,7 +55,10 @@ for (const [position, command] of [
         size + position,
       );
       assert.ok(stdout.includes(`cache${size / 20 - 1}`), stderr);
-      assert.doesNotMatch(stderr, /would be|not be checked|not looked at/);
+      assert.doesNotMatch(
+        stderr,
+        /would be|would not be reached|not be checked|not simulated/,
+      );
       return visits() - before;
     };
     const [small, large] = [await visitsFor(100), await visitsFor(300)];
@@ -120,7 +123,7 @@ test("each command refuses a CIB that is nested 5000 deep, and names the element
     assert.notEqual(code, 0);
     assert.match(
       errors,
-      /printed on node-01 \(deep.invalid\) is refused: the XML in <rsc_location id="deep"> is nested deeper than the limit of 256 elements\. Simplify or remove that element\./,
+      /output of .* on node-01 \(deep.invalid\) was rejected: the XML in <rsc_location id="deep"> is nested deeper than the limit of 256 elements\. Simplify or remove that element\./,
     );
   }
 });

@@ -45,7 +45,7 @@ const rounded = (phases: ReturnType<typeof computeFailoverPhases>) =>
   );
 
 describe("the phases of a failover", () => {
-  test("are those of Pacemaker's log, and what Postfix and the client say at the end", () => {
+  test("come from Pacemaker's log, and the last ones from Postfix and the client", () => {
     assert.deepEqual(rounded(computeFailoverPhases(failover)), [
       ["detect", 0.29],
       ["stop", 2.49],
@@ -66,7 +66,7 @@ describe("the phases of a failover", () => {
     assert.deepEqual(rounded(found)[0], ["detect", 0.1]);
   });
 
-  test("leave out what did not happen, and what is of others", () => {
+  test("omit actions that did not happen and those of other resources", () => {
     const operations = failover.history.operations.filter(
       ({ resource }) => resource !== "smtp_ip",
     );
@@ -86,7 +86,7 @@ describe("the phases of a failover", () => {
     );
   });
 
-  test("are no part of what came before the fault", () => {
+  test("omit events from before the fault", () => {
     const later = { ...failover, fault: 1795713117.9, served: 1795713121 };
     assert.deepEqual(
       computeFailoverPhases(later).map(({ name }) => name),
@@ -105,7 +105,7 @@ const probes = [
   ...[probe(180, false), probe(1200), probe(1220)],
 ];
 
-test("an outage is the longest pause between two answers, whenever the attempts ended", () => {
+test("an outage is the longest gap between two responses, regardless of when the attempts ended", () => {
   assert.deepEqual(findLongestOutage(probes, 130), { from: 140, to: 1200 });
   assert.deepEqual(findLongestOutage([...probes].reverse(), 130), {
     from: 140,
@@ -139,22 +139,22 @@ const report: DrillReport = {
   bounds: { monitorIntervalMs: 30_000, tokenMs: 3650, consensusMs: 4380 },
 };
 
-test("a report is a table for a person, and milliseconds for a program", () => {
+test("formats the report as a table, and as JSON with milliseconds", () => {
   assert.equal(
     formatDrillReport(report),
     `standby: smtp-stack (192.0.2.25:25) from node-01 to node-02
-outage, as a client saw it  5.40 s
-  detect                    0.29 s
-  stop                      2.49 s
-  address                   0.27 s
-  start                     2.56 s
-  banner                    0.20 s
-after it was put back       0.04 s
-sessions reset              1
-mail                        20 sent, 9 accepted, 1 refused, 10 without an answer
-  delivered, or on its way  7
-  in the queue of node-01   2
-detected                    at once: the cluster itself is told
+outage seen by the client         5.40 s
+  detect                          0.29 s
+  stop                            2.49 s
+  address                         0.27 s
+  start                           2.56 s
+  banner                          0.20 s
+outage after reverting the fault  0.04 s
+sessions reset                    1
+mail                              20 sent, 9 accepted, 1 refused, 10 without an answer
+  delivered or in transit         7
+  in the queue of node-01         2
+detected                          at once: the cluster is notified directly
 `,
   );
   const json = drillReportToJson(report) as Record<string, unknown>;
@@ -174,7 +174,7 @@ detected                    at once: the cluster itself is told
   const bounds = { ...report.bounds, hasMainProcess: false };
   assert.match(
     formatDrillReport({ ...report, kind: "kill", bounds }),
-    /detected within .*\n {2}once systemd sees it +when the last of its processes has ended: the unit knows no main process/,
+    /detected within .*\n {2}once systemd sees it +when the last of its processes has exited: systemd does not know the unit's main process/,
   );
 });
 
@@ -210,7 +210,7 @@ test("a report names what limits the detection of a hang, and of a crash that sy
   );
 });
 
-test("a hang that nothing has ended is reported as no failover, in each form", () => {
+test("reports a hang without recovery as no failover in each format", () => {
   const hung: DrillReport = {
     ...{ ...report, kind: "hang", to: "node-01", phases: [] },
     noFailoverWithinMs: 40_000,
@@ -224,7 +224,7 @@ test("a hang that nothing has ended is reported as no failover, in each form", (
   assert.equal(json.noFailoverWithinMs, 40_000);
 });
 
-test("a picture has a bar for each phase, in one line of time, and what the client saw", () => {
+test("the SVG shows a bar for each phase and the client's view on one timeline", () => {
   const seen = [
     ...[115_000, 115_200, 115_500].map((one) => probe(1795713e6 + one)),
     probe(1795713120900),
@@ -241,7 +241,7 @@ test("a picture has a bar for each phase, in one line of time, and what the clie
   });
 });
 
-test("a picture of a long outage has times, one of a short one shows it, and names end inside", () => {
+test("the SVG labels a long outage, keeps a short one visible, and truncates long names", () => {
   const { fault } = report;
   const ending = (ms: number) =>
     formatDrillSvg(
@@ -264,7 +264,7 @@ test("a picture of a long outage has times, one of a short one shows it, and nam
   assert.ok(Number(x) + title!.length * 7 < 900);
 });
 
-test("corosync's own times are read, where it says them", () => {
+test("reads corosync's timeouts if it reports them", () => {
   assert.deepEqual(
     parseCorosyncTimeouts(
       "runtime.config.totem.token (u32) = 3650\nruntime.config.totem.token_warning (u32) = 75\nruntime.config.totem.consensus (u32) = 4380\n",
@@ -274,7 +274,7 @@ test("corosync's own times are read, where it says them", () => {
   assert.deepEqual(parseCorosyncTimeouts(""), {});
 });
 
-test("what would run where in the end is read from a simulation, and nothing else is", () => {
+test("reads only the final placement from a simulation", () => {
   const resource = (node: string) =>
     `<resources><group id="g"><resource id="smtp_ip" role="Started"><node name="${node}"/></resource></group></resources>`;
   const text = `<pacemaker-result><cluster_status>${resource("node-01")}</cluster_status><actions/><revised_cluster_status>${resource("node-02")}</revised_cluster_status></pacemaker-result>`;

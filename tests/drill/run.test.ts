@@ -108,14 +108,14 @@ async function setting(
   return { faults, run };
 }
 
-test("a drill that is interrupted before its fault makes none", async (t) => {
+test("injects no fault if the drill is interrupted first", async (t) => {
   const { faults, run } = await setting(t, { nodes: 3, policy: "stop" });
   for (const kind of ["standby", "cut"] as const)
     await assert.rejects(run(kind), /smtp-stack: the drill was interrupted/);
   assert.deepEqual(faults, []);
 });
 
-test("no node is cut off that would go on by itself: the stack would run twice", async (t) => {
+test("refuses to cut off a node that would keep running the stack while isolated", async (t) => {
   for (const quorum of [
     { nodes: 2 },
     { nodes: 3, policy: "ignore" },
@@ -124,25 +124,25 @@ test("no node is cut off that would go on by itself: the stack would run twice",
     const { run } = await setting(t, quorum);
     await assert.rejects(
       run("cut"),
-      /no drill "cut": node-01 would go on by itself, and the stack would run twice/,
+      /cannot run the drill "cut": node-01 would keep running its resources while isolated, so the stack would run twice/,
     );
     await assert.rejects(run("stop-node"), /the drill was interrupted/);
   }
 });
 
-test("no service is killed behind a wrapper, which Pacemaker would take for alive", async (t) => {
+test("refuses to kill or hang a service behind a wrapper unit", async (t) => {
   t.after(() => (isWrapped = false));
   isWrapped = true;
   const { faults, run } = await setting(t, { nodes: 3, policy: "stop" });
-  await assert.rejects(run("kill"), /empty wrapper/);
+  await assert.rejects(run("kill"), /only a wrapper unit/);
   await assert.rejects(
     run("hang", { allowsUncheckedHang: true }),
-    /empty wrapper: it has no process that could hang/,
+    /only a wrapper unit: it has no process that could hang/,
   );
   assert.deepEqual(faults, []);
 });
 
-test("no service is killed whose failure would power the node off", async (t) => {
+test("refuses to kill a service whose failure would fence the node", async (t) => {
   const { run } = await setting(t, {
     ...{ nodes: 3, policy: "stop" },
     fenced: "resource update smtp_service op monitor interval=5s on-fail=fence",
@@ -150,17 +150,20 @@ test("no service is killed whose failure would power the node off", async (t) =>
   await assert.rejects(run("kill"), /on-fail=fence: that would power node-01/);
 });
 
-test("no service is killed whose failure nobody would notice in time", async (t) => {
+test("refuses to kill a service whose failure no monitor would detect in time", async (t) => {
   const seldom = await setting(t, {
     ...{ nodes: 3, policy: "stop" },
     fenced: "resource update smtp_service op monitor interval=10min",
   });
-  await assert.rejects(seldom.run("kill"), /comes every 600 s: give more/);
+  await assert.rejects(
+    seldom.run("kill"),
+    /runs every 600 s: set --seconds to more/,
+  );
   const never = await setting(t, {
     ...{ nodes: 3, policy: "stop" },
     fenced: "resource update smtp_service op monitor interval=0s",
   });
-  await assert.rejects(never.run("kill"), /has no monitor that is enabled/);
+  await assert.rejects(never.run("kill"), /has no enabled monitor/);
   assert.deepEqual([...seldom.faults, ...never.faults], []);
 });
 
@@ -169,12 +172,12 @@ const healthCheck = [
   "resource clone check",
 ];
 
-test("a hang that no health check would notice is made only on request", async (t) => {
+test("refuses a hang without a health check unless --seconds is given", async (t) => {
   const { run } = await setting(t, { nodes: 3 });
   await assert.rejects(run("hang"), {
     message:
-      'smtp-stack: no drill "hang": smtp_service has no health check, so nothing would fail over, and clients would get no ' +
-      "answer for 10 s. Set healthCheck on the SmtpStack. To make the hang anyway, give its length by --seconds. Nothing was done.",
+      'smtp-stack: cannot run the drill "hang": smtp_service has no health check, so nothing would fail over, and clients would get no ' +
+      "answer for 10 s. Set healthCheck on the SmtpStack. To run the drill anyway, set the duration of the hang with --seconds. Nothing was done.",
   });
   await assert.rejects(
     run("hang", { allowsUncheckedHang: true }),
@@ -186,13 +189,13 @@ test("a hang that no health check would notice is made only on request", async (
   });
   await assert.rejects(
     disabled.run("hang"),
-    /the health check check does not run on node-01, so nothing would fail over/,
+    /the health check check is not running on node-01, so nothing would fail over/,
   );
 });
 
 test("a hang is refused if the check cannot notice it in time, or the stop of the hung service would time out", async (t) => {
   const { run } = await setting(t, { nodes: 3, edits: healthCheck });
-  await assert.rejects(run("hang"), /needs up to 14 s to notice a hang/);
+  await assert.rejects(run("hang"), /needs up to 14 s to detect a hang/);
   await assert.rejects(run("hang", { seconds: 60 }), /was interrupted/);
   const hasty = await setting(t, {
     nodes: 3,
@@ -224,7 +227,7 @@ test("a hang is refused for a client that waits for no greeting", async () => {
   assert.match(said, /a hung service still accepts connections/);
 });
 
-test("no operation's default powers the node off either, and no service is locked to a node that is stopped", async (t) => {
+test("refuses a kill if on-fail=fence is an operation default, and stop-node if shutdown-lock is set", async (t) => {
   const all = { nodes: 3, policy: "stop" };
   const fatal = await setting(t, {
     ...{ ...all, onFail: "fence" },
@@ -238,16 +241,19 @@ test("no operation's default powers the node off either, and no service is locke
   await assert.rejects(locked.run("stop-node"), /shutdown-lock is true/);
 });
 
-test("no node is emptied on which something else runs that could run nowhere without it", async (t) => {
+test("refuses to evacuate a node that runs another resource which cannot run elsewhere", async (t) => {
   const { run } = await setting(t, {
     ...{ nodes: 3, policy: "stop", besides: "db" },
   });
   for (const kind of ["standby", "stop-node", "cut"] as const)
-    await assert.rejects(run(kind), /db runs on node-01 too, .* nowhere/);
+    await assert.rejects(
+      run(kind),
+      /db runs on node-01 too, .* would not run without that node/,
+    );
   await assert.rejects(run("kill"), /the drill was interrupted/);
 });
 
-test("the service of a drill is Postfix, also where a milter starts after it", async () => {
+test("selects Postfix as the service, even if a milter starts after it", async () => {
   const { cluster, connection } = newCluster();
   cluster.edit(
     "resource create smtp_ip ocf:heartbeat:IPaddr2 ip=127.0.0.1",

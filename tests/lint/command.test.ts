@@ -13,18 +13,18 @@ async function command(...argv: string[]) {
 }
 
 describe("pulumi-pacemaker lint", () => {
-  test("refuses a name that is none, before anybody is asked", async () => {
+  test("refuses an unknown rule name before it contacts a node", async () => {
     const { code, err } = await command(
       ...["lint", "--host", "192.0.2.11", "--ignore", "sticky"],
     );
     assert.equal(code, 2);
     assert.match(
       err,
-      /^pulumi-pacemaker: --ignore sticky: there is no such finding\. There are no-fencing, /,
+      /^pulumi-pacemaker: --ignore sticky: there is no such lint rule\. The rules are no-fencing, /,
     );
   });
 
-  test("refuses a longest outage that is no time", async () => {
+  test("refuses a longest outage that is not a duration", async () => {
     for (const text of ["soon", "0"]) {
       const { code, err } = await command(
         ...["lint", "--host", "192.0.2.11", "--longest-outage", text],
@@ -33,19 +33,22 @@ describe("pulumi-pacemaker lint", () => {
       assert.match(
         err,
         new RegExp(
-          `^pulumi-pacemaker: --longest-outage ${text}: must be a time, such as 60s`,
+          `^pulumi-pacemaker: --longest-outage ${text}: must be a duration, such as 60s`,
         ),
       );
     }
   });
 
-  test("refuses further words", async () => {
+  test("refuses positional arguments", async () => {
     const { code, err } = await command("lint", "node-01");
     assert.equal(code, 2);
-    assert.match(err, /^pulumi-pacemaker: lint takes no "node-01"\n/);
+    assert.match(
+      err,
+      /^pulumi-pacemaker: lint does not accept the argument "node-01"\n/,
+    );
   });
 
-  test("says of each finding what it is about, why it matters, and what ends it where", () => {
+  test("prints the object, the reason, the fix and the nodes of each finding", () => {
     const finding = { name: "enabled-unit", object: "web", why: "Why." };
     assert.equal(
       formatLintFindings([

@@ -20,7 +20,7 @@ const add = "pcs resource op add db monitor interval=29s";
 test("a promotable clone with only a Promoted monitor lacks one for its other instances", () => {
   assert.deepEqual(findings("Promoted", true), [
     [
-      "Nobody notices when an unpromoted instance fails: its monitor is for the promoted one only.",
+      "Pacemaker does not notice when an unpromoted instance fails: only the promoted instance is monitored.",
       add,
     ],
   ]);
@@ -30,7 +30,7 @@ test("a monitor for a role that the running resource never has does not count", 
   for (const role of ["Promoted", "Stopped"])
     assert.deepEqual(findings(role, false), [
       [
-        `Nobody notices when it fails: it has a monitor only for the role ${role}.`,
+        `Pacemaker does not notice when it fails: it has a monitor only for the role ${role}.`,
         add,
       ],
     ]);

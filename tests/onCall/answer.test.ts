@@ -10,12 +10,12 @@ import { explainAsJson, nightOn, suites } from "./situations";
 import type { DiagnosticJson } from "../../provider/src/diagnosis/diagnostic";
 
 for (const suite of suites)
-  describe(`why is it not running? (${suite})`, () => {
+  describe(`explain (${suite})`, () => {
     const night = nightOn(suite);
     const unit = suite === "bookworm" ? "postfix@-" : "postfix";
     const notRunning = suite === "bookworm" ? "not running" : "Not running";
 
-    test("every cause, with the command that ends it, and what else is to be known", () => {
+    test("lists every cause with the command that fixes it, and the notes", () => {
       const { answers, remarks } = explainAsJson(night);
       assert.deepEqual(
         answers.map(({ id, state, nodes }) => [id, state, ...nodes]),
@@ -47,14 +47,14 @@ for (const suite of suites)
         {
           why:
             `at 03:21:34 mail_service failed to monitor on node-01: ${notRunning}, exit code 7; ` +
-            `see "journalctl -u ${unit}" on node-01; it runs again, and may move back to node-01 at once when ` +
-            `that is forgotten (like prefers it)`,
+            `see "journalctl -u ${unit}" on node-01; it is running again, and may move back to node-01 immediately when ` +
+            `the failure is cleaned up (like prefers it)`,
           commands: ["pcs resource cleanup mail_service"],
         },
       ]);
     });
 
-    test("where every node is in standby, that is why, and not an old failure", () => {
+    test("reports standby as the cause instead of an old failure if every node is in standby", () => {
       const idle = nightOn(suite, undefined, (seen) =>
         seen
           .replaceAll('standby="false"', 'standby="true"')
@@ -71,7 +71,7 @@ for (const suite of suites)
       ]);
     });
 
-    test("a standby that lasts until the next start ends by its own command", () => {
+    test("suggests crm_attribute for a transient standby", () => {
       const drilled = nightOn(suite, (cib) =>
         cib
           .replace(
@@ -93,7 +93,7 @@ for (const suite of suites)
       );
     });
 
-    test("a ban that was left is remarked on, though all runs", () => {
+    test("notes a leftover ban even if the resource is running", () => {
       const banned = nightOn(suite, (cib) =>
         cib.replace(
           "</constraints>",
@@ -107,13 +107,13 @@ for (const suite of suites)
       );
     });
 
-    test("of what runs: why it is not elsewhere", () => {
+    test("explains why a running resource is not on the other nodes", () => {
       assert.equal(
         formatExplanation(explainResources(night, ["mail"]), true).split(
           "\n\n",
         )[0],
         `mail runs on node-02.
-  Not on node-01: mail_service is kept from node-01 by its failures there
+  Not on node-01: mail_service is excluded from node-01 because it failed there
     (fail-count 1, migration-threshold 1)
         pcs resource cleanup mail_service
   Not on node-03: node-03 is in standby
@@ -121,7 +121,7 @@ for (const suite of suites)
       );
     });
 
-    test("whatever holds resources can be asked about, a tag too", () => {
+    test("accepts any object that contains resources, including a tag", () => {
       const tagged = nightOn(suite, (cib) =>
         cib.replace(
           "</configuration>",
@@ -137,7 +137,7 @@ for (const suite of suites)
       );
     });
 
-    test("what waits for another one gets that one's way out, not the end of their bond", () => {
+    test("suggests fixing the required resource instead of deleting the dependency", () => {
       const bound = nightOn(suite, (cib) =>
         cib.replace(
           "</constraints>",
@@ -150,7 +150,7 @@ for (const suite of suites)
       const bond = causes.find(({ why }) => why.includes("off-first"));
       assert.equal(
         bond?.why,
-        "banned starts only after off, and that is Stopped (constraint off-first)",
+        "banned starts only after off, which is Stopped (constraint off-first)",
       );
       assert.deepEqual(bond.commands, []);
       assert.ok(
@@ -160,7 +160,7 @@ for (const suite of suites)
       );
     });
 
-    test("a clone that is to run on fewer nodes is not stopped by that, unless on none", () => {
+    test("reports clone-max as a cause only if it is 0", () => {
       const limitedTo = (most: number): string[] => {
         const limited = nightOn(suite, (cib) =>
           cib.replace(
@@ -179,7 +179,7 @@ for (const suite of suites)
       ]);
     });
 
-    test("an instance that failed does not run again because others do", () => {
+    test("does not report a failed instance as running again because other instances run", () => {
       const cloned = nightOn(suite, (cib) =>
         cib.replace(
           /<group id="mail">[^]*?<\/group>/,
@@ -188,11 +188,11 @@ for (const suite of suites)
       );
       assert.match(
         explainAsJson(cloned).remarks.at(-1)!.why,
-        /mail_service failed to monitor on node-01: .*; it does not run there now$/,
+        /mail_service failed to monitor on node-01: .*; it is not running there now$/,
       );
     });
 
-    test("a node that a failure has put in standby comes back by a cleanup", () => {
+    test("suggests a cleanup for a node that a failure put in standby", () => {
       const failed = nightOn(suite, undefined, (seen) =>
         seen.replaceAll(
           `standby="true" standby_onfail="false"`,
@@ -216,7 +216,7 @@ for (const suite of suites)
       ];
       assert.ok(
         evidence.includes(
-          `node-03 is in standby after a failure (on-fail=standby): "pcs resource cleanup" ends it`,
+          `node-03 is in standby after a failure (on-fail=standby): run "pcs resource cleanup" to undo this`,
         ),
         evidence.join("\n"),
       );
@@ -237,7 +237,7 @@ for (const suite of suites)
       return answers[0]!.causes;
     };
 
-    test("what may run only on a node that is away misses that node, not the others", () => {
+    test("reports the unavailable node if it is the only one that the resource may run on", () => {
       const elsewhere = ["node-01", "node-02"]
         .map(
           (node) =>
@@ -266,14 +266,14 @@ for (const suite of suites)
       ]);
     });
 
-    test("a ticket comes by booth, and by force only once the other site has none", () => {
+    test("suggests booth for a missing ticket, and --force only after the other site revokes it", () => {
       assert.deepEqual(
         causesUnder(`<rsc_ticket id="at-home" rsc="banned" ticket="home"/>`),
         [
           {
             why:
-              `banned needs the ticket home (constraint at-home), which this cluster has not been granted: "booth grant home" brings it ` +
-              `here; without booth, revoke it at the site that has it, and only then "crm_ticket --ticket home --grant --force"`,
+              `banned needs the ticket home (constraint at-home), which this cluster has not been granted: run "booth grant home" to grant it ` +
+              `to this site; without booth, revoke it at the site that has it, and only then run "crm_ticket --ticket home --grant --force"`,
             commands: [
               "booth grant home",
               "crm_ticket --ticket home --grant --force",
@@ -288,19 +288,19 @@ for (const suite of suites)
       `<rsc_location rsc="db-clone" id="drbd-fence-by-handler-r0-db-clone"><rule role="Master" score="-INFINITY" id="r0">
         <expression attribute="#uname" operation="ne" value="${node}" id="r0-node"/></rule></rsc_location>`;
 
-    test("what waits for outdated data of DRBD's is to wait: no constraint is in the way", () => {
+    test("does not suggest deleting DRBD's constraint for outdated data", () => {
       const causes = causesUnder(
         `${fenced("node-03")}<rsc_colocation id="with-db" rsc="banned" with-rsc="db-clone" with-rsc-role="Promoted" score="INFINITY"/>`,
       );
       assert.deepEqual(causes.slice(0, 2), [
         {
-          why: "banned runs only where db-clone does, and that is promoted nowhere (constraint with-db)",
+          why: "banned runs only on the same node as db-clone, which is not promoted on any node (constraint with-db)",
           commands: [],
         },
         {
           why:
-            "db-clone is not promoted on node-01 and node-02, because the data there are outdated (DRBD's constraint " +
-            "drbd-fence-by-handler-r0-db-clone): DRBD takes that away itself once it has synchronized them",
+            "db-clone is not promoted on node-01 and node-02, because the data there is outdated (DRBD's constraint " +
+            "drbd-fence-by-handler-r0-db-clone): DRBD removes the constraint itself once the data is synchronized",
           commands: [],
         },
       ]);
@@ -310,7 +310,7 @@ for (const suite of suites)
       );
     });
 
-    test("a rule about who is promoted keeps nothing from running", () => {
+    test("does not treat a promotion rule as a reason for a stopped instance", () => {
       const onOne = nightOn(
         suite,
         (cib) =>
@@ -328,7 +328,7 @@ for (const suite of suites)
         node: "node-01",
         why: [
           {
-            why: "node-01 may run an instance of db-clone, and runs none now",
+            why: "node-01 may run an instance of db-clone, but currently runs none",
             commands: [],
           },
         ],
@@ -336,11 +336,11 @@ for (const suite of suites)
     });
   });
 
-test("the text begins with what does not run, and no sentence is wider than a terminal", () => {
+test("the text begins with the resources that are not running, and fits in 80 columns", () => {
   const text = formatExplanation(explainResources(nightOn("bookworm")), false);
   assert.ok(
     text.startsWith(
-      "db-clone runs on node-01 and node-02, and is promoted nowhere:\n",
+      "db-clone runs on node-01 and node-02, but is not promoted on any node:\n",
     ),
   );
   assert.ok(
@@ -362,7 +362,7 @@ All other resources run: mail on node-02; web-clone on node-01 and node-02;
   );
 });
 
-test("all is well", () => {
+test("prints one line if all resources run", () => {
   const { answers } = explainResources(nightOn("bookworm"), ["mail"]);
   assert.equal(
     formatExplanation({ answers, remarks: [] }, false),
@@ -370,7 +370,7 @@ test("all is well", () => {
   );
 });
 
-test("what two resources have in common is told once, and the command for each stays its own", () => {
+test("prints shared causes once, and keeps the command of each resource separate", () => {
   const twice = nightOn(
     "trixie",
     (cib) =>
@@ -414,7 +414,7 @@ test("what two resources have in common is told once, and the command for each s
   );
 });
 
-test("an operator's maintenance of another node is not why something has failed", () => {
+test("does not report maintenance of another node as the cause of a failure", () => {
   const kept = nightOn("trixie", undefined, (seen) =>
     seen.replace(
       /(<node name="node-03"[^>]*) standby="true"([^>]*) maintenance="false"/g,
@@ -445,7 +445,7 @@ test("an operator's maintenance of another node is not why something has failed"
   );
 });
 
-test("an address on two nodes is not all right", () => {
+test("reports an address that is active on two nodes", () => {
   const doubled = nightOn("trixie", undefined, (seen) =>
     seen.replace(
       /(<resource id="web_ip"[^>]*>)/g,
@@ -456,11 +456,11 @@ test("an address on two nodes is not all right", () => {
   assert.equal(ip!.state, "failed");
   assert.equal(
     ip!.causes[0]!.why,
-    "web_ip is active on node-01 and node-02 at the same time, and is to run on one node alone",
+    "web_ip is active on node-01 and node-02 at the same time, but should run on only one node",
   );
 });
 
-test("what still runs of something that was taken out of the configuration is told", () => {
+test("reports an orphaned resource that is still active", () => {
   const left = nightOn("trixie", undefined, (seen) =>
     seen.replace(
       "<resources>",
@@ -471,14 +471,14 @@ test("what still runs of something that was taken out of the configuration is to
     explainAsJson(left).remarks.filter(({ why }) => why.startsWith("old_ip")),
     [
       {
-        why: "old_ip is no longer in the configuration, and still active on node-01: stop it there by hand, and then Pacemaker has to forget it",
+        why: "old_ip is no longer in the configuration, and still active on node-01: stop it there manually, and then clear its history in Pacemaker",
         commands: ["pcs resource refresh old_ip"],
       },
     ],
   );
 });
 
-test("what is not installed on any node is said, though Pacemaker lists no failure for it", () => {
+test("reports a resource that is not installed on any node, although Pacemaker lists no failure", () => {
   const probe = (at: number): string =>
     `<lrm_resource id="absent" class="ocf" provider="pacemaker" type="Dummy"><lrm_rsc_op id="absent_last_0" operation="monitor" ` +
     `interval="0" rc-code="5" last-rc-change="${at}"/></lrm_resource>`;
@@ -503,8 +503,8 @@ test("what is not installed on any node is said, though Pacemaker lists no failu
   assert.deepEqual(
     absent!.causes.map(({ why }) => why),
     [
-      "absent lacks something on node-01, node-02 and node-03 that it needs (not installed, exit code 5); once that is there, " +
-        "Pacemaker has to look again",
+      "absent needs something that is missing on node-01, node-02 and node-03 (not installed, exit code 5); install it, " +
+        "then have Pacemaker probe the resource again",
     ],
   );
   assert.deepEqual(absent!.causes[0]!.commands, [
@@ -512,7 +512,7 @@ test("what is not installed on any node is said, though Pacemaker lists no failu
   ]);
 });
 
-test("what only votes may lack what others run, and that is no cause", () => {
+test("does not report missing software on a quorum-only node as a cause", () => {
   const lacking = (look?: (seen: string) => string) =>
     nightOn(
       "trixie",
@@ -534,7 +534,7 @@ test("what only votes may lack what others run, and that is no cause", () => {
   ]);
 });
 
-test("where a node that is away has room, what is missing is that node, and no memory", () => {
+test("reports the unavailable node first if it has the capacity that the resource needs", () => {
   const capacity = (node: string, memory: number) => (cib: string) =>
     cib.replace(
       new RegExp(`(<node id="\\d" uname="${node}")(/>|>)`),
@@ -569,7 +569,7 @@ test("where a node that is away has room, what is missing is that node, and no m
   assert.deepEqual(second!.commands, []);
 });
 
-test("a first look that found something stopped is no failure", () => {
+test("does not report a probe that found the resource stopped as a failure", () => {
   const looked = nightOn("trixie", (cib) =>
     cib.replace(
       "<lrm_resources>",
@@ -580,12 +580,12 @@ test("a first look that found something stopped is no failure", () => {
   assert.ok(off!.evidence.every((line) => !line.includes("failed")));
 });
 
-test("what does not run is told, also where no cause is found", () => {
+test("reports stopped resources even if no cause is found", () => {
   const { answers } = explainResources(nightOn("trixie"), ["off", "banned"]);
   const bare = answers.map((one) => ({ ...one, causes: [], evidence: [] }));
   assert.match(
     formatExplanation({ answers: bare, remarks: [] }, false),
-    /^off and banned do not run as they should, and nothing was found that/,
+    /^off and banned do not run as they should, and no cause was found:/,
   );
 });
 
@@ -605,13 +605,13 @@ const dead = nightOn(
       ),
 );
 
-test("what was promoted on a dead node is promoted nowhere", () => {
+test("reports a clone whose promoted instance was on a lost node as not promoted", () => {
   const [db] = explainAsJson(dead, ["db-clone"]).answers;
   assert.equal(db!.state, "not promoted");
   assert.match(db!.causes[0]!.why, /^node-01 has to be fenced first/);
 });
 
-test("a node that has to be fenced does not hide what has failed on another one", () => {
+test("reports failures on other nodes while a node waits to be fenced", () => {
   const { answers } = explainAsJson(dead);
   const { causes } = answers.find(({ id }) => id === "broken")!;
   const failed = causes.some(({ why }) =>
@@ -622,7 +622,7 @@ test("a node that has to be fenced does not hide what has failed on another one"
   assert.ok(commands.includes("pcs resource cleanup broken"));
 });
 
-test("a promotion that failed is why nothing is promoted", () => {
+test("reports a failed promotion as the reason why no instance is promoted", () => {
   const failed = nightOn(
     "trixie",
     (cib) =>
@@ -642,7 +642,7 @@ test("a promotion that failed is why nothing is promoted", () => {
   assert.deepEqual(db!.causes.at(-1)!.commands, ["pcs resource cleanup db"]);
 });
 
-test("maintenance of a node does not hide what is unmanaged on another one", () => {
+test("reports an unmanaged resource while another node is in maintenance", () => {
   const kept = nightOn("trixie", undefined, (seen) =>
     seen
       .replace(
@@ -661,7 +661,7 @@ test("maintenance of a node does not hide what is unmanaged on another one", () 
   );
 });
 
-test("a clone that lacks an instance by a ban that was left is remarked on", () => {
+test("notes a leftover ban that keeps a clone instance from running", () => {
   const banned = nightOn(
     "trixie",
     (cib) =>

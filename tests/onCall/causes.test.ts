@@ -1,4 +1,4 @@
-/** What is told as the cause: the thing itself, not what only follows from it. */
+/** Checks that explain reports the root cause, and not its consequences. */
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
 import type { ClusterInspection } from "../../provider/src/diagnosis/inspectCluster";
@@ -27,7 +27,7 @@ for (const suite of suites)
         "db-clone",
       );
 
-    test("lacks the ticket for that", () => {
+    test("is not promoted without its ticket", () => {
       const [cause, ...others] = under(
         `<rsc_ticket id="at-home" rsc="db-clone" rsc-role="Promoted" ticket="home"/>`,
       );
@@ -39,7 +39,7 @@ for (const suite of suites)
       assert.deepEqual(others, []);
     });
 
-    test("is proposed by nobody, where the one with a score is away", () => {
+    test("has no promotion score if the only node with a score is unavailable", () => {
       const left = nightOn(suite, (cib) =>
         cib.replace(
           /(<node id="3" uname="node-03")\s*(\/>|>)/,
@@ -50,18 +50,18 @@ for (const suite of suites)
       );
       assert.match(
         causesOf(left, "db-clone")[0]?.why ?? "",
-        /^the agent of db proposes none of node-01 and node-02/,
+        /^the agent of db has not set a promotion score above 0 on node-01 and node-02/,
       );
     });
 
     for (const [what, constraint, bond] of [
       [
-        "is promoted beside what is stopped",
+        "is not promoted if it is colocated with a stopped resource",
         `<rsc_colocation id="c" rsc="db-clone" rsc-role="Promoted" with-rsc="off" score="INFINITY"/>`,
-        "db-clone is promoted only where off runs",
+        "db-clone is promoted only on the same node as off",
       ],
       [
-        "is promoted after what is stopped",
+        "is not promoted if it is ordered after a stopped resource",
         `<rsc_order id="c" first="off" then="db-clone" then-action="promote"/>`,
         "db-clone is promoted only after off",
       ],
@@ -69,14 +69,14 @@ for (const suite of suites)
       test(what, () =>
         assert.deepEqual(under(constraint), [
           {
-            why: `${bond}, and that is Stopped (constraint c)`,
+            why: `${bond}, which is Stopped (constraint c)`,
             commands: [],
           },
           off,
         ]),
       );
 
-    test("is promoted beside what runs where it does not", () => {
+    test("is not promoted on the node of a resource that it must avoid", () => {
       const [cause] = under(
         `<rsc_colocation id="c" rsc="db-clone" rsc-role="Promoted" with-rsc="web_ip" score="-INFINITY"/>`,
       );
@@ -112,8 +112,8 @@ const halfMail = (
   );
 
 for (const suite of suites)
-  describe(`a member of a group that runs nowhere (${suite})`, () => {
-    test("is wrongly configured: to move the group would be in vain", () => {
+  describe(`a stopped member of a group (${suite})`, () => {
+    test("is reported as misconfigured, without advice to move the group", () => {
       const wrong = halfMail(
         suite,
         (cib) =>
@@ -135,14 +135,14 @@ for (const suite of suites)
       assert.deepEqual(causes.slice(1), [
         {
           why:
-            "mail_service is started nowhere, since its agent finds its parameters wrong (exit code 6); once they are right, " +
-            "Pacemaker tries again where that is forgotten",
+            "mail_service is not started on any node, because its agent reports invalid parameters (exit code 6); once they are fixed, " +
+            "Pacemaker tries again after the failure is cleared",
           commands: ["pcs resource cleanup mail_service"],
         },
       ]);
     });
 
-    test("is not critical by the defaults of all resources", () => {
+    test("is not critical because of the resource defaults", () => {
       const lax = halfMail(suite, (cib) =>
         cib.replace(
           "</rsc_defaults>",
@@ -159,7 +159,7 @@ for (const suite of suites)
     });
   });
 
-test("what something waits for, and Pacemaker leaves alone, is told with its own command", () => {
+test("reports an unmanaged dependency with the command that manages it again", () => {
   const waiting = nightOn(
     "trixie",
     (cib) =>
@@ -187,7 +187,7 @@ test("what something waits for, and Pacemaker leaves alone, is told with its own
   );
 });
 
-test("an instance of a clone that is one too many is no reason for the others", () => {
+test("reports no unknown reason for a surplus clone instance", () => {
   const stopped = nightOn("trixie", undefined, (seen) =>
     seen.replace(
       /(<resource id="web"[^>]*) role="Started" active="true"([^>]*>)\s*<node [^>]*>/g,
@@ -196,7 +196,7 @@ test("an instance of a clone that is one too many is no reason for the others", 
   );
   assert.deepEqual(
     causesOf(stopped, "web-clone").filter(({ why }) =>
-      why.includes("not known here"),
+      why.includes("for an unknown reason"),
     ),
     [],
   );

@@ -24,7 +24,7 @@ import { explainAsJson, nightOn, suites } from "./situations";
 
 /** Replaces all wording with one text, which contains phrases and a command from other diagnostics. */
 function reword(diagnostic: Diagnostic): Diagnostic {
-  const text = `(UNCLEAN) by its failures there for a reason that is not known here: "pcs cluster destroy" parts them`;
+  const text = `(UNCLEAN) because it failed there for an unknown reason: run "pcs cluster destroy" to remove the dependency`;
   const { remedy } = diagnostic;
   return {
     ...diagnostic,
@@ -129,9 +129,12 @@ describe("formats", () => {
 
   test("a remedy is part of an error's line, and is listed separately in JSON", () => {
     for (const [remedy, line] of [
-      [commandRemedy(command), `my_web is off: "${command}" ends it`],
+      [commandRemedy(command), `my_web is off: run "${command}" to undo this`],
       [commandRemedy(command, ""), `my_web is off: "${command}"`],
-      [operatorRemedy(command), `my_web is off; left so. "${command}" ends it`],
+      [
+        operatorRemedy(command),
+        `my_web is off; left unchanged. Run "${command}" to undo this`,
+      ],
       [parenthesizedRemedy(command), `my_web is off ("${command}")`],
     ] as const) {
       assert.equal(formatDiagnostic({ ...disabled, remedy }), line);

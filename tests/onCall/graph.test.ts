@@ -15,11 +15,11 @@ const bundle = `<bundle id="httpd-bundle" type="docker"><replica id="0">${[
 ].join("")}</replica></bundle>`;
 
 for (const suite of suites)
-  describe(`the cluster as a picture (${suite})`, () => {
+  describe(`the cluster graph (${suite})`, () => {
     const night = nightOn(suite);
     const layout = computeLayout(night);
 
-    test("each resource stands in the column of its node, and what runs nowhere in one of its own", () => {
+    test("draws each resource in the column of its node, and stopped resources in a separate column", () => {
       const places = layout.boxes.map(
         ({ id, column }) => `${id} ${layout.columns[column]!.label}`,
       );
@@ -28,12 +28,12 @@ for (const suite of suites)
         ...["web-clone node-01", "web-clone node-02"],
         ...["db-clone node-01", "db-clone node-02"],
         "web_ip node-01",
-        ...["off runs nowhere", "banned runs nowhere"],
+        ...["off not running", "banned not running"],
         "broken node-02",
       ]);
     });
 
-    test("no box lies on another one, and all are inside", () => {
+    test("boxes do not overlap, and stay inside the picture", () => {
       for (const [at, one] of layout.boxes.entries()) {
         assert.ok(one.x + one.width < layout.width, one.id);
         assert.ok(one.y + one.height < layout.height, one.id);
@@ -47,7 +47,7 @@ for (const suite of suites)
       }
     });
 
-    test("members in their order, stopped ones marked, constraints as arrows", () => {
+    test("draws members in order, marks stopped ones, and draws constraints as arrows", () => {
       const svg = renderClusterGraph(night);
       parseXml(svg);
       const at = (words: string): number => {
@@ -62,7 +62,7 @@ for (const suite of suites)
       assert.doesNotMatch(svg, /NaN|undefined|Infinity/);
     });
 
-    test("what runs in a container stands on the container's node", () => {
+    test("draws a resource in a container on the container's node", () => {
       const { columns, boxes: units } = computeLayout(
         nightOn(
           suite,
@@ -80,7 +80,7 @@ for (const suite of suites)
       );
       assert.deepEqual(
         columns.map(({ label }) => label),
-        ["node-01", "node-02", "node-03 (runs nothing)", "runs nowhere"],
+        ["node-01", "node-02", "node-03 (runs nothing)", "not running"],
       );
       const { column, lines } = units.find(({ id }) => id === "httpd-bundle")!;
       assert.equal(columns[column]!.label, "node-02");
@@ -90,7 +90,7 @@ for (const suite of suites)
       );
     });
 
-    test("long names are cut at the end of their box, and the legend is inside", () => {
+    test("truncates long names to their box, and keeps the legend inside the picture", () => {
       const long = "SAP_".repeat(25);
       const svg = renderClusterGraph(
         nightOn(
@@ -117,7 +117,7 @@ for (const suite of suites)
         assert.ok(Number(x) + words!.length * 6 < width, words);
     });
 
-    test("a node whose resources are left alone does not run nothing", () => {
+    test("does not label a node in maintenance as running nothing", () => {
       const { columns } = computeLayout(
         nightOn(suite, undefined, (seen) =>
           seen.replace(

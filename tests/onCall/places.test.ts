@@ -66,8 +66,8 @@ const withBundle = (
   );
 
 for (const suite of suites)
-  describe(`where something runs (${suite})`, () => {
-    test("what a dead node ran is down until that node is fenced", () => {
+  describe(`resource locations (${suite})`, () => {
+    test("treats the resources of a lost node as down until the node is fenced", () => {
       const situation = deadNode(suite);
       const mail = answer(situation, "mail");
       assert.equal(mail.state, "stopped");
@@ -75,13 +75,13 @@ for (const suite of suites)
       assert.match(mail.causes[0]!.why, /^node-02 has to be fenced first/);
       assert.ok(
         mail.evidence.includes(
-          "mail_ip counts as active on node-02, which is offline",
+          "mail_ip is still considered active on node-02, which is offline",
         ),
       );
       assert.deepEqual(answer(situation, "web-clone").nodes, ["node-01"]);
       const { boxes: units, columns } = computeLayout(situation);
       const drawn = units.find(({ id }) => id === "mail")!;
-      assert.equal(columns[drawn.column]!.label, "runs nowhere");
+      assert.equal(columns[drawn.column]!.label, "not running");
       assert.ok(drawn.lines.every(({ runs }) => !runs));
     });
 
@@ -109,7 +109,7 @@ for (const suite of suites)
       );
     });
 
-    test("a bundle of containers alone runs where these do", () => {
+    test("a bundle without a primitive runs on the nodes of its containers", () => {
       const containers = (second?: string) =>
         withBundle(suite, "", [
           [
@@ -136,7 +136,7 @@ for (const suite of suites)
       );
     });
 
-    test("a bundle of containers alone is managed again by its own name", () => {
+    test("suggests managing a bundle without a primitive by the bundle's id", () => {
       const unmanaged = (id: string, node: string) =>
         resource(id, "ocf:heartbeat:podman", node).replace(
           'managed="true"',
@@ -158,7 +158,7 @@ for (const suite of suites)
       );
     });
 
-    test("what a bundle says is ended by the command for bundles", () => {
+    test("suggests the bundle command to remove a meta attribute of a bundle", () => {
       const { cib } = withBundle(suite, "", []);
       const placement = parsePlacement(
         cib.text.replace(
@@ -175,7 +175,7 @@ for (const suite of suites)
       );
     });
 
-    test("a bundle of containers alone says why it is stopped, and what waits for it does", () => {
+    test("explains a stopped bundle without a primitive, and the resources that depend on it", () => {
       const disabled = withBundle(suite, "", [
         [resource("httpd-bundle-podman-0", "ocf:heartbeat:podman")],
         [resource("httpd-bundle-podman-1", "ocf:heartbeat:podman")],
@@ -202,7 +202,7 @@ for (const suite of suites)
       assert.deepEqual(answer(situation, "httpd-bundle").causes, [why]);
       assert.deepEqual(answer(situation, "banned").causes, [
         {
-          why: "banned starts only after httpd-bundle, and that is Stopped (constraint o)",
+          why: "banned starts only after httpd-bundle, which is Stopped (constraint o)",
           commands: [],
         },
         why,
@@ -227,7 +227,7 @@ for (const suite of suites)
       );
     });
 
-    test("a bundle that does not run says how its container failed", () => {
+    test("reports the container failure of a stopped bundle", () => {
       const stopped = withBundle(
         suite,
         `<primitive id="httpd" class="ocf" provider="heartbeat" type="apache"/>`,
@@ -249,13 +249,13 @@ for (const suite of suites)
           commands: [],
         },
         {
-          why: "once that is fixed, Pacemaker tries again where its failures are forgotten",
+          why: "once that is fixed, Pacemaker tries again after the failures are cleared",
           commands: ["pcs resource cleanup httpd-bundle"],
         },
       ]);
     });
 
-    test("a bundle is not blamed for the containers of one whose name begins like its own", () => {
+    test("does not attribute to a bundle the failures of another bundle whose id has the same prefix", () => {
       const situation = withBundle(
         suite,
         `<primitive id="httpd" class="ocf" provider="heartbeat" type="apache"/>`,
@@ -273,12 +273,12 @@ for (const suite of suites)
       assert.doesNotMatch(JSON.stringify([causes, evidence]), /bundle-api/);
     });
 
-    test("a member is where its group is, and the group says why", () => {
+    test("explains the location of a member by the location of its group", () => {
       const text = formatExplanation(
         explainResources(nightOn(suite), ["mail_service"]),
         true,
       );
-      assert.doesNotMatch(text, /not known here/);
+      assert.doesNotMatch(text, /for an unknown reason/);
       const moved = nightOn(suite, (cib) =>
         cib.replace(
           /<transient_attributes id="1">[^]*?<\/transient_attributes>/,

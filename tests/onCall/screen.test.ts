@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { renderScreen } from "../../provider/src/commands/status/screen";
 
-test("a look is drawn line by line, and what is left of the one before is erased", () => {
+test("draws a frame line by line, and erases the rest of the previous frame", () => {
   assert.equal(
     renderScreen("one\ntwo\n", { rows: 24, columns: 80 }),
     "\x1b[Hone\x1b[K\ntwo\x1b[K\n\x1b[J",
   );
 });
 
-test("a full line keeps its last letter, and a longer one takes no second line", () => {
+test("keeps the last character of a full line, and does not wrap a longer line", () => {
   const full = "x".repeat(40);
   assert.equal(
     renderScreen(`${full}\n${full}x`, { columns: 40 }),
@@ -17,12 +17,12 @@ test("a full line keeps its last letter, and a longer one takes no second line",
   );
 });
 
-test("what does not fit below is counted", () => {
+test("counts the lines that do not fit on the screen", () => {
   const drawn = renderScreen("1\n2\n3\n4\n5", { rows: 4, columns: 0 });
   assert.deepEqual(
     drawn
       .split("\n")
       .map((line) => line.replace("\x1b[H", "").replace(/[^\w-]+\[?[KJ]$/, "")),
-    ["1", "2", "... and 3 lines more: without --watch", ""],
+    ["1", "2", "... and 3 more lines: run without --watch to see them", ""],
   );
 });

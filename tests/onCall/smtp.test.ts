@@ -69,7 +69,7 @@ test("a probe that proves no fault is a remark", () => {
   for (const [greeting, remark] of [
     [{ outcome: "busy", port: 25, limit: 2 }, /is busy on node-02: all 2 /],
     [{ outcome: "declined", port: 25, reply: "421 later" }, /"421 later"/],
-    [{ outcome: "not configured" }, /takes no mail at 192\.0\.2\.25/],
+    [{ outcome: "not configured" }, /does not accept mail at 192\.0\.2\.25/],
     [{ outcome: "unknown", error: "why" }, /could not be checked .*: why$/],
   ] as const) {
     const { answers, remarks } = explainAsJson(
@@ -82,14 +82,14 @@ test("a probe that proves no fault is a remark", () => {
   }
 });
 
-test("each verdict of a health check but passed is told", () => {
+test("reports each health check result other than passed", () => {
   const told = (...results: string[]) =>
     explainAsJson(withVerdicts(...results), ["mail"])
       .remarks.map(({ why }) => why)
       .filter((why) => why.includes("health check"));
   assert.deepEqual(told("passed", "passed"), []);
   assert.deepEqual(told("passed", "failing"), [
-    "the health check check is failing on node-02: if that goes on, the address moves to a node where mail_service answers",
+    "the health check check is failing on node-02: if that continues, the address moves to a node where mail_service answers",
   ]);
   assert.deepEqual(told("failed", "failed"), [
     "the health check check has failed on node-01 and node-02, and no other node is better: mail_service stays where it is",

@@ -13,7 +13,7 @@ const empty = {
   oldestSeconds: 0,
 };
 
-test("the whole status, within 80 columns", () => {
+test("prints the whole status within 80 columns", () => {
   const text = formatStatusReport(
     buildStatusReport(nightOn("bookworm"), {
       queues: {
@@ -52,7 +52,7 @@ const whole = `2 of 3 nodes ready, quorate, controller node-03                  
      mail_service  node-02          systemd:postfix@-
    web-clone       all ready nodes
      web           all ready nodes  Dummy
-!  db-clone        all ready nodes  not promoted: the agent of db proposes none…
+!  db-clone        all ready nodes  not promoted: the agent of db has not set a…
      db            all ready nodes  Stateful
    web_ip          node-01          192.0.2.26
 !  off             -                stopped: disabled by an operator (target-ro…
@@ -63,14 +63,14 @@ Last failovers
    03:21:34  mail    node-01 > node-02  5 s  mail_service: not running
    02:21:34  web_ip  node-02 > node-01  0 s
 
-Worth knowing
+Notes
   - at 03:21:34 mail_service failed to monitor on node-01: not running, exit co…
 
 Differs from the stack
-  - mail_ip: monitorInterval is "10s", declared "30s"
-  - mail_ip: options is another one (a secret)
+  - mail_ip: monitorInterval is "10s", but the program declares "30s"
+  - mail_ip: options differs from the declared value (a secret)
   - gone is not in the cluster
-  - mail_service: not done yet on node-03: run "pulumi up"
+  - mail_service: changes are still pending on node-03: run "pulumi up"
 
 Mail queues: node-01 3 (oldest 2 h), node-02 empty, node-03 unknown
 
@@ -82,7 +82,7 @@ for (const suite of suites)
     const moves = (situation = nightOn(suite)) =>
       findFailovers(situation).filter(({ id }) => id === "mail");
 
-    test("from the failure that was seen to the last member's start", () => {
+    test("measures a failover from the detected failure to the start of the last member", () => {
       assert.deepEqual(moves(), [
         {
           ...{ id: "mail", from: "node-01", to: "node-02" },
@@ -105,14 +105,14 @@ for (const suite of suites)
       )!.took;
     };
 
-    test("what was started once more since has no time, and no clock runs backwards", () => {
+    test("gives no duration for a resource that was restarted since, and never a negative one", () => {
       assert.equal(tookWith(0), 0);
       assert.equal(tookWith(20), 20_000);
       assert.equal(tookWith(3000), undefined);
       assert.equal(tookWith(-20), undefined);
     });
 
-    test("what only failed to start somewhere was never there", () => {
+    test("does not count a failed start as a previous location", () => {
       assert.ok(
         findFailovers(nightOn(suite)).every(({ id }) => id !== "broken"),
       );
@@ -127,7 +127,7 @@ for (const suite of suites)
           (_, before: string, history: string) => before + change(history),
         );
 
-    test("from a node that was fenced, whose history is gone with it", () => {
+    test("reports a failover from a fenced node, whose history is lost", () => {
       const fenced = (action: string, status = "success") =>
         nightOn(
           suite,
@@ -174,7 +174,7 @@ for (const suite of suites)
         );
     });
 
-    test("from a node that is offline, and was not fenced", () => {
+    test("reports a failover from a node that is offline and was not fenced", () => {
       const situation = nightOn(
         suite,
         historyOfFirst((history) =>
@@ -199,7 +199,7 @@ for (const suite of suites)
       ]);
     });
 
-    test("without a failure, what still speaks against the old node is the cause", () => {
+    test("reports the current reason against the old node as the cause if nothing failed", () => {
       const situation = nightOn(suite, (cib) =>
         cib.replaceAll(
           /<lrm_rsc_op id="mail_service_last_failure_0"[^>]*>/g,
@@ -221,7 +221,7 @@ for (const suite of suites)
 
 const controller = "node-01.a-department.with-a-long-name.example.org";
 
-test("a long name of the controller keeps the time in the picture", () => {
+test("keeps the time visible if the controller has a long name", () => {
   const [first = "", second = ""] = formatStatusReport({
     ...buildStatusReport(nightOn("trixie")),
     controller,
@@ -233,7 +233,7 @@ test("a long name of the controller keeps the time in the picture", () => {
     assert.ok(line.length <= 80, line);
 });
 
-test("a node that is not healthy is not ready, though it is online", () => {
+test("does not count an unhealthy online node as ready", () => {
   const red = nightOn("trixie", (cib) =>
     cib
       .replace(
@@ -253,7 +253,7 @@ test("a node that is not healthy is not ready, though it is online", () => {
   );
 });
 
-test("where no node is ready, nothing runs on all of these", () => {
+test("lists the nodes of a clone by name if no node is ready", () => {
   const report = buildStatusReport(nightOn("trixie"));
   const idle = [{ code: "node-offline", subject: "", text: "away" }] as const;
   const nodes = report.nodes.map((node) => ({ ...node, idle }));
@@ -263,7 +263,7 @@ test("where no node is ready, nothing runs on all of these", () => {
   );
 });
 
-test("one long name, or a clone on most nodes, leaves room for the reasons", () => {
+test("leaves room for the reasons despite a long name or a clone on many nodes", () => {
   const report = buildStatusReport(nightOn("trixie"));
   const nodes = Array.from({ length: 15 }, (_, at) => `node-${at + 1}`);
   const [first, ...others] = report.resources;
@@ -280,7 +280,7 @@ test("one long name, or a clone on most nodes, leaves room for the reasons", () 
   assert.match(text, /\n! {2}off .* stopped: disabled by an o/);
 });
 
-test("long names of nodes leave a failover its time and its cause", () => {
+test("shows the time and cause of a failover despite long node names", () => {
   const report = buildStatusReport(nightOn("bookworm"));
   const [from, to] = ["01", "02"].map((one) => `mail-${one}.dc1.example.org`);
   const failovers = [{ ...report.failovers[0]!, from: from!, to: to! }];

@@ -115,7 +115,7 @@ for (const [name, talk] of Object.entries(ways))
       return findDialogueProblems(dialogue, { port, ...expected }, now);
     };
 
-    test("finds a service as it should be, with its certificate", async (t) => {
+    test("accepts a correct service and its certificate", async (t) => {
       const port = await service(t, {});
       const certificate = { name: "mail.example.org", days: 14 };
       const expected = {
@@ -154,7 +154,7 @@ for (const [name, talk] of Object.entries(ways))
       );
     });
 
-    test("asks for the certificate of the name that is expected", async (t) => {
+    test("requests the certificate of the expected name", async (t) => {
       const asked: string[] = [];
       const port = await service(t, { asked });
       for (const name of ["mail.example.org", "192.0.2.25"])
@@ -162,14 +162,14 @@ for (const [name, talk] of Object.entries(ways))
       assert.deepEqual(asked, ["mail.example.org"]);
     });
 
-    test("tells another certificate, and one that ends soon", async (t) => {
+    test("reports a certificate for another name, and one that expires soon", async (t) => {
       const port = await service(t, {});
       const wrong = await look(port, {
         certificate: { name: "smtp.example.net", days: 60 },
       });
       assert.match(
         wrong[0]!,
-        /made out for DNS:mail\.example\.org, and not for smtp\.example\.net$/,
+        /issued for DNS:mail\.example\.org, not for smtp\.example\.net$/,
       );
       assert.match(
         wrong[1]!,
@@ -185,19 +185,19 @@ for (const [name, talk] of Object.entries(ways))
       );
     });
 
-    test("tells what is not offered or not said", async (t) => {
+    test("reports a wrong banner and missing extensions", async (t) => {
       const port = await service(t, { extensions: ["PIPELINING"] });
       assert.deepEqual(
         await look(port, { banner: "mx1", ehlo: ["SIZE"], starttls: true }),
         [
-          'the greeting is "mail.example.org ESMTP Postfix", and must hold "mx1"',
+          'the greeting is "mail.example.org ESMTP Postfix", but must contain "mx1"',
           "EHLO does not offer SIZE",
-          "no TLS by STARTTLS: it is not offered",
+          "STARTTLS failed: it is not offered",
         ],
       );
     });
 
-    test("tells a refusal in the service's own words", async (t) => {
+    test("quotes the reply of a service that refuses", async (t) => {
       const busy = await service(t, { greeting: "421 4.3.2 too busy\r\n" });
       assert.deepEqual(await look(busy, {}), [
         "the greeting is 421 4.3.2 too busy",
@@ -210,18 +210,18 @@ for (const [name, talk] of Object.entries(ways))
         answers: { STARTTLS: "454 no key\r\n" },
       });
       assert.deepEqual(await look(broken, { starttls: true }), [
-        "no TLS by STARTTLS: 454 no key",
+        "STARTTLS failed: 454 no key",
       ]);
     });
 
-    test("tells a service that goes away, and one that is not there", async (t) => {
+    test("reports a closed connection and a refused connection", async (t) => {
       const leaving = await service(t, { leaves: true });
       assert.match((await look(leaving, {})).join(), /^EHLO is refused: /);
       const [gone] = await look(1, {});
       assert.match(gone!, /^no connection: .*refused/i);
     });
 
-    test("waits for a greeting of several lines to end", async (t) => {
+    test("waits for the end of a multiline greeting", async (t) => {
       const port = await service(t, {
         greeting: "220-mail.example.org is\r\n220 here\r\n",
       });
@@ -229,7 +229,7 @@ for (const [name, talk] of Object.entries(ways))
     });
   });
 
-describe("what is judged of a dialogue in TLS", () => {
+describe("the checks of a TLS dialogue", () => {
   /** As Postfix answers the second EHLO: without STARTTLS. */
   const encrypted: Dialogue = {
     ...{ isConnected: true, isEncrypted: true, wire: [] },
@@ -237,7 +237,7 @@ describe("what is judged of a dialogue in TLS", () => {
     ehlo: ["250-mail.example.org", "250 SIZE 1"],
   };
 
-  test("STARTTLS was offered where it has led there", () => {
+  test("counts STARTTLS as offered if the dialogue used it", () => {
     const expected = { port: 25, ehlo: ["SIZE", "STARTTLS"], starttls: true };
     assert.deepEqual(findDialogueProblems(encrypted, expected, now), []);
     assert.deepEqual(
@@ -246,7 +246,7 @@ describe("what is judged of a dialogue in TLS", () => {
     );
   });
 
-  test("a service that falls silent in TLS is not as it should be", () => {
+  test("reports a service that stops responding after the TLS handshake", () => {
     const error = "the connection was closed";
     const expected = { port: 25, starttls: true };
     assert.deepEqual(
@@ -255,7 +255,7 @@ describe("what is judged of a dialogue in TLS", () => {
     );
   });
 
-  test("a certificate may be made out for an address", () => {
+  test("accepts a certificate that is issued for an IP address", () => {
     const made = readFileSync(join(__dirname, "fixtures/address.cert.pem"));
     const certificate = new X509Certificate(made).raw.toString("base64");
     const look = (name: string) =>
@@ -265,6 +265,6 @@ describe("what is judged of a dialogue in TLS", () => {
         now,
       );
     assert.deepEqual(look("192.0.2.25"), []);
-    assert.match(look("192.0.2.26").join(), /made out for IP Address:192/);
+    assert.match(look("192.0.2.26").join(), /issued for IP Address:192/);
   });
 });

@@ -20,7 +20,7 @@ for (const suite of suites)
     const notRunning = suite === "bookworm" ? "not running" : "Not running";
     const error = suite === "bookworm" ? "error" : "Error occurred";
 
-    test("a start that failed", () => {
+    test("reports a failed start", () => {
       assert.equal(
         explainNotStarted(status("mon-failed-start.xml"), cib, members),
         lines(
@@ -32,43 +32,43 @@ for (const suite of suites)
       );
     });
 
-    test("nothing is wrong but that they are stopped", () => {
+    test("reports only the state of stopped resources if nothing else is wrong", () => {
       assert.equal(
         explainNotStarted(status("mon-stopped.xml"), cib, members),
         lines("smtp_ip is Stopped", "smtp_service is Stopped"),
       );
     });
 
-    test("maintenance, standby and offline nodes", () => {
+    test("reports maintenance mode, and standby and offline nodes", () => {
       assert.equal(
         explainNotStarted(status("mon-maintenance.xml"), cib, ["smtp_ip"]),
         lines(
           "smtp_ip is Started on node-01 (unmanaged)",
-          `the cluster is in maintenance mode: "pcs property set maintenance-mode=false" ends it`,
+          `the cluster is in maintenance mode: run "pcs property set maintenance-mode=false" to undo this`,
           "offline: node-03",
           `in standby: node-02 ("pcs node unstandby node-02")`,
         ),
       );
     });
 
-    test("no quorum, with what the cluster does then", () => {
+    test("reports lost quorum with the effect of no-quorum-policy", () => {
       const lost = { ...status("mon-stopped.xml"), quorate: false };
       for (const [found, policy, does] of [
         [lost, "stop", "runs nothing"],
         [
           { ...lost, quorumPolicy: "freeze" },
-          ...["freeze", "starts nothing that ran on the others"],
+          ...["freeze", "starts nothing that ran on the other nodes"],
         ],
         [
           { ...lost, quorumPolicy: "demote" },
-          ...["demote", "runs nothing but instances that are not promoted"],
+          ...["demote", "runs only unpromoted instances"],
         ],
       ] as const)
         assert.equal(
           explainNotStarted(found, cib, ["smtp_ip"]),
           lines(
             "smtp_ip is Stopped",
-            `the nodes that are left have no quorum, and without it the cluster ${does} (no-quorum-policy is ${policy})`,
+            `the remaining nodes have no quorum, and without it the cluster ${does} (no-quorum-policy is ${policy})`,
           ),
         );
       assert.equal(
@@ -79,7 +79,7 @@ for (const suite of suites)
       );
     });
 
-    test("of two nodes, one that starts alone waits for the other", () => {
+    test("reports that a node of a two-node cluster waits for the other at startup", () => {
       const seen = status("mon-stopped.xml");
       const nodes = seen.nodes
         .slice(0, 2)
@@ -90,7 +90,7 @@ for (const suite of suites)
       assert.match(said, /start node-02; or, .*"pcs quorum unblock"/);
     });
 
-    test("a node that has not joined is not in standby", () => {
+    test("does not report a node that has not joined as in standby", () => {
       const seen = status("mon-stopped.xml");
       const nodes = seen.nodes.map((node) => ({
         ...node,
@@ -102,7 +102,7 @@ for (const suite of suites)
       );
     });
 
-    test("a stop that failed", () => {
+    test("reports a failed stop", () => {
       assert.equal(
         explainNotStopped(status("mon-failed-stop.xml"), cib, ["smtp_service"]),
         lines(
@@ -113,17 +113,17 @@ for (const suite of suites)
       );
     });
 
-    test("a stop that maintenance mode holds back", () => {
+    test("reports a stop that maintenance mode prevents", () => {
       assert.equal(
         explainNotStopped(status("mon-maintenance.xml"), cib, ["smtp_ip"]),
         lines(
           "smtp_ip is Started on node-01 (unmanaged)",
-          `the cluster is in maintenance mode: "pcs property set maintenance-mode=false" ends it`,
+          `the cluster is in maintenance mode: run "pcs property set maintenance-mode=false" to undo this`,
         ),
       );
     });
 
-    test("what is no longer in the configuration", () => {
+    test("reports a resource that is no longer in the configuration", () => {
       assert.equal(
         explainNotStopped(status("mon-orphan.xml"), cib, ["smtp_ip"]),
         lines("smtp_ip is Started on node-01 (no longer in the configuration)"),
@@ -131,15 +131,15 @@ for (const suite of suites)
     });
   });
 
-test("a resource that the status does not know", () => {
+test("reports a resource that the status does not list", () => {
   const status = parseStatus(fixture("trixie", "mon-started.xml"));
   const cib = parseCib(fixture("trixie", "cib-smtp.xml"));
-  const text = lines("web is unknown to the cluster's status");
+  const text = lines("web is not listed in the cluster's status");
   assert.equal(explainNotStarted(status, cib, ["web"]), text);
   assert.equal(explainNotStopped(status, cib, ["web"]), text);
 });
 
-test("no fencing device, although fencing is wanted", () => {
+test("reports that fencing is enabled without a fencing device", () => {
   const status = parseStatus(
     fixture("bookworm", "mon-stopped.xml").replace(
       `stonith-enabled="false"`,
@@ -172,7 +172,7 @@ test("no fencing device, although fencing is wanted", () => {
     );
 });
 
-test("stop-all-resources", () => {
+test("reports stop-all-resources", () => {
   const status = parseStatus(
     fixture("bookworm", "mon-stopped.xml").replace(
       `stop-all-resources="false"`,
@@ -190,7 +190,7 @@ test("stop-all-resources", () => {
   );
 });
 
-test("disabled by an operator: the resource, or its group", () => {
+test("reports a resource or group that an operator disabled", () => {
   const role = (id: string) =>
     `<meta_attributes id="${id}-meta"><nvpair id="${id}-role" name="target-role" value="Stopped"/></meta_attributes>`;
   const status = parseStatus(fixture("bookworm", "mon-stopped.xml"));
@@ -200,7 +200,7 @@ test("disabled by an operator: the resource, or its group", () => {
     explainNotStarted(status, byItself, ["smtp_ip"]),
     lines(
       "smtp_ip is Stopped",
-      `smtp_ip is disabled by an operator (target-role=Stopped); left so. "pcs resource enable smtp_ip" ends it`,
+      `smtp_ip is disabled by an operator (target-role=Stopped); left unchanged. Run "pcs resource enable smtp_ip" to undo this`,
     ),
   );
   const byGroup = parseCib(
@@ -210,12 +210,12 @@ test("disabled by an operator: the resource, or its group", () => {
     explainNotStarted(status, byGroup, ["smtp_ip"]),
     lines(
       "smtp_ip is Stopped",
-      `g is disabled by an operator (target-role=Stopped); left so. "pcs resource enable g" ends it`,
+      `g is disabled by an operator (target-role=Stopped); left unchanged. Run "pcs resource enable g" to undo this`,
     ),
   );
 });
 
-test("an operation that timed out, without words of the agent's", () => {
+test("reports an operation that timed out without an exit reason", () => {
   const status = parseStatus(
     fixture("bookworm", "mon-failed-start.xml")
       .replace(`exitreason="User-injected result"`, `exitreason=""`)
@@ -235,7 +235,7 @@ test("an operation that timed out, without words of the agent's", () => {
   );
 });
 
-test("an agent that is no systemd unit writes into the cluster's log", () => {
+test("refers to the cluster's log for an agent that is not a systemd unit", () => {
   const status = parseStatus(
     fixture("bookworm", "mon-failed-start.xml").replace(
       "smtp_service_start_0",
@@ -254,7 +254,7 @@ test("an agent that is no systemd unit writes into the cluster's log", () => {
   );
 });
 
-test("a node that a failure has put in standby comes back by a cleanup", () => {
+test("suggests a cleanup for a node that a failure put in standby", () => {
   const status = parseStatus(
     fixture("trixie", "mon-maintenance.xml").replace(
       `standby="true" standby_onfail="false"`,
@@ -269,7 +269,7 @@ test("a node that a failure has put in standby comes back by a cleanup", () => {
   );
 });
 
-describe('a fencing device, of which "pcs resource" knows nothing', () => {
+describe("a fencing device, which pcs resource does not accept", () => {
   const device = (meta = ""): string =>
     `<primitive id="fence" class="stonith" type="fence_xvm">${meta}</primitive>`;
   const ip = `<primitive id="smtp_ip" class="ocf" provider="heartbeat" type="IPaddr2"/>`;
@@ -287,7 +287,7 @@ describe('a fencing device, of which "pcs resource" knows nothing', () => {
       ),
   );
 
-  test("is managed again by a command of its own", () => {
+  test("is managed again with pcs stonith", () => {
     const cib = parseCib(cibWith(ip + device(set("is-managed", "false"))));
     const hold = findOperatorHold(status, cib, ["smtp_ip", "fence"])!;
     assert.equal(hold.why, "smtp_ip, fence is unmanaged");
@@ -302,11 +302,11 @@ describe('a fencing device, of which "pcs resource" knows nothing', () => {
     );
   });
 
-  test("is enabled by one, too", () => {
+  test("is enabled with pcs stonith", () => {
     const cib = parseCib(cibWith(device(set("target-role", "Stopped"))));
     assert.match(
       explainNotStarted(status, cib, ["fence"]),
-      /"pcs stonith enable fence" ends it/,
+      /"pcs stonith enable fence" to undo this/,
     );
   });
 });

@@ -25,7 +25,7 @@ const declared: readonly (readonly [string, string, Properties])[] = [
 listen();
 before(() => patchProviderService(config));
 
-test("what is imported is what its program says", async () => {
+test("imported inputs match the program", async () => {
   const { cluster, connection } = newCluster();
   for (const node of cluster.nodes)
     node.units.set("nginx", {
@@ -64,7 +64,7 @@ test("what is imported is what its program says", async () => {
   }
 });
 
-test("an imported primitive keeps the operations that pcs has given it, where its program names none", async () => {
+test("an imported primitive keeps the operations from pcs if its program declares none", async () => {
   const { cluster, connection } = newCluster();
   cluster.edit(
     "resource create spool ocf:heartbeat:Filesystem device=/dev/sda op stop interval=0s timeout=60s",
@@ -194,7 +194,7 @@ const objects: Readonly<Record<string, readonly [string, Properties]>> = {
 };
 
 for (const [type, [id, program]] of Object.entries(objects))
-  test(`a resource of the type ${type} is imported by its id, and its program changes nothing`, async () => {
+  test(`imports a ${type} by its id, and its program shows no diff`, async () => {
     wholeCluster();
     const urn = urnOf(type, id);
     const { inputs, props } = await provider.read!(id, urn, {});
@@ -205,7 +205,7 @@ for (const [type, [id, program]] of Object.entries(objects))
     assert.equal(changes, false);
   });
 
-test("what is imported of settings stays when it is declared no more", async () => {
+test("imported settings stay in the cluster when they are no longer declared", async () => {
   wholeCluster();
   const beforeOf = async (type: string, id: string) =>
     (await provider.read!(id, urnOf(type, id), {})).props.before as unknown;
@@ -220,7 +220,7 @@ test("what is imported of settings stays when it is declared no more", async () 
   });
 });
 
-test("what may be a secret is imported as one", async () => {
+test("imports values that may be secrets as secrets", async () => {
   wholeCluster();
   const found = await provider.read!("power", urnOf("StonithDevice", "x"), {});
   for (const { options } of [found.inputs, found.props] as Properties[])
@@ -238,7 +238,7 @@ test("what may be a secret is imported as one", async () => {
   });
 });
 
-test("what was there before a secret is one too", async () => {
+test("treats the previous value of a secret as a secret", async () => {
   wholeCluster();
   const urn = urnOf("NodeAttributes", "node-02");
   const { inputs, failures } = await provider.check!(...([urn, {}] as const), {
@@ -253,25 +253,25 @@ test("what was there before a secret is one too", async () => {
   });
 });
 
-test("what cannot be imported is said, with what can", async () => {
+test("explains why an id cannot be imported, and lists the alternatives", async () => {
   wholeCluster(
     `<rsc_location id="cli-ban-web-on-node-01" rsc="web" node="node-01" score="-INFINITY"/>`,
   );
   const said = {
     "Tag none":
-      "the cluster's configuration has no Tag none. What it has of that type: night.",
+      "the cluster's configuration has no Tag none. Existing ids of that type: night.",
     "StonithLevel fl-node-01-1":
-      "the cluster's configuration has no StonithLevel fl-node-01-1. What it has of that type: node-01-1, node-02-1.",
+      "the cluster's configuration has no StonithLevel fl-node-01-1. Existing ids of that type: node-01-1, node-02-1.",
     "FloatingIp web":
-      "web is no FloatingIp, but a resource of the type ResourceGroup. So it can be imported: pulumi import pacemaker:index:ResourceGroup NAME web",
+      "web is a resource of the type ResourceGroup, not FloatingIp. To import it, run: pulumi import pacemaker:index:ResourceGroup NAME web",
     "Primitive power":
-      "power is no Primitive, but a resource of the type StonithDevice. So it can be imported: pulumi import pacemaker:index:StonithDevice NAME power",
+      "power is a resource of the type StonithDevice, not Primitive. To import it, run: pulumi import pacemaker:index:StonithDevice NAME power",
     "LocationConstraint cli-ban-web-on-node-01":
       `LocationConstraint cli-ban-web-on-node-01 cannot be declared by a program. cli-ban-web-on-node-01 is an ` +
-      `operator's move or ban ("pcs resource clear web" ends it).`,
+      `operator's move or ban (run "pcs resource clear web" to remove it).`,
     "SynchronizedFiles proxy":
-      "proxy: resources of the type SynchronizedFiles cannot be imported. The nodes have its files, and the cluster's configuration " +
-      `does not name them. Write them into the program with the content that the nodes have: "pulumi up" takes them over.`,
+      "proxy: resources of the type SynchronizedFiles cannot be imported. Their files are on the nodes, and the cluster's configuration " +
+      `does not list them. Declare the files in the program with the content that they have on the nodes, and "pulumi up" adopts them.`,
   };
   for (const [what, message] of Object.entries(said)) {
     const [type = "", id = ""] = what.split(" ");
@@ -282,11 +282,11 @@ test("what cannot be imported is said, with what can", async () => {
   configure(newCluster().connection);
   await assert.rejects(provider.read!("none", urnOf("Clone", "none"), {}), {
     message:
-      "[validation] the cluster's configuration has no Clone none. What it has of that type: nothing.",
+      "[validation] the cluster's configuration has no Clone none. Existing ids of that type: none.",
   });
 });
 
-test("what a program looks up is looked for by the connection that it gives", async () => {
+test("a lookup uses the connection that the program passes", async () => {
   const { cluster, connection } = newCluster();
   cluster.edit("resource create there ocf:heartbeat:IPaddr2 ip=192.0.2.51");
   configure({ ...connection, user: "configured" });
@@ -295,7 +295,7 @@ test("what a program looks up is looked for by the connection that it gives", as
   assert.deepEqual((unwrapDeep(props) as Properties).connection, connection);
 });
 
-test("what is imported of a clone is what a program may say", async () => {
+test("imports a clone with valid inputs only", async () => {
   const { cluster, connection } = newCluster();
   cluster.edit("resource create db ocf:pacemaker:Stateful");
   cluster.edit("resource clone db db-clone");
@@ -310,7 +310,7 @@ test("what is imported of a clone is what a program may say", async () => {
   assert.equal(next.changes, false);
 });
 
-test("an imported unit has the name that a program gives it", async () => {
+test("imports a unit under the name that a program would use", async () => {
   const { cluster, connection } = newCluster();
   cluster.edit("resource create web systemd:nginx.service");
   configure(connection);

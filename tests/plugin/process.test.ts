@@ -1,4 +1,4 @@
-/** The plugin as Pulumi's engine starts it and talks to it, without an engine and without a cluster. */
+/** Starts and calls the plugin as the Pulumi engine does, without an engine or a cluster. */
 import assert from "node:assert/strict";
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
@@ -53,7 +53,7 @@ const root = join(__dirname, "../..");
 /** By how it is named to Pulumi: what that runs. */
 const ways = {
   "as a program": [join(root, "pulumi-resource-pacemaker")],
-  "by its PulumiPlugin.yaml": [
+  "through its PulumiPlugin.yaml": [
     ...[process.execPath, fromPulumi.resolve("./cmd/run-plugin")],
     join(root, "plugin"),
   ],
@@ -129,15 +129,15 @@ for (const [way, [program = "", ...words]] of Object.entries(ways))
       );
     };
 
-    test("says how the connection is configured, where there is none", async () => {
+    test("explains how to configure a missing connection", async () => {
       const { failures } = await check("Alert", "mail", { path: "/bin/true" });
       assert.deepEqual(failures, [
-        `mail: there is no connection. Give it as the input "connection", or for the whole stack: pulumi config set --path ` +
+        `mail: no connection is configured. Set the input "connection", or configure it for the whole stack: pulumi config set --path ` +
           `'pacemaker:connection.hosts[0]' ADDRESS, and so on for each node.`,
       ]);
     });
 
-    test("tells its schema and version", async () => {
+    test("returns its schema and version", async () => {
       const response = await call("getSchema", "GetSchemaRequest", {});
       const schema = JSON.parse(response.getSchema!() as string) as Values;
       assert.equal(schema.name, "pacemaker");
@@ -161,7 +161,7 @@ for (const [way, [program = "", ...words]] of Object.entries(ways))
       assert.match(String(failures), /^\[validation\] ip is "192\.0\.2\.300"/);
     });
 
-    test("the configured connection may have the names of Python, and fields without a value", async () => {
+    test("accepts Python-style names and empty fields in the configured connection", async () => {
       await configure({
         ...{ hosts: ["127.0.0.1"], port: 1, private_key: "SECRET", user: null },
         proxy: { hosts: ["127.0.0.1"], insecure_ignore_host_key: true },
@@ -190,7 +190,7 @@ for (const [way, [program = "", ...words]] of Object.entries(ways))
       );
     });
 
-    test("what is secret in the provider's own configuration is marked", async () => {
+    test("marks the secrets in the provider's configuration", async () => {
       const given = { hosts: ["127.0.0.1"], privateKey: "SECRET" };
       const version = "0.1.0";
       assert.deepEqual(await checkProvider({ connection: given, version }), {
@@ -208,7 +208,7 @@ for (const [way, [program = "", ...words]] of Object.entries(ways))
       });
     });
 
-    test("a configured connection that is no object is refused, with the commands for the stack", async () => {
+    test("refuses a configured connection that is not an object, and shows the commands that fix it", async () => {
       const { failures } = await checkProvider({ connection: "192.0.2.11" });
       assert.deepEqual(failures, [
         "its connection must be an object. For the whole stack: pulumi config rm pacemaker:connection, then pulumi config set --path " +
@@ -216,7 +216,7 @@ for (const [way, [program = "", ...words]] of Object.entries(ways))
       ]);
     });
 
-    test("an import asks the cluster, and says why it cannot", async () => {
+    test("reports why a resource cannot be imported", async () => {
       const read = (type: string) =>
         call("read", "ReadRequest", { Id: "web", Urn: urnOf(type, "web") });
       await assert.rejects(read("FloatingIp"), /127\.0\.0\.1/);

@@ -13,7 +13,7 @@ import { config, provider } from "./provider";
 const person = listen();
 const urn = "urn:pulumi:test::infra::pacemaker:index:FloatingIp::web_ip";
 
-test("a forced replacement that makes the new one first leaves what there is", async () => {
+test("a forced replacement that creates before it deletes leaves the resource unchanged", async () => {
   const { cluster, connection } = newCluster();
   const ids = () => cluster.resources.map(({ id }) => id);
   const make = async (resourceId: string, ip: string) => {
@@ -26,10 +26,7 @@ test("a forced replacement that makes the new one first leaves what there is", a
   await make("web_ip", "192.0.2.31");
   await provider.delete!("web_ip", urn, first.outs);
   assert.deepEqual(ids(), ["web_ip"]);
-  assert.match(
-    person.said,
-    /web_ip: it was to be replaced, and stays as it was/,
-  );
+  assert.match(person.said, /web_ip: it was not replaced and is unchanged/);
 
   // What has got another id is another object.
   await make("web_address", "192.0.2.32");
@@ -37,7 +34,7 @@ test("a forced replacement that makes the new one first leaves what there is", a
   assert.deepEqual(ids(), ["web_address"]);
 });
 
-test("what an earlier run has replaced, and could not delete any more, goes on", async () => {
+test("keeps a resource whose deletion is pending from an earlier replacement", async () => {
   const { cluster, connection } = newCluster();
   cluster.edit("resource create left ocf:heartbeat:IPaddr2 ip=192.0.2.33");
   const left = urn.replace("web_ip", "left");
@@ -53,7 +50,7 @@ test("what an earlier run has replaced, and could not delete any more, goes on",
   assert.equal(cluster.primitive("left"), undefined);
 });
 
-test("what goes from the program while something that it names is replaced is deleted", async () => {
+test("deletes a resource that is removed from the program while its dependency is replaced", async () => {
   const { cluster, connection } = newCluster();
   cluster.edit("resource create extra ocf:heartbeat:IPaddr2 ip=192.0.2.34");
   const extra = urn.replace("web_ip", "extra");
@@ -64,7 +61,7 @@ test("what goes from the program while something that it names is replaced is de
   assert.equal(cluster.primitive("extra"), undefined);
 });
 
-test("what a refresh compares is deleted all the same", async () => {
+test("deletes a resource even after a refresh has diffed it", async () => {
   const { cluster, connection } = newCluster();
   cluster.edit("resource create seen ocf:heartbeat:IPaddr2 ip=192.0.2.35");
   const seen = urn.replace("web_ip", "seen");
@@ -74,7 +71,7 @@ test("what a refresh compares is deleted all the same", async () => {
   assert.equal(cluster.primitive("seen"), undefined);
 });
 
-test("what has another name in the program, and the same id, goes on", async () => {
+test("keeps a resource that is renamed in the program and has the same id", async () => {
   const { cluster, connection } = newCluster();
   const given = { connection, resourceId: "web_ip", ip: "192.0.2.31" };
   const { inputs } = await provider.check!(urn, {}, given);
@@ -84,7 +81,7 @@ test("what has another name in the program, and the same id, goes on", async () 
   assert.notEqual(cluster.runsOn("web_ip"), undefined);
 });
 
-test("an address gets another id, whatever the order in which the connection is configured", async () => {
+test("changes the id of an address regardless of the key order of the connection", async () => {
   const { cluster, connection } = newCluster();
   cluster.edit("resource create old ocf:heartbeat:IPaddr2 ip=192.0.2.31");
   const { hosts, privateKey, user } = connection;

@@ -1,4 +1,4 @@
-/** A floating address that main.cf names, and that changes: Postfix would start neither without the old one nor before the new one. */
+/** Tests changing a floating address that main.cf refers to. Postfix cannot start on a node that lacks that address. */
 import { newCluster } from "../resources/fakeSsh";
 import type { FakeCluster } from "../transaction/fakeCluster";
 import assert from "node:assert/strict";
@@ -43,25 +43,25 @@ async function made(interfaces: string, master = "smtp inet n - y - - smtpd") {
 }
 
 const steps =
-  /three steps, .*inet_interfaces = all.*, change the address, then name the new one\. Nothing was changed\./;
+  /three steps, .*inet_interfaces = all.*, change the address, then add the new one to the configuration\. Nothing was changed\./;
 
-test("the address is not changed while main.cf or master.cf names it", async () => {
+test("refuses to change the address while main.cf or master.cf refers to it", async () => {
   const named = await made(`127.0.0.1, ${old}`);
   const refusal = await named.reasonsFor(next);
   assert.match(
     refusal,
-    /^\[conflict\] ip: service would not start again without 192\.0\.2\.25, which its Postfix names on node-01 \(inet_interfaces\)\. /,
+    /^\[conflict\] ip: service would not start again without 192\.0\.2\.25, because Postfix on node-01 is bound to that address \(inet_interfaces\)\. /,
   );
   assert.match(refusal, steps);
 
   const bound = await made("all", `${old}:smtp inet n - y - - smtpd`);
   assert.match(
     await bound.reasonsFor(next),
-    /on node-01 \(192\.0\.2\.25:smtp in master\.cf\)/,
+    /on node-01 is bound to that address \(192\.0\.2\.25:smtp in master\.cf\)/,
   );
 });
 
-test("a Postfix that may not be asked forbids no change", async () => {
+test("allows the change if Postfix cannot be queried", async () => {
   const { node, reasonsFor } = await made("all");
   node.answer = ([program]) =>
     program === "/usr/sbin/postconf"
@@ -70,7 +70,7 @@ test("a Postfix that may not be asked forbids no change", async () => {
   assert.equal(await reasonsFor(next), "");
 });
 
-test("it is changed where nothing names it", async () => {
+test("changes the address if no setting refers to it", async () => {
   const { reasonsFor } = await made("all");
   assert.equal(await reasonsFor(next), "");
 });
@@ -127,11 +127,11 @@ async function whyNot(
   return failures.map(({ reason }) => reason).join("\n");
 }
 
-test("main.cf does not name an address before it is there", async () => {
+test("refuses a main.cf that lists an address which the node does not have yet", async () => {
   const refusal = await whyNot(`127.0.0.1, ${next}`);
   assert.match(
     refusal,
-    /^\[conflict\] mail_postfix: Postfix would not start again on node-01, where it runs: inet_interfaces names 192\.0\.2\.26, which is not there\. /,
+    /^\[conflict\] mail_postfix: Postfix would fail to restart on node-01, where it is running: inet_interfaces lists 192\.0\.2\.26, which the node does not have\. /,
   );
   assert.match(refusal, steps);
   assert.equal(await whyNot(`127.0.0.1, ${old}`), "");
@@ -144,10 +144,10 @@ test("a change that needs a restart is refused before any file is written, while
   assert.equal(
     await whyNot(old, undefined, (cluster) => (cluster.maintenance = true)),
     `[conflict] mail_postfix: service cannot be stopped, because the cluster is in maintenance mode. Nothing was changed. ` +
-      `"pcs property set maintenance-mode=false" ends it; then run this again.`,
+      `Run "pcs property set maintenance-mode=false" to let Pacemaker manage it, then run this again.`,
   );
   assert.match(
     await whyNot(old, undefined, (cluster) => cluster.unmanaged.add("service")),
-    /because service is unmanaged\. Nothing was changed\. "pcs resource manage service" ends it/,
+    /because service is unmanaged\. Nothing was changed\. Run "pcs resource manage service" to let Pacemaker manage it/,
   );
 });

@@ -28,7 +28,7 @@ relayhost = [old.example.org]
 `;
 
 describe("main.cf", () => {
-  test("values go on over lines and past comments, and the last of two counts", () => {
+  test("values continue across lines and comments, and the last definition wins", () => {
     assert.deepEqual(
       [...parseMainCf(main)],
       [
@@ -40,7 +40,7 @@ describe("main.cf", () => {
     );
   });
 
-  test("what has its value already stays, letter by letter", () => {
+  test("leaves a parameter that already has its value unchanged", () => {
     assert.equal(
       editMainCf(main, {
         relayhost: "[old.example.org]",
@@ -51,7 +51,7 @@ describe("main.cf", () => {
     );
   });
 
-  test("a change replaces the one that counts, and takes away the others of that name", () => {
+  test("a change replaces the effective definition, and removes its duplicates", () => {
     assert.equal(
       editMainCf(main, { relayhost: "[new.example.org]", biff: "no" }),
       main
@@ -60,18 +60,18 @@ describe("main.cf", () => {
     );
   });
 
-  test("null takes a parameter out, with the lines that go on with it", () => {
+  test("null removes a parameter with its continuation lines", () => {
     assert.equal(
       editMainCf(main, { mynetworks: null }),
       main.replace(/mynetworks[^]*?10\.0\.0\.0\/8\n/, ""),
     );
   });
 
-  test("a last line without its end is ended before another follows", () => {
+  test("adds a missing final newline before it appends a line", () => {
     assert.equal(editMainCf("a = b", { c: "d" }), "a = b\nc = d\n");
   });
 
-  test("a changed text has the values, and a second change does nothing", () => {
+  test("an edit sets the values, and is idempotent", () => {
     const name = fc.constantFrom(
       "relayhost",
       "mynetworks",
@@ -102,7 +102,7 @@ maildrop  unix  -       n       n       -       -       pipe
 `;
 
 describe("master.cf", () => {
-  test("services have their fields, over several lines too", () => {
+  test("parses the fields of services, including continuation lines", () => {
     assert.deepEqual(
       [...parseMasterCf(master)],
       [
@@ -116,7 +116,7 @@ describe("master.cf", () => {
     );
   });
 
-  test("a service that is the same stays; others are replaced, added and taken out", () => {
+  test("keeps an unchanged service, and replaces, adds and removes others", () => {
     assert.equal(
       editMasterCf(master, {
         "smtp/inet": "n  - y - - smtpd",
@@ -139,7 +139,7 @@ const file = {
 };
 
 describe("maps", () => {
-  test("a type that is built has its file, and one that is read as a text has none", () => {
+  test("an indexed map type has a database file, and a text type has none", () => {
     const node = {
       ...{ name: "node-01", types: ["hash", "lmdb", "cidr"], altered: [] },
     };
@@ -155,7 +155,7 @@ describe("maps", () => {
     assert.equal(planTableBuild("x", file, "cidr", node, folder), undefined);
   });
 
-  test("a type that a node does not have is refused with those that it has", () => {
+  test("refuses a type that a node does not support, and lists the supported types", () => {
     assert.throws(
       () =>
         planTableBuild(
@@ -167,13 +167,13 @@ describe("maps", () => {
         ),
       {
         message:
-          `smtp_postfix: the map /etc/postfix/transport is to be of the type "lmdb", and the Postfix of node-02 has only hash, ` +
+          `smtp_postfix: the map /etc/postfix/transport has the type "lmdb", but Postfix on node-02 supports only hash, ` +
           `cidr. Install the package postfix-lmdb there, or choose another type. Nothing was changed.`,
       },
     );
   });
 
-  test("types are found in values", () => {
+  test("finds map types in parameter values", () => {
     assert.deepEqual(
       findTableTypes(
         "proxy:hash:/etc/a, lmdb:$config_directory/b inet:host:25 cidr:/c",
@@ -183,7 +183,7 @@ describe("maps", () => {
   });
 });
 
-describe("a node's own", () => {
+describe("the configuration of each node", () => {
   const declared = {
     folder,
     main: {
@@ -194,7 +194,7 @@ describe("a node's own", () => {
     },
   };
 
-  test("values are texts, and one of each node is its own", () => {
+  test("converts values to strings, and resolves perNode values", () => {
     assert.deepEqual(mainParametersForNode("x", declared, "node-01"), {
       ...{ a: "yes", b: "x, y", c: "5", d: "one" },
     });
@@ -209,7 +209,7 @@ describe("a node's own", () => {
     });
   });
 
-  test("only a table that postmap builds may be of another type", () => {
+  test("allows a different type only for a table that postmap builds", () => {
     const seen = {
       ...{ isUnfinished: false, sha256: "0", text: "" },
       ...{ owner: "root", group: "root", mode: "0644" },
@@ -237,7 +237,7 @@ describe("a node's own", () => {
     );
   });
 
-  test("a table for SNI is read as a text, or refused", () => {
+  test("refuses an SNI table that is not read as text", () => {
     const seen = (text: string) => ({
       ...{ isUnfinished: false, sha256: "0", text },
       ...{ owner: "root", group: "root", mode: "0644" },
@@ -263,7 +263,7 @@ describe("a node's own", () => {
     assert.ok(configured("texthash"));
   });
 
-  test("its files are its own texts with what is declared, and owner and mode as they are", () => {
+  test("applies the declared values to the node's files, and keeps their owner and mode", () => {
     const seen = (text: string) => ({
       ...{ isUnfinished: false, sha256: "0", text },
       ...{ owner: "root", group: "adm", mode: "0640" },

@@ -26,57 +26,57 @@ const settings = (
   services: ["smtp inet n - y - - smtpd", ...services],
 });
 
-describe("whether Postfix can stand by hot", () => {
-  test("what Debian installs can", () => {
+describe("the hot standby check of a Postfix configuration", () => {
+  test("accepts Debian's default configuration", () => {
     assert.deepEqual(findHotStandbyProblems(settings({}), ip), []);
     assert.deepEqual(findHotStandbyProblems(settings({}), "2001:db8::25"), []);
   });
 
   for (const [name, changed, address, reason] of [
     [
-      "the address by name",
+      "the address in inet_interfaces",
       { inet_interfaces: "127.0.0.1, 192.0.2.25" },
       ip,
-      /^inet_interfaces names 192\.0\.2\.25, .*does not start: set inet_interfaces = all$/,
+      /^inet_interfaces contains 192\.0\.2\.25, .*does not start: set inet_interfaces = all$/,
     ],
     [
       "an IPv6 address in brackets and another spelling",
       { inet_interfaces: "[2001:DB8:0::25]" },
       "2001:db8::25",
-      /^inet_interfaces names 2001:db8::25/,
+      /^inet_interfaces contains 2001:db8::25/,
     ],
     [
-      "other addresses",
+      "only other addresses in inet_interfaces",
       { inet_interfaces: "loopback-only" },
       ip,
       /^inet_interfaces is "loopback-only", .*would not listen.*set inet_interfaces = all$/,
     ],
     [
-      "the other protocol",
+      "only the other protocol in inet_protocols",
       { inet_protocols: "ipv4" },
       "2001:db8::25",
       /^inet_protocols is "ipv4".*set inet_protocols = all$/,
     ],
     [
-      "the address to send from",
+      "the address in smtp_bind_address",
       { smtp_bind_address: ip },
       ip,
-      /^smtp_bind_address is 192\.0\.2\.25, .*set it to nothing$/,
+      /^smtp_bind_address is 192\.0\.2\.25, .*set it to an empty value$/,
     ],
     [
-      "the IPv6 address to send from",
+      "the address in smtp_bind_address6",
       { smtp_bind_address6: "2001:db8:0:0::25" },
       "2001:db8::25",
       /^smtp_bind_address6 is 2001:db8::25/,
     ],
   ] as const)
-    test(`not with ${name}`, () => {
+    test(`refuses ${name}`, () => {
       const reasons = findHotStandbyProblems(settings(changed), address);
       assert.equal(reasons.length, 1, reasons.join("\n"));
       assert.match(reasons[0]!, reason);
     });
 
-  test("not where master.cf binds a service to the address, or sends from it", () => {
+  test("refuses a master.cf service that binds to the address or sends from it", () => {
     const reasons = findHotStandbyProblems(
       settings({}, [
         "192.0.2.25:submission inet n - y - - smtpd",
@@ -92,7 +92,7 @@ describe("whether Postfix can stand by hot", () => {
     );
   });
 
-  test("addresses that are not the stack's are its owner's affair", () => {
+  test("ignores addresses that do not belong to the stack", () => {
     assert.deepEqual(
       findHotStandbyProblems(settings({ smtp_bind_address: "192.0.2.11" }), ip),
       [],
@@ -100,7 +100,7 @@ describe("whether Postfix can stand by hot", () => {
   });
 });
 
-test("what postconf prints", () => {
+test("parses the output of postconf", () => {
   assert.deepEqual(
     [
       ...parsePostconfOutput(
@@ -114,14 +114,14 @@ test("what postconf prints", () => {
   );
 });
 
-test("what is declared is judged before any node has it", () => {
+test("checks the declared configuration before it reaches a node", () => {
   const ip = "192.0.2.25";
   const reasons = (
     main: Record<string, unknown>,
     master: Record<string, string | null> = {},
   ) => findDeclaredHotStandbyProblems(main, master, ip);
   assert.deepEqual(reasons({ inet_interfaces: ["127.0.0.1", ip] }), [
-    `inet_interfaces names ${ip}, and where that is not, Postfix cannot bind to it and does not start: set inet_interfaces = all`,
+    `inet_interfaces contains ${ip}, so on a node without that address Postfix cannot bind to it and does not start: set inet_interfaces = all`,
   ]);
   assert.deepEqual(
     reasons({
@@ -134,7 +134,7 @@ test("what is declared is judged before any node has it", () => {
   assert.deepEqual(
     reasons({}, { [`${ip}:smtp/inet`]: "n - y - - smtpd", "smtp/inet": null }),
     [
-      `the service ${ip}:smtp in master.cf is bound to ${ip}, and where that is not, Postfix does not start: leave the address out there`,
+      `the service ${ip}:smtp in master.cf is bound to ${ip}, so Postfix does not start on a node without that address: remove the address from the service name`,
     ],
   );
   assert.deepEqual(
@@ -146,7 +146,7 @@ test("what is declared is judged before any node has it", () => {
   );
 });
 
-test("whether Postfix would listen at an address that is there", () => {
+test("checks whether Postfix would listen at an address that the node has", () => {
   const why = (value: string, services: string[] = []) =>
     findListeningProblems(
       settings({ inet_interfaces: value }, services),
@@ -175,7 +175,7 @@ describe("references to declared parameters", () => {
       assert.deepEqual(
         findDeclaredHotStandbyProblems(main, sender(options), ip),
         [
-          `the service out in master.cf sends from ${ip} (smtp_bind_address), which fails where that is not: leave it out there`,
+          `the service out in master.cf sends from ${ip} (smtp_bind_address), which fails on a node without that address: remove the address from the service`,
         ],
       );
     });
@@ -193,7 +193,7 @@ describe("references to declared parameters", () => {
       );
     });
 
-  test("a name with a parameter is refused, whatever address that stands for", () => {
+  test("refuses a service name with a parameter, regardless of the address that it expands to", () => {
     const reasons = (vip: string) =>
       findDeclaredHotStandbyProblems(
         { vip },

@@ -25,10 +25,10 @@ async function refusals(inputs: Record<string, unknown>): Promise<string[]> {
   );
 }
 
-test("a private key in the certificate's file is refused, wherever it stands there", async () => {
+test("refuses a private key anywhere in the certificate file", async () => {
   for (const cert of [tls.key + tls.cert, tls.cert + tls.key])
     assert.deepEqual(await refusals({ tls: { ...tls, cert } }), [
-      "tls.cert holds a private key: leave it out",
+      "tls.cert contains a private key: remove the key from it",
     ]);
   assert.deepEqual(await refusals({ tls }), []);
 });

@@ -44,8 +44,8 @@ function onNode(
 
 const none = { active: 0, deferred: 0, hold: 0, incoming: 0, oldestSeconds: 0 };
 
-describe("the count of a queue", () => {
-  test("has what sendmail handed in among what is incoming, and the age of the oldest", () => {
+describe("the queue count", () => {
+  test("counts mail from sendmail as incoming, and reports the age of the oldest message", () => {
     const text =
       "folder /etc/postfix\nqueue /var/spool/postfix\nnow 1000\nrunning 1\nhold 1\nmaildrop 2\ndeferred 30\nincoming 4\noldest 880.25\nend\n";
     assert.deepEqual(parseQueue(text), {
@@ -54,13 +54,13 @@ describe("the count of a queue", () => {
     });
   });
 
-  test("is of a Postfix that does not run where nothing says that it does, and an empty queue has no age", () => {
+  test("treats Postfix as stopped by default, and gives an empty queue no age", () => {
     const text = "folder /etc/postfix-mx\nnow 1000\n\nend\n";
     const folder = "/etc/postfix-mx";
     assert.deepEqual(parseQueue(text), { ...none, runs: false, folder });
   });
 
-  test("tells another user than root too that a drain runs", (t) => {
+  test("reports a running drain to a user other than root", (t) => {
     const [, , script = ""] = countQueueCommand("mx", false);
     const says = (active: string) =>
       onNode(t, script, {
@@ -78,20 +78,26 @@ esac`,
     assert.equal(parseQueue(says("postfix@out.service")).runs, false);
   });
 
-  test("takes the age from the messages where the file system keeps no birth", () => {
+  test("takes the age from the messages if the file system has no birth times", () => {
     const text =
       "folder /etc/postfix\nnow 1000\ndeferred 1\noldest 990\nbirths lost\narrived 940\nend\n";
     assert.equal(parseQueue(text).oldestSeconds, 60);
   });
 
-  test("is refused where it is cut off, or something else: unknown is not empty", () => {
+  test("rejects truncated or unrelated output instead of reporting an empty queue", () => {
     const first = "folder /etc/postfix\n";
     for (const text of ["", "now 1000\ndeferred 3", "Welcome!\nend", "end"])
-      assert.throws(() => parseQueue(first + text), /no count of a queue/);
-    assert.throws(() => parseQueue("now 1000\nend"), /no count of a queue/);
+      assert.throws(
+        () => parseQueue(first + text),
+        /not a complete queue count/,
+      );
+    assert.throws(
+      () => parseQueue("now 1000\nend"),
+      /not a complete queue count/,
+    );
   });
 
-  test("takes a word of sudo's for a refusal only where nothing was looked at", (t) => {
+  test("treats output from sudo as a denial only if the queue was not read", (t) => {
     const [, , script = ""] = countQueueCommand("-");
     const says = (sudo: string) =>
       onNode(t, script, { id: "echo 1000", systemctl: "exit 3", sudo });
@@ -111,14 +117,14 @@ esac`,
       );
   });
 
-  test("says why it may not look, in the words of the node", () => {
+  test("reports the node's message if access is denied", () => {
     const text = "now 1000\ndenied sudo: a password is required\nend\n";
     assert.equal(parseQueueDenial(text), "sudo: a password is required");
     assert.equal(parseQueueDenial("now 1000\ndeferred 3\nend\n"), undefined);
   });
 });
 
-test("a queue in words names what is not empty", () => {
+test("the description of a queue lists only its non-empty parts", () => {
   assert.equal(
     describeQueue({ ...none, deferred: 3, hold: 1, oldestSeconds: 7300 }),
     "4 messages (3 deferred, 1 on hold), the oldest 2 h old",
@@ -129,7 +135,7 @@ test("a queue in words names what is not empty", () => {
   );
 });
 
-test("the table has a row for each node, unknown where nothing is known, and the command that helps", () => {
+test("the table has a row for each node, marks unknown counts, and shows the drain command", () => {
   const folder = "/etc/postfix";
   const found = new Map([
     ["node-02", { ...none, runs: true, folder }],
@@ -150,7 +156,7 @@ test("the table has a row for each node, unknown where nothing is known, and the
       "node-02     runs          0         0     0         0  -",
       "192.0.2.13  unknown       ?         ?     ?         ?  ?",
       "",
-      "Mail lies on node-01, where Postfix does not run: npx pulumi-pacemaker queues --drain node-01",
+      "Mail is queued on node-01, where Postfix is not running. To deliver it, run: npx pulumi-pacemaker queues --drain node-01",
       "",
     ].join("\n"),
   );
@@ -160,7 +166,7 @@ test("the table has a row for each node, unknown where nothing is known, and the
   );
 });
 
-test("a node whose Pacemaker is down is known by its host's name, with or without the domain", async () => {
+test("identifies a node whose Pacemaker is down by its host name, with or without the domain", async () => {
   const fake = new FakeCluster();
   const nameOf = (at: number) => `mail${at}.example.org`;
   for (const [at, node] of fake.nodes.entries())
@@ -177,7 +183,7 @@ test("a node whose Pacemaker is down is known by its host's name, with or withou
   assert.ok(!isSameHost("node-02", "node-021"));
 });
 
-test("a drain counts what left the queue, apart from what went back to its sender", () => {
+test("a drain counts bounced mail separately from the other mail that left the queue", () => {
   const before = parseDrainOutput("id A1\nid A2\nid A3\nstarted\n");
   const after = parseDrainOutput(
     "ended\nid A3\nid B9\nbounced A2\nbounced B1\nend\n",
@@ -188,7 +194,7 @@ test("a drain counts what left the queue, apart from what went back to its sende
   });
 });
 
-test("what was too old to wait any longer went back to its sender as well", (t) => {
+test("a drain counts expired mail as bounced", (t) => {
   const log = [
     "A1: to=<a@b>, relay=c[192.0.2.9]:25, dsn=2.0.0, status=sent (250 Ok)",
     "A2: to=<a@b>, relay=none, dsn=5.4.4, status=bounced (not found)",
@@ -226,7 +232,7 @@ test("a drain sends from the address that Postfix would send from, of each famil
     assert.deepEqual(boundWhere(several), []);
 });
 
-test("a drain by a Postfix before 3.7 gives nothing back for good, and its files have Postfix's type", (t) => {
+test("a drain with Postfix before 3.7 uses soft_bounce, and gives its files Postfix's SELinux type", (t) => {
   const said = onNode(t, startDrainScript("-", 60), {
     ...{ "main.cf": "", postqueue: "", "systemd-run": "" },
     systemctl: "echo inactive; exit 3",

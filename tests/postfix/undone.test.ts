@@ -1,4 +1,4 @@
-/** What is done with Postfix on a node where its new files could not be put to use. */
+/** Tests how Postfix is restored on a node where its new files could not be activated. */
 import { newCluster } from "../resources/fakeSsh";
 import assert from "node:assert/strict";
 import test from "node:test";
@@ -72,12 +72,12 @@ async function runOnReturn(
   const master = { "smtp/inet": "n - y - - smtpd" };
   await assert.rejects(
     postfixConfiguration.create({ connection, resourceId: "mail", master }),
-    /it has ended[^]*The old files are back on every node/,
+    /it has ended[^]*The old files were restored on every node/,
   );
   return found.map(([, , , ...named]) => named);
 }
 
-test("where it is not installed, nobody is told to make its folder", async (t) => {
+test("advises installing Postfix, not creating its folder, if it is not installed", async (t) => {
   t.after(() => (isInstalled = true));
   isInstalled = false;
   await assert.rejects(runOnReturn(), /Install Postfix there/);
@@ -85,14 +85,14 @@ test("where it is not installed, nobody is told to make its folder", async (t) =
 
 const reload = ["postfix reload", "/etc/postfix", "-", "serves"];
 
-test("it is started again by the service by which it ran", async () => {
+test("starts Postfix again with the unit that ran it", async () => {
   assert.deepEqual(await runOnReturn(), [
     reload,
     ["the start of Postfix", "/etc/postfix", "postfix@-.service"],
   ]);
 });
 
-test("it is restarted where it is to bind something else", async (t) => {
+test("restarts Postfix if its listening addresses change", async (t) => {
   t.after(() => (bound = ["hash", "hash"]));
   bound = ["loopback-only\nall", "all\nall"];
   assert.deepEqual((await runOnReturn())[0], [
@@ -100,7 +100,7 @@ test("it is restarted where it is to bind something else", async (t) => {
   ]);
 });
 
-test("it is not restarted for a warning that has gone", async (t) => {
+test("does not restart Postfix because a warning has disappeared", async (t) => {
   t.after(() => (bound = ["hash", "hash"]));
   const warning =
     "/usr/sbin/postconf: warning: /etc/postfix/main.cf: unused parameter: old=1";
@@ -108,7 +108,7 @@ test("it is not restarted for a warning that has gone", async (t) => {
   assert.deepEqual((await runOnReturn())[0], reload);
 });
 
-test("it is left to Pacemaker where that runs it, though the configuration does not say so", async () => {
+test("leaves Postfix to Pacemaker if Pacemaker runs it, even if the inputs do not say so", async () => {
   const mail = "resource create smtp_service systemd:postfix";
   assert.deepEqual(await runOnReturn(mail), [reload]);
 });

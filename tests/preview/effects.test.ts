@@ -43,8 +43,8 @@ const said = (
     (effect) => `${effect.resource} ${formatEffect(effect)}`,
   );
 
-suite("what the cluster does, by resource", () => {
-  test("several transitions are counted as one", () => {
+suite("the effects on each resource", () => {
+  test("combines several transitions", () => {
     assert.deepEqual(
       said(
         { a: ["one"], b: ["one"], c: ["two"], e: [] },
@@ -62,7 +62,7 @@ suite("what the cluster does, by resource", () => {
     );
   });
 
-  test("what cannot start is as it was, and what cannot stop is stuck", () => {
+  test("ignores a blocked start, and reports a blocked stop", () => {
     const blocked = { blocked: true };
     assert.deepEqual(
       said(
@@ -76,7 +76,7 @@ suite("what the cluster does, by resource", () => {
     );
   });
 
-  test("one that comes back to where it was has been restarted, and how often is said", () => {
+  test("reports a resource that returns to its node as restarted, with the number of stops", () => {
     assert.deepEqual(
       said(
         { a: ["one"] },
@@ -84,11 +84,11 @@ suite("what the cluster does, by resource", () => {
         ...[action("a stop one"), action("a start two")],
         ...[action("a stop two"), action("a start one")],
       ),
-      ["a restarts on one (stopped 2 times on the way)"],
+      ["a restarts on one (stopped 2 times during the update)"],
     );
   });
 
-  test("of a clone, the nodes on which something changes", () => {
+  test("reports only the nodes on which a clone changes", () => {
     assert.deepEqual(
       said(
         { web: ["one", "two"] },
@@ -110,7 +110,7 @@ suite("what the cluster does, by resource", () => {
     );
   });
 
-  test("where another instance is promoted, the first one is demoted", () => {
+  test("reports a demotion when another instance is promoted", () => {
     const both = { db: ["one", "two"] };
     const [demoted, promoted] = [
       action("db demote", { source: "one" }),
@@ -123,7 +123,7 @@ suite("what the cluster does, by resource", () => {
     assert.deepEqual(said(both, both, promoted), ["db is promoted on two"]);
   });
 
-  test("where another instance starts, the first one may be demoted for it", () => {
+  test("reports a demotion when a newly started instance is promoted", () => {
     assert.deepEqual(
       said(
         { db: ["two", "three"] },
@@ -135,7 +135,7 @@ suite("what the cluster does, by resource", () => {
     );
   });
 
-  test("what is demoted for a moment, and what is recovered, are disturbed", () => {
+  test("reports a temporary demotion and a recovery as disruptions", () => {
     const places = { db: ["one"] };
     assert.deepEqual(
       said(places, places, action("db re-promote", { source: "one" })),
@@ -146,7 +146,7 @@ suite("what the cluster does, by resource", () => {
     ]);
   });
 
-  test("what Pacemaker would have to do and cannot is blocked", () => {
+  test("reports an action that Pacemaker cannot run as blocked", () => {
     assert.deepEqual(
       said(
         { a: ["one"] },
@@ -157,14 +157,14 @@ suite("what the cluster does, by resource", () => {
     );
   });
 
-  test("a reload is none of a restart", () => {
+  test("distinguishes a reload from a restart", () => {
     assert.deepEqual(
       said({ a: ["one"] }, { a: ["one"] }, action("a reload one")),
       ["a reloads on one"],
     );
   });
 
-  test("the gate counts what a service minds", () => {
+  test("maps each effect to its disruption level", () => {
     const effect = (what: Parameters<typeof disruptionOf>[0]["what"]) => ({
       ...{ resource: "a", what, from: ["one"], to: ["one"] },
     });
@@ -186,7 +186,7 @@ suite("what the cluster does, by resource", () => {
     assert.ok(!exceedsLimit(effect("starts"), "none"));
   });
 
-  test("its last stop and start, as Pacemaker recorded them, say how long a restart takes", () => {
+  test("estimates a restart from the last stop and start that Pacemaker recorded", () => {
     const operation = (task: string, took: number, at: number, code = 0) =>
       `<lrm_rsc_op id="x" operation="${task}" rc-code="${code}" exec-time="${took}" last-rc-change="${at}"/>`;
     const cib =

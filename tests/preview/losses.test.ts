@@ -40,8 +40,8 @@ async function tried(said: string): Promise<[string, boolean][]> {
   return lost;
 }
 
-suite("lost nodes", () => {
-  test("are each one, then each pair, and never more than there are", () => {
+suite("simulated node losses", () => {
+  test("cover each node, then each pair, and never more nodes than exist", () => {
     assert.deepEqual(combinations(["a", "b", "c"], 1), [["a"], ["b"], ["c"]]);
     assert.deepEqual(combinations(["a", "b", "c"], 2), [
       ...[["a"], ["b"], ["c"]],
@@ -55,7 +55,7 @@ suite("lost nodes", () => {
     assert.deepEqual(combinations(["a"], 0), []);
   });
 
-  test("are of those that are there, with the votes that corosync counts", async () => {
+  test("cover only online nodes, and use corosync's vote counts", async () => {
     assert.deepEqual(await tried("Total votes: 2\nQuorum: 1\n"), [
       ["one", true],
       ["two", true],
@@ -63,11 +63,12 @@ suite("lost nodes", () => {
     ]);
     await assert.rejects(tried("Cannot initialize the service\n"), {
       kind: "cluster",
-      message: /of the votes on \S+ cannot be read.*give that user the rights/,
+      message:
+        /votes could not be read from .* on \S+, so .*grant that user any missing permissions/,
     });
   });
 
-  test("are gone without a word, and no other node is", () => {
+  test("mark only the lost nodes as down in the CIB", () => {
     const cib = `<cib epoch="5" have-quorum="1"><configuration><nodes><node id="1" uname="one"/></nodes></configuration><status>
 <node_state id="1" uname="one" in_ccm="1700000000" crmd="1700000001" join="member" expected="member"><lrm id="1"/></node_state>
 <node_state uname="two" crmd="online" in_ccm="true"/>

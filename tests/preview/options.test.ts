@@ -45,18 +45,18 @@ test("a property that Pacemaker does not know is refused, with the command that 
       kind: "conflict",
       // "pcs property describe" came with 0.11.6; Debian 12 has 0.11.5.
       message:
-        "properties: Pacemaker on node-01 does not take these properties:\n" +
-        "- stop-all is no property: check the spelling\n" +
-        `Correct "properties" ("pcs property describe", before pcs 0.11.6 "pcs property --all", shows what there is). Nothing was changed.`,
+        "properties: Pacemaker on node-01 does not accept these properties:\n" +
+        "- stop-all is not a cluster property: check the spelling\n" +
+        `Correct "properties" (list the valid ones with "pcs property describe", or "pcs property --all" before pcs 0.11.6). Nothing was changed.`,
     },
   );
 });
 
-test("what the cluster has already is taken, whatever Pacemaker says of it, until it is changed", async () => {
+test("accepts an invalid property that the cluster already has, until it is changed", async () => {
   const old = { "expected-quorum-votes": "3", "stop-all-resources": "never" };
   await refuse(old, old);
   await assert.rejects(
     refuse({ "expected-quorum-votes": "2", "stop-all-resources": "no!" }, old),
-    /- expected-quorum-votes is no property: check the spelling\n- stop-all-resources is no!, but must be true or false\n/,
+    /- expected-quorum-votes is not a cluster property: check the spelling\n- stop-all-resources is no!, but must be true or false\n/,
   );
 });

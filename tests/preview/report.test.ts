@@ -95,8 +95,8 @@ const report = buildPreviewReport(
   [...shadowEffects(shadow), ...stoppedUnitEffects(shadow.skippedCommands)],
 );
 
-suite("what a rehearsal has shown", () => {
-  test("is not what was blocked before", () => {
+suite("the preview report", () => {
+  test("omits actions that were already blocked", () => {
     const stuck = {
       ...{ resource: "kept", action: "stop", node: "two", blocked: true },
     };
@@ -116,7 +116,7 @@ suite("what a rehearsal has shown", () => {
     );
   });
 
-  test("is not said of another cluster's resource of the same id", () => {
+  test("does not attribute effects to a resource with the same id in another cluster", () => {
     const theirs = result("web", "not looked at");
     const inputs = { resourceId: "web", connection: { hosts: ["b"] } };
     const here = {
@@ -137,10 +137,10 @@ suite("what a rehearsal has shown", () => {
       ),
     );
     assert.match(text, /~ web {2}changed; restarts on one\n/);
-    assert.match(text, /\? web {2}not looked at\n/);
+    assert.match(text, /\? web {2}not simulated\n/);
   });
 
-  test("as data", () => {
+  test("has the effects and stopped resources as data", () => {
     assert.equal(report.transitions, 2);
     assert.deepEqual(report.stopped, {
       late: ["late is Stopped", "in standby: two"],
@@ -157,7 +157,7 @@ suite("what a rehearsal has shown", () => {
     );
   });
 
-  test("as a table", () => {
+  test("is formatted as a table", () => {
     assert.equal(
       formatPreviewTable(report),
       `Cluster of 192.0.2.11, 192.0.2.12:
@@ -172,17 +172,17 @@ Also affected, but not in this program:
 On the nodes:
     systemctl disable web.service on two
     systemctl stop late.service on one, two
-Declared, and would not run afterwards:
+Declared resources that would not run afterwards:
     late
       late is Stopped
       in standby: two
-The cluster itself is about to start kept on two, whatever is done here.
-Altogether: 1 move, 1 restart; systemd stops late.service on one, two; 1 refused.
+Regardless of this program, the cluster is about to start kept on two.
+In total: 1 move, 1 restart; systemd stops late.service on one, two; 1 refused.
 `,
     );
   });
 
-  test("as a comment, in which nothing breaks a row", () => {
+  test("is formatted as Markdown, with cell contents escaped", () => {
     const text = formatPreviewMarkdown(report);
     assert.match(
       text,
@@ -201,7 +201,7 @@ Altogether: 1 move, 1 restart; systemd stops late.service on one, two; 1 refused
     assert.doesNotMatch(text, /kept` \| primitive/);
   });
 
-  test("as a picture: nodes as columns, resources as rows, twice", () => {
+  test("is drawn with nodes as columns and resources as rows, before and after", () => {
     const svg = formatPreviewSvg(report);
     const count = (text: string) => svg.split(text).length - 1;
     assert.equal(count(">one</text>"), 2);
@@ -213,7 +213,7 @@ Altogether: 1 move, 1 restart; systemd stops late.service on one, two; 1 refused
     assert.equal(count("#9cc48a"), 1);
   });
 
-  test("as a picture in which long names stay apart, whole in their titles", () => {
+  test("is drawn without overlapping long names, which stay complete in their titles", () => {
     const nodes = ["mail-node-01.example.org", `${"m".repeat(60)}.example.org`];
     const ids = ["customer_portal_database_filesystem", "SAP_".repeat(25)];
     const places = Object.fromEntries(ids.map((id) => [id, nodes]));
@@ -246,7 +246,7 @@ Altogether: 1 move, 1 restart; systemd stops late.service on one, two; 1 refused
     assert.ok(Math.max(...ends.values()) < width);
   });
 
-  test("with what the loss of nodes would stop, where it was asked for", () => {
+  test("shows what each node loss would stop, if requested", () => {
     const rehearsal = { shadow, results: [], stopped: new Map() };
     const lost = (...stopped: string[]) =>
       buildPreviewReport(
@@ -270,16 +270,16 @@ Altogether: 1 move, 1 restart; systemd stops late.service on one, two; 1 refused
     });
     assert.match(
       formatPreviewTable(lost("web")),
-      /\nAfter the loss of one these would run nowhere:\n {4}web\n {6}so\n {6}it \| is\nAfter the loss of one and two \(no quorum: 2 are needed\) these would run nowhere:\n {4}all\n/,
+      /\nAfter the loss of one, these resources would not run on any node:\n {4}web\n {6}so\n {6}it \| is\nAfter the loss of one and two \(no quorum: 2 are needed\), these resources would not run on any node:\n {4}all\n/,
     );
     assert.match(
       formatPreviewMarkdown(lost("web")),
-      /^After the loss of one these would run nowhere:\n\n- `web`: so; it \\\| is\n\nAfter/m,
+      /^After the loss of one, these resources would not run on any node:\n\n- `web`: so; it \\\| is\n\nAfter/m,
     );
-    // Of a loss that stops nothing, nothing is said.
+    // A loss that stops nothing is not listed.
     assert.doesNotMatch(
       formatPreviewTable(lost()),
-      /After the loss of one these/,
+      /After the loss of one, these/,
     );
     assert.match(formatPreviewTable(lost()), /After the loss of one and two/);
 
@@ -293,14 +293,14 @@ Altogether: 1 move, 1 restart; systemd stops late.service on one, two; 1 refused
     for (const text of [formatPreviewTable, formatPreviewMarkdown]) {
       assert.match(
         text(kept(["one"], ["two"])),
-        /^Whichever node is lost, what runs goes on running\.$/m,
+        /^The declared resources survive the loss of any one node\.$/m,
       );
       assert.match(
         text(kept(["one"], ["one", "two"])),
-        /^Whichever 2 nodes are lost at once, what runs goes on running\.$/m,
+        /^The declared resources survive the loss of any 2 nodes at once\.$/m,
       );
-      assert.doesNotMatch(text(lost()), /goes on running/);
-      assert.doesNotMatch(text(report), /goes on running|loss of/);
+      assert.doesNotMatch(text(lost()), /resources survive/);
+      assert.doesNotMatch(text(report), /resources survive|loss of/);
     }
     assert.equal(report.losses, undefined);
   });
