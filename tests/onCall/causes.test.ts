@@ -50,7 +50,7 @@ for (const suite of suites)
       );
       assert.match(
         causesOf(left, "db-clone")[0]?.why ?? "",
-        /^the agent of db has not set a promotion score above 0 on node-01 and node-02/,
+        /^db has no promotion score above 0 on node-01 and node-02/,
       );
     });
 

@@ -80,7 +80,7 @@ export function diagnoseNotPromoted(
       code: "no-promotion-score",
       subject: primitive,
       nodes,
-      text: `the agent of ${primitive} has not set a promotion score above 0 on ${joinWithAnd(nodes)}: see the cluster's log there`,
+      text: `${primitive} has no promotion score above 0 on ${joinWithAnd(nodes)}: see its agent's messages in the cluster's log there`,
     });
   return diagnostics;
 }
