@@ -24,7 +24,7 @@ async function make(
   return stack;
 }
 
-test("what a program in another language has made is the same", async () => {
+test("a stack from a program in another language has the same resources", async () => {
   const { connection } = startProgram();
   const aliases = new Map<string, unknown>();
   await make(
@@ -46,7 +46,7 @@ test("what a program in another language has made is the same", async () => {
     assert.deepEqual(aliases.get(name), [{ type: `pacemaker:index:${type}` }]);
 });
 
-test("an address, a service and their group", async () => {
+test("declares an address, a service and their group", async () => {
   const { connection, registered, named, cluster } = startProgram();
   const stack = await make({ connection });
   assert.deepEqual(
@@ -96,7 +96,7 @@ test("an address, a service and their group", async () => {
   assert.equal(await valueOf(stack.activeNode), "node-01");
 });
 
-test("the three are the stack's children", async () => {
+test("the three resources are children of the stack", async () => {
   const { connection } = startProgram();
   const stack = await make({ connection });
   const parent = "urn:pulumi:stack::project::pacemaker:index:SmtpStack";
@@ -108,7 +108,7 @@ test("the three are the stack's children", async () => {
     );
 });
 
-test("what is given goes where it belongs", async () => {
+test("passes each argument to the right resource", async () => {
   const { connection, named } = startProgram({ preview: true });
   new SmtpStack("mail", {
     connection,
@@ -233,18 +233,18 @@ test("a given connection wins over the configuration's", async () => {
   assert.deepEqual(named("smtp_ip").inputs.connection, connection);
 });
 
-test("no connection at all", () => {
+test("refuses a stack without a connection", () => {
   startProgram();
   const text = (name: string) => ({
     message:
-      `${name}: there is no connection. Give it as the input "connection", or for the whole stack: ` +
+      `${name}: no connection is configured. Set the input "connection", or configure it for the whole stack: ` +
       `pulumi config set --path 'pacemaker:connection.hosts[0]' ADDRESS, and so on for each node.`,
   });
   assert.throws(() => new SmtpStack("smtp", address), text("smtp"));
   assert.throws(() => new FloatingIp("web", { ip: "192.0.2.80" }), text("web"));
 });
 
-test("an id may be chosen", async () => {
+test("accepts a custom id", async () => {
   const { connection, named } = startProgram();
   const ip = new FloatingIp("web", {
     connection,
@@ -269,7 +269,7 @@ test("in preview nothing is changed in the cluster, and activeNode is not known 
   );
 });
 
-test("further members start before Postfix or after it", async () => {
+test("additional members start before or after Postfix", async () => {
   const { connection, named, cluster } = startProgram();
   const further = (name: string, last: number) =>
     new FloatingIp(name, {
@@ -294,7 +294,7 @@ test("further members start before Postfix or after it", async () => {
   );
 });
 
-test("idPrefix keeps the ids of a stack that has another name", async () => {
+test("idPrefix keeps the ids of a renamed stack", async () => {
   const { connection, registered, cluster } = startProgram();
   const stack = new SmtpStack("mail", {
     ...address,
@@ -317,7 +317,7 @@ test("idPrefix keeps the ids of a stack that has another name", async () => {
   );
 });
 
-test("single ids may be others, and the address may be looked after by itself", async () => {
+test("individual ids can be overridden, and the address can have its own monitor interval", async () => {
   const { connection, named } = startProgram({ preview: true });
   await make({
     connection,
@@ -342,7 +342,7 @@ test("single ids may be others, and the address may be looked after by itself", 
   ]);
 });
 
-test("hot, Postfix is in a clone, and the members have what they need for it", async () => {
+test("hot standby puts Postfix in a clone and configures the members for it", async () => {
   const { connection, named, cluster } = startProgram();
   await make({ connection, standby: "hot", timeouts: { stop: "20s" } });
   const { standby, meta, addresses, timeouts } = named("smtp_service").inputs;
@@ -360,7 +360,7 @@ test("hot, Postfix is in a clone, and the members have what they need for it", a
   assert.equal(cluster.group("smtp-stack"), undefined);
 });
 
-test("the ports to look at are the stack's own, and all its parts are looked at from outside", async () => {
+test("checks the stack's own ports, and passes verify to all its parts", async () => {
   const { connection, named } = startProgram({ preview: true });
   const verify = { banner: "mail.example.org", from: ["passive" as const] };
   const ports = { listeningPorts: [25, 587] };

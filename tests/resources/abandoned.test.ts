@@ -232,7 +232,7 @@ test("a new member whose group may be left out of the run is reported, and updat
     group: "web",
   };
   const { outs } = await floatingIp.create(inputs);
-  assert.match(person.said, /a: waits, stopped, for its group web/);
+  assert.match(person.said, /a: stays stopped until its group web starts it/);
   assert.equal(outs.incomplete, true);
 });
 

@@ -75,8 +75,8 @@ async function stack() {
   };
 }
 
-describe("a change is told before it is made", () => {
-  test("with all that it makes the cluster do, and with nothing changed", async () => {
+describe("the preview of a change", () => {
+  test("reports all effects on the cluster, and changes nothing", async () => {
     const { cluster, ip, untouched } = await stack();
     const anyhow = action("Start", "theirs");
     cluster.foreseen = {
@@ -86,7 +86,7 @@ describe("a change is told before it is made", () => {
     };
     await ip({ ip: "192.0.2.32" });
     assert.deepEqual(told, [
-      "foreseen: web_ip: this change will restart web_ip and web_service on node-01.",
+      "expected: web_ip: this change will restart web_ip and web_service on node-01.",
     ]);
     assert.deepEqual(cluster.lookedAt, [
       ["resource update web_ip ip=192.0.2.32"],
@@ -94,15 +94,15 @@ describe("a change is told before it is made", () => {
     untouched();
   });
 
-  test("and where it does nothing, that is told too", async () => {
+  test("reports that a change has no effects", async () => {
     const { ip } = await stack();
     await ip({ monitorInterval: "20s" });
     assert.deepEqual(told, [
-      "foreseen: web_ip: this change will not stop, restart or move anything.",
+      "expected: web_ip: this change will not stop, restart or move anything.",
     ]);
   });
 
-  test("changes that come together are looked at together", async () => {
+  test("simulates concurrent changes together", async () => {
     const { cluster, ip, service } = await stack();
     cluster.foreseen.after = action("Restart", "web_ip");
     await Promise.all([
@@ -110,13 +110,13 @@ describe("a change is told before it is made", () => {
       service({ monitorInterval: "20s" }),
     ]);
     assert.deepEqual(told, [
-      "foreseen: web_ip, web_service: these changes will restart web_ip on node-01.",
+      "expected: web_ip, web_service: these changes will restart web_ip on node-01.",
     ]);
     assert.equal(cluster.lookedAt.length, 1);
     assert.equal(cluster.lookedAt[0]?.length, 2);
   });
 
-  test("changes that come while one is looked at wait for it, and are looked at together then", async () => {
+  test("queues changes that arrive during a simulation, and simulates them together", async () => {
     const { cluster, ip, service, group } = await stack();
     const started: Promise<unknown>[] = [];
     for (const node of cluster.nodes)
@@ -132,26 +132,26 @@ describe("a change is told before it is made", () => {
     assert.equal(cluster.lookedAt.length, 1);
     await Promise.all(started);
     assert.deepEqual(told, [
-      "foreseen: web_ip: this change will not stop, restart or move anything.",
-      "foreseen: web_service, web: these changes will not stop, restart or move anything.",
+      "expected: web_ip: this change will not stop, restart or move anything.",
+      "expected: web_service, web: these changes will not stop, restart or move anything.",
     ]);
     assert.equal(cluster.lookedAt.length, 2);
   });
 
-  test("what is asked again is told once", async () => {
+  test("reports a change once if it is diffed twice", async () => {
     const { ip } = await stack();
     await ip({ ip: "192.0.2.32" });
     await ip({ ip: "192.0.2.32" });
     assert.equal(told.length, 1, told.join("\n"));
   });
 
-  test("another unit stops what comes after it as well", async () => {
+  test("includes the later group members in a change of unit", async () => {
     const { cluster, service } = await stack();
     cluster.foreseen.after =
       action("Stop", "web_service") + action("Stop", "theirs", "node-02");
     await service({ unit: "apache2" });
     assert.deepEqual(told, [
-      "foreseen: web_service: this change will restart web_service on node-01 and restart theirs on node-02.",
+      "expected: web_service: this change will restart web_service on node-01 and restart theirs on node-02.",
     ]);
     assert.match(
       cluster.lookedAt.flat().join(),
@@ -159,21 +159,21 @@ describe("a change is told before it is made", () => {
     );
   });
 
-  test("a replacement stops the old one", async () => {
+  test("reports that a replacement stops the old resource", async () => {
     const { cluster, ip, group } = await stack();
     cluster.foreseen.after = action("Stop", "web_ip");
     const { replaces } = await ip({ resourceId: "web_address" });
     assert.deepEqual(replaces, ["resourceId"]);
     await group({ resourceId: "web_two" });
     const words =
-      "this change will stop web_ip on node-01; the new one then starts in its place, and with it what had to stop.";
+      "this change will stop web_ip on node-01; the replacement then starts, along with any resources that had to stop.";
     assert.deepEqual(told, [
-      `foreseen: web_ip: ${words}`,
-      `foreseen: web: ${words}`,
+      `expected: web_ip: ${words}`,
+      `expected: web: ${words}`,
     ]);
   });
 
-  test("members that are still to be made, and those that go, are taken as they will be", async () => {
+  test("simulates new and removed group members in their final state", async () => {
     const { cluster, group } = await stack();
     await group({ members: ["web_ip", "web_more"] });
     const [commands = []] = cluster.lookedAt;
@@ -189,7 +189,7 @@ describe("a change is told before it is made", () => {
     assert.match(commands[0] ?? "", /<primitive id="web_more" class="ocf"/);
   });
 
-  test("a member that another group holds comes over", async () => {
+  test("simulates moving a member from another group", async () => {
     const { cluster, group } = await stack();
     cluster.edit(
       "resource create other ocf:heartbeat:IPaddr2 ip=192.0.2.40 op monitor interval=30s",
@@ -205,7 +205,7 @@ describe("a change is told before it is made", () => {
   });
 });
 
-test("a service that stood by hot keeps the program's constraints, and not those of others", async () => {
+test("keeps only the program's constraints on a service that leaves hot standby", async () => {
   const { cluster, connection } = newCluster();
   for (const { units } of cluster.nodes) units.set("nginx", {});
   const common = { connection, monitorInterval: "30s", group: "web" };
@@ -243,8 +243,8 @@ test("a service that stood by hot keeps the program's constraints, and not those
   assert.equal(at(ban("theirs", "s")), -1);
 });
 
-describe("where it cannot be made", () => {
-  test("the reason is told, in the words of the one who will refuse it", async () => {
+describe("the preview of a change that will be refused", () => {
+  test("reports the error of the tool that will refuse it", async () => {
     const { cluster, ip, service } = await stack();
     cluster.refuses = {
       words: "web_ip",
@@ -257,15 +257,15 @@ describe("where it cannot be made", () => {
     ]);
     assert.match(
       told[0] ?? "",
-      /^foreseen: web_ip: as things stand, this change will be refused: node-01 refused "pcs resource update web_ip no_such=1"/,
+      /^expected: web_ip: in the cluster's current state, this change will be refused: node-01 refused "pcs resource update web_ip no_such=1"/,
     );
     assert.match(
       told.at(-1) ?? "",
-      /^foreseen: web_service: this change will not/,
+      /^expected: web_service: this change will not/,
     );
   });
 
-  test("a unit that is missing on a node", async () => {
+  test("reports a unit that is missing on a node", async () => {
     const { cluster, service } = await stack();
     cluster.node("node-02").units.delete("apache2");
     await service({ unit: "apache2" });
@@ -276,21 +276,21 @@ describe("where it cannot be made", () => {
   });
 });
 
-describe("where nothing can be foreseen", () => {
-  test("an operator holds the cluster", async () => {
+describe("a preview without predicted effects", () => {
+  test("reports that the cluster is in maintenance mode", async () => {
     const { cluster, ip } = await stack();
     cluster.maintenance = true;
     await ip({ options: { arp_count: 3 } });
     await ip({ ip: "192.0.2.32" });
     assert.deepEqual(told, [
-      "foreseen: web_ip: this change will not stop, restart or move anything as long as the cluster is in maintenance mode.",
-      "foreseen: web_ip: as things stand, this change will be refused: web_ip: its address cannot be changed, because the cluster is " +
-        `in maintenance mode: the old address would stay on node-01. Nothing was changed. "pcs property set maintenance-mode=false" ` +
-        "ends it; then run this again.",
+      "expected: web_ip: this change will not stop, restart or move anything as long as the cluster is in maintenance mode.",
+      "expected: web_ip: in the cluster's current state, this change will be refused: web_ip: its address cannot be changed, because the cluster is " +
+        `in maintenance mode: the old address would stay on node-01. Nothing was changed. Run "pcs property set maintenance-mode=false" ` +
+        "to let Pacemaker manage it, then run this again.",
     ]);
   });
 
-  test("no node answers: once, and the preview goes on", async () => {
+  test("warns once and continues if no node responds", async () => {
     const { cluster, ip, service } = await stack();
     for (const node of cluster.nodes) {
       node.openFails = new PacemakerError("connect", `${node.name} is down`);
@@ -302,18 +302,18 @@ describe("where nothing can be foreseen", () => {
     assert.equal(told.filter((line) => line.startsWith("warning")).length, 1);
     assert.match(
       told[0] ?? "",
-      /^warning: web_ip: what the change will do to the cluster cannot be foreseen: /,
+      /^warning: web_ip: the effects of the change on the cluster cannot be predicted: /,
     );
   });
 
-  test("a value is not known yet", async () => {
+  test("skips a change with an unknown value", async () => {
     const { cluster, ip } = await stack();
     await ip({ ip: unknown });
     assert.deepEqual(told, []);
     assert.deepEqual(cluster.lookedAt, []);
   });
 
-  test("the change of something else is under way: this is no preview", async () => {
+  test("skips the simulation while another resource is being changed", async () => {
     const { cluster, ip, inputs } = await stack();
     const other = { resourceId: "other", group: "o", ip: "192.0.2.77" };
     await floatingIp.create({ ...inputs.ip, ...other });
@@ -324,7 +324,7 @@ describe("where nothing can be foreseen", () => {
     assert.deepEqual(cluster.lookedAt, []);
   });
 
-  test("looking has taken long: that is told, once", async () => {
+  test("reports once that the simulations have used up their time", async () => {
     const { cluster, ip, service } = await stack();
     let late = 0;
     const now = Date.now.bind(Date);
@@ -341,14 +341,14 @@ describe("where nothing can be foreseen", () => {
       service({ monitorInterval: "20s" }),
     ]);
     assert.deepEqual(told, [
-      "foreseen: web_ip: this change will not stop, restart or move anything.",
-      "foreseen: web_ip: looking at single changes has taken 25 s. " +
-        `"npx pulumi-pacemaker preview" tells what the others do.`,
+      "expected: web_ip: this change will not stop, restart or move anything.",
+      "expected: web_ip: simulating individual changes has taken 25 s. " +
+        `Run "npx pulumi-pacemaker preview" to see the effects of the remaining changes.`,
     ]);
     assert.equal(cluster.lookedAt.length, 1);
   });
 
-  test("nothing is to be changed in the cluster", async () => {
+  test("skips a change that does not affect the cluster", async () => {
     const { cluster, ip } = await stack();
     await ip({});
     await ip({ rollback: true });
@@ -357,7 +357,7 @@ describe("where nothing can be foreseen", () => {
   });
 });
 
-test("a failure that is on record is taken as forgotten, as it will be", async () => {
+test("clears recorded failures in the simulation, as the update will", async () => {
   const { cluster, connection } = newCluster();
   cluster.startFails.add("ip");
   const inputs = {
@@ -375,7 +375,7 @@ test("a failure that is on record is taken as forgotten, as it will be", async (
   assert.match(commands[1] ?? "", /"fail-count-ip#"/);
 });
 
-test("a constraint that is replaced under its own id is not said to be refused", async () => {
+test("does not predict a refusal for a constraint that is replaced under the same id", async () => {
   const { cluster, connection } = newCluster();
   cluster.edit("resource create a ocf:heartbeat:Dummy");
   cluster.constraints = `<rsc_location id="ban" rsc="a" node="node-01" score="-500"/>`;

@@ -38,15 +38,15 @@ async function failures(
   });
 }
 
-const idWords = `an id of the cluster's configuration: a letter or "_", then letters, digits, "_", "." or "-", such as "smtp_ip"`;
+const idWords = `a valid Pacemaker id: a letter or "_", then letters, digits, "_", "." or "-", such as "smtp_ip"`;
 const ipWords = `one IPv4 or IPv6 address without a prefix, such as "192.0.2.25"`;
 const bitsWords = `a whole number of bits: 1 to 32 for IPv4, 1 to 128 for IPv6, such as 24`;
-const nicWords = `a network interface's name of at most 15 characters, such as "eth0"`;
-const timeWords = `a time of more than zero with its unit, such as "30s" or "1min"`;
+const nicWords = `a network interface name of at most 15 characters, such as "eth0"`;
+const timeWords = `a duration greater than zero with a unit, such as "30s" or "1min"`;
 const unitWords = `the name of a systemd service, with or without ".service", such as "postfix" or "postfix@-"`;
 const portWords = `a TCP port from 1 to 65535, such as 25`;
 const hostWords = `must be a hostname, an IPv4 or an IPv6 address, such as "192.0.2.11"`;
-const nameWords = `is no name of an attribute: it must be a letter or "_", then letters, digits, "_", "." or "-"`;
+const nameWords = `is not a valid attribute name: it must be a letter or "_", then letters, digits, "_", "." or "-"`;
 const pinWords = `must be a public key line such as "ssh-ed25519 AAAA..." or a fingerprint such as "SHA256:..."`;
 
 describe("FloatingIp refuses", () => {
@@ -94,11 +94,11 @@ describe("FloatingIp refuses", () => {
     ],
     [
       { options: { ip: "192.0.2.9" } },
-      `options.ip cannot be set here: it has an input of its own`,
+      `options.ip cannot be set here: use the dedicated input instead`,
     ],
     [
       { options: { cidr_netmask: 24 } },
-      `options.cidr_netmask cannot be set here: it has an input of its own, cidrNetmask`,
+      `options.cidr_netmask cannot be set here: use the dedicated input instead, cidrNetmask`,
     ],
     [{ options: { "a b": "c" } }, `options.a b ${nameWords}`],
     [
@@ -107,11 +107,11 @@ describe("FloatingIp refuses", () => {
     ],
     [
       { options: { iflabel: "a\nb" } },
-      `options.iflabel holds a line break or another control character, which Pacemaker would corrupt`,
+      `options.iflabel contains a line break or another control character, which Pacemaker would corrupt`,
     ],
     [
       { options: { iflabel: "é & e" } },
-      `options.iflabel holds "&", "<" or ">" beside a letter outside ASCII, which Pacemaker 2.1 cuts off`,
+      `options.iflabel contains "&", "<" or ">" together with a non-ASCII character, which Pacemaker 2.1 would corrupt`,
     ],
     [
       { options: { iflabel: null } },
@@ -123,12 +123,12 @@ describe("FloatingIp refuses", () => {
     ],
     [
       { meta: { "target-role": "Started" } },
-      `meta.target-role cannot be set here: whether a resource runs is the operator's to say ` +
+      `meta.target-role cannot be set here: the operator controls whether a resource runs ` +
         `("pcs resource disable", "pcs resource enable")`,
     ],
     [
       { meta: { "pulumi-staged": "g" } },
-      `meta.pulumi-staged cannot be set here: it is this package's own mark`,
+      `meta.pulumi-staged cannot be set here: it is reserved for this package's own use`,
     ],
     [
       { timeouts: { start: "soon" } },
@@ -170,11 +170,11 @@ describe("FloatingIp refuses", () => {
   ] as const)
     test(`the id ${resourceId}`, async () => {
       assert.deepEqual(await failures(floatingIp, { ...ip, resourceId }), [
-        `resourceId ${shown} must be ${idWords} (where resourceId is not given, it is the resource's Pulumi name)`,
+        `resourceId ${shown} must be ${idWords} (resourceId defaults to the resource's Pulumi name)`,
       ]);
     });
 
-  test("a group's id that is none", async () => {
+  test("an invalid group id", async () => {
     const [reason] = await failures(floatingIp, { ...ip, group: "1" });
     assert.ok(reason?.startsWith(`group is "1", but must be ${idWords}`));
   });
@@ -211,14 +211,14 @@ describe("SystemdResource refuses", () => {
       ]);
     });
 
-  test("no unit", async () => {
+  test("a missing unit", async () => {
     assert.deepEqual(
       await failures(systemdResource, { ...service, unit: undefined }),
       [`unit is missing: it must be ${unitWords}`],
     );
   });
 
-  test("what a FloatingIp has", async () => {
+  test("an input of FloatingIp", async () => {
     assert.deepEqual(await failures(systemdResource, { ...service, ip: "x" }), [
       "ip is not an input of this resource: check the spelling",
     ]);
@@ -241,7 +241,7 @@ describe("ResourceGroup refuses", () => {
     ],
     [
       { members: ["a", "b", "a"] },
-      `members.2 is "a", which is a member already: name each member once`,
+      `members.2 is "a", which is already a member: name each member once`,
     ],
     [
       { members: ["a", "smtp-stack"] },
@@ -264,7 +264,7 @@ describe("ResourceGroup refuses", () => {
       );
     });
 
-  test("a member's id that is none", async () => {
+  test("an invalid member id", async () => {
     const [reason] = await failures(resourceGroup, {
       ...group,
       members: ["a", "1"],
@@ -273,17 +273,17 @@ describe("ResourceGroup refuses", () => {
   });
 });
 
-describe("a connection is refused", () => {
+describe("connection validation refuses", () => {
   const table: [more: Properties, ...reasons: string[]][] = [
-    [{ hosts: [] }, "connection.hosts must be at least one address"],
+    [{ hosts: [] }, "connection.hosts must contain at least one address"],
     [{ hosts: ["a b"] }, `connection.hosts.0 ${hostWords}`],
     [
       { hosts: ["192.0.2.11:22"] },
-      `connection.hosts.0 ${hostWords}; the port goes into \`port\``,
+      `connection.hosts.0 ${hostWords}; put the port in \`port\``,
     ],
     [
       { hosts: ["root@node-01"] },
-      `connection.hosts.0 ${hostWords}; the user goes into \`user\``,
+      `connection.hosts.0 ${hostWords}; put the user name in \`user\``,
     ],
     [
       { hosts: ["[2001:db8::1]"] },
@@ -292,7 +292,10 @@ describe("a connection is refused", () => {
     [{ hosts: ["a", "b", "A"] }, `connection.hosts.2 "A" is listed twice`],
     [{ port: 0 }, "connection.port must be a port from 1 to 65535"],
     [{ port: "22" }, "connection.port must be a whole number from 1 to 65535"],
-    [{ user: "a b" }, "connection.user must be a login name without blanks"],
+    [
+      { user: "a b" },
+      "connection.user must be a login name without whitespace",
+    ],
     [
       { privateKey: "" },
       "connection.privateKey must be the text of a private key",
@@ -307,7 +310,7 @@ describe("a connection is refused", () => {
     ],
     [
       { hostKeys: { "192.0.2.11": [] } },
-      "connection.hostKeys.192.0.2.11 must be at least one key line or fingerprint",
+      "connection.hostKeys.192.0.2.11 must contain at least one key line or fingerprint",
     ],
     [
       { pasword: secrets.password },
@@ -315,7 +318,7 @@ describe("a connection is refused", () => {
     ],
     [
       { proxy: { hosts: [] } },
-      "connection.proxy.hosts must be at least one address",
+      "connection.proxy.hosts must contain at least one address",
     ],
   ];
   for (const [more, ...reasons] of table)
@@ -329,7 +332,7 @@ describe("a connection is refused", () => {
       );
     });
 
-  test("a pin of a host that is not among hosts", async () => {
+  test("a pinned key for a host that is not in hosts", async () => {
     const fingerprint = `SHA256:${"A".repeat(43)}`;
     assert.deepEqual(
       await failures(floatingIp, {
@@ -337,7 +340,7 @@ describe("a connection is refused", () => {
         connection: { ...connection, hostKeys: { other: fingerprint } },
       }),
       [
-        `connection.hostKeys.other "other" is not in hosts (192.0.2.11, 192.0.2.12); name it as it is written there`,
+        `connection.hostKeys.other "other" is not in hosts (192.0.2.11, 192.0.2.12); use the same spelling as in hosts`,
       ],
     );
   });
@@ -360,7 +363,7 @@ const wrongTypes: unknown[] = [
   { ...connection, proxy: { hosts: ["jump"], privateKey: 12345 } },
 ];
 
-test("a connection of the wrong types is refused, each", async () => {
+test("refuses each connection field of the wrong type", async () => {
   for (const wrong of wrongTypes)
     assert.equal(
       (await failures(floatingIp, { ...ip, connection: wrong })).length,
@@ -369,7 +372,7 @@ test("a connection of the wrong types is refused, each", async () => {
     );
 });
 
-test("no message is in the checker's own words", async () => {
+test("no failure uses the validation library's default message", async () => {
   const reasons = (
     await Promise.all([
       ...wrongTypes.map((wrong) =>
@@ -408,7 +411,7 @@ test("no message is in the checker's own words", async () => {
   );
 });
 
-test("no secret is in any failure, whatever is wrong beside it", async () => {
+test("no failure contains a secret, whichever input is invalid", async () => {
   const everything = [
     ...wrongTypes,
     { ...connection, hosts: [secrets.password, ""] },
@@ -426,7 +429,7 @@ test("no secret is in any failure, whatever is wrong beside it", async () => {
   }
 });
 
-describe("what is right passes, with defaults and one spelling", () => {
+describe("check accepts valid inputs, applies defaults and normalizes values", () => {
   test("FloatingIp", async () => {
     assert.deepEqual(await floatingIp.check({}, { ...ip, __provider: "x" }), {
       inputs: { ...ip, monitorInterval: "30s" },
@@ -434,7 +437,7 @@ describe("what is right passes, with defaults and one spelling", () => {
     });
   });
 
-  test("FloatingIp with all it can have", async () => {
+  test("FloatingIp with all inputs", async () => {
     const all = {
       ...ip,
       ip: "2001:db8::25",
@@ -475,7 +478,7 @@ describe("what is right passes, with defaults and one spelling", () => {
   });
 });
 
-test("what the state holds already is not checked again; one change, and all of it is", async () => {
+test("skips inputs that equal the state, and validates all inputs if one changes", async () => {
   const held = { ...ip, ip: "x", monitorInterval: "30s", __provider: "old" };
   // The default is not written in the program.
   const declared = { ...ip, ip: "x", __provider: "new" };
@@ -579,7 +582,7 @@ const complete = {
 const kinds = { floatingIp, systemdResource, resourceGroup };
 
 for (const kind of ["floatingIp", "systemdResource", "resourceGroup"] as const)
-  test(`${kind}: values that are not known yet never fail, are passed on, and replace nothing`, async () => {
+  test(`${kind}: unknown values pass check unchanged and cause no replacement`, async () => {
     const olds: Properties = complete[kind];
     const all = paths(olds);
     assert.ok(all.length > 15);
@@ -606,7 +609,7 @@ for (const kind of ["floatingIp", "systemdResource", "resourceGroup"] as const)
     );
   });
 
-test("a pinned key of a host whose address is not known yet", async () => {
+test("accepts a pinned key for a host whose address is unknown", async () => {
   assert.deepEqual(
     await failures(floatingIp, {
       ...ip,
@@ -619,7 +622,7 @@ test("a pinned key of a host whose address is not known yet", async () => {
   );
 });
 
-test("a mistake beside a value that is not known yet is still found", async () => {
+test("reports an invalid input next to an unknown value", async () => {
   assert.deepEqual(
     await failures(floatingIp, { ...ip, ip: unknown, monitorInterval: "x" }),
     [`monitorInterval is "x", but must be ${timeWords}`],
@@ -629,7 +632,7 @@ test("a mistake beside a value that is not known yet is still found", async () =
       ...group,
       members: [unknown, "a", "a"],
     }),
-    [`members.2 is "a", which is a member already: name each member once`],
+    [`members.2 is "a", which is already a member: name each member once`],
   );
 });
 
@@ -671,7 +674,7 @@ describe("diff", () => {
       ["resourceId"],
     ],
   ];
-  test("what the plugin has made gets the provider's text", async () => {
+  test("a resource that the plugin created gets the serialized provider", async () => {
     const { __provider, ...made } = olds;
     const news = { ...complete.floatingIp, __provider };
     const { changes, replaces } = await floatingIp.diff("smtp_ip", made, news);
@@ -704,7 +707,7 @@ describe("diff", () => {
   });
 });
 
-test("a secret that turns out not to be given counts as left out", async () => {
+test("a secret with an undefined value counts as omitted", async () => {
   const nothing = { privateKeyPassword: null, proxy: null };
   const inputs = {
     ...{ ...ip, nic: null },

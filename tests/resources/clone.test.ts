@@ -20,7 +20,7 @@ async function made() {
   return { cluster, connection, inputs, outs };
 }
 
-test("what a clone was of runs, also where no node answers once that has gone", async () => {
+test("starts the resource of a deleted clone, even if no node responds after the removal", async () => {
   const { cluster, outs } = await made();
   for (const node of cluster.nodes)
     node.answer = () => {
@@ -35,8 +35,8 @@ test("what a clone was of runs, also where no node answers once that has gone", 
   assert.ok(cluster.runsOn("web"));
 });
 
-// As Pulumi does with what is tainted: it asks for no diff.
-test("what a clone is of does not run alone while that is made anew", async () => {
+// Pulumi replaces a tainted resource without calling diff.
+test("does not run the resource on its own while its clone is recreated", async () => {
   const { cluster, inputs, outs } = await made();
   await clone.check({}, inputs);
   await clone.delete("web-clone", outs);
@@ -45,7 +45,7 @@ test("what a clone is of does not run alone while that is made anew", async () =
   assert.deepEqual(cluster.primitive("web")?.meta, {});
 });
 
-test("a clone that was stopped to go, and is still there, is started after a refresh", async () => {
+test("starts a clone after a refresh if an interrupted delete left it stopped", async () => {
   const { cluster, connection, inputs, outs } = await made();
   const { props: whole } = await clone.read("web-clone", outs);
   assert.equal(whole!.incomplete, undefined);
@@ -57,7 +57,7 @@ test("a clone that was stopped to go, and is still there, is started after a ref
   assert.deepEqual(cluster.primitive("web")?.meta, {});
 });
 
-test("what is in a clone is not replaced, also where the clone is to have another id", async () => {
+test("refuses to replace a cloned resource, even if the clone's id changes too", async () => {
   const { connection } = await made();
   const web = { connection, resourceId: "web", agent: "ocf:heartbeat:nginx" };
   const __manifest = encodeManifest({
@@ -73,7 +73,7 @@ test("what is in a clone is not replaced, also where the clone is to have anothe
     });
     assert.match(
       failures.map(({ reason }) => reason).join("\n"),
-      /web is in the clone web-clone, and cannot be replaced in it/,
+      /web is in the clone web-clone, and cannot be replaced while it is cloned/,
     );
   }
 });

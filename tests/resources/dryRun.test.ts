@@ -46,7 +46,7 @@ const operation = (
   };
 };
 
-test("what a replaced group was to survive is asked of nobody", async () => {
+test("does not check survives for a replaced group", async () => {
   const { cluster, connection } = simulatedCluster();
   cluster.edit("resource create a ocf:heartbeat:Dummy");
   const group = { connection, resourceId: "g", members: ["a"], survives: 1 };
@@ -56,11 +56,11 @@ test("what a replaced group was to survive is asked of nobody", async () => {
     __resource: { resourceCount: 1, displayName: `"g"` },
   });
   await resourceGroup.diff("g", outs!, inputs);
-  assert.match(person.said, /^foreseen: g2?: /m);
+  assert.match(person.said, /^expected: g2?: /m);
   assert.doesNotMatch(cluster.log.join("\n"), /corosync-quorumtool/);
 });
 
-test("what cannot be foreseen is not waited for by what names it", async () => {
+test("does not wait for a dependency that cannot be simulated", async () => {
   const { connection } = simulatedCluster();
   const { results } = await dryRun(sessionFor(connection), [
     operation("create", "floatingIp", {
@@ -79,7 +79,7 @@ test("what cannot be foreseen is not waited for by what names it", async () => {
   );
 });
 
-test("nor is a service whose unit the program has yet to bring to the nodes", async () => {
+test("does not wait for a service whose unit file the program has yet to install", async () => {
   const { connection } = simulatedCluster();
   const files = (...paths: string[]) => ({
     ...{ connection, resourceId: "files" },
@@ -105,7 +105,7 @@ test("nor is a service whose unit the program has yet to bring to the nodes", as
   assert.equal(await outcomeWith({ previous: files(unit) }), "refused");
 });
 
-test("what is replaced does not wait for a constraint that goes for good", async () => {
+test("a replaced resource does not wait for a constraint that is being deleted", async () => {
   const { cluster, connection } = simulatedCluster();
   cluster.edit("resource create old ocf:heartbeat:Dummy");
   const primitive = (resourceId: string) => ({
@@ -127,7 +127,7 @@ test("what is replaced does not wait for a constraint that goes for good", async
 });
 
 test(
-  "what somebody has deleted or changed by hand, and Pulumi leaves as it is, is not waited for",
+  "does not wait for an unchanged resource that someone deleted or modified manually",
   { timeout: 20_000 },
   async () => {
     const { cluster, connection } = simulatedCluster();
@@ -157,7 +157,7 @@ test(
   },
 );
 
-test("options that are a secret as a whole are none of their own", async () => {
+test("does not treat a secret options object as individual options", async () => {
   const { connection, asked } = simulatedCluster();
   const { results } = await dryRun(sessionFor(connection), [
     operation("create", "primitive", {
@@ -169,7 +169,7 @@ test("options that are a secret as a whole are none of their own", async () => {
   assert.doesNotMatch(asked.join(""), /0=/);
 });
 
-test("an alert with secrets disturbs nobody, and Postfix's settings that are not known may restart it", async () => {
+test("an alert with secrets causes no disruption, and unknown Postfix settings may cause a restart", async () => {
   const { connection } = simulatedCluster();
   const alert = { connection, resourceId: "page", path: "/bin/true" };
   const hiding = { ...alert, recipients: "[secret]" };
@@ -199,7 +199,7 @@ test("an alert with secrets disturbs nobody, and Postfix's settings that are not
   );
 });
 
-test("a setting that another resource declares now is not taken away", async () => {
+test("does not remove a setting that another resource now declares", async () => {
   const { cluster, connection, asked } = simulatedCluster();
   cluster.properties["no-quorum-policy"] = "freeze";
   const given = (resourceId: string) => ({
@@ -214,7 +214,7 @@ test("a setting that another resource declares now is not taken away", async () 
   assert.doesNotMatch(asked.join(""), /stage-[0-9a-f]{24}/);
 });
 
-test("the program says how many nodes may be lost: not by what goes, nor by another cluster's", () => {
+test("takes survives from the program, ignoring deleted resources and other clusters", () => {
   const { connection } = newCluster();
   const group = (
     verb: Operation["verb"],
@@ -238,7 +238,7 @@ test("the program says how many nodes may be lost: not by what goes, nor by anot
   );
 });
 
-test("what stands in a clone of the program is changed in a dry run of that change alone", async () => {
+test("simulates a single change to a resource in one of the program's clones", async () => {
   const { cluster, connection } = simulatedCluster();
   cluster.edit("resource create web ocf:heartbeat:nginx");
   await clone.create({ connection, resourceId: "web-clone", resource: "web" });
@@ -255,7 +255,7 @@ test("what stands in a clone of the program is changed in a dry run of that chan
   assert.doesNotMatch(results[0]!.why ?? "", /is part of the clone/);
 });
 
-test("an address that is a secret is the one that is there", async () => {
+test("uses the cluster's current address in place of a secret address", async () => {
   const { cluster, connection, asked } = simulatedCluster();
   cluster.edit("resource create vip ocf:heartbeat:IPaddr2 ip=192.0.2.9");
   const vip = {

@@ -39,12 +39,12 @@ const change = (
   ...more,
 });
 
-const unasked = () => assert.fail("nothing is to be rehearsed again");
+const unasked = () => assert.fail("no further simulation is expected");
 
 afterEach(() => delete process.env.PACEMAKER_MAX_DISRUPTION);
 
 describe("maxDisruption", () => {
-  test("refuses what is beyond it, with the whole plan and the way to let it through", () => {
+  test("refuses a change that exceeds the limit, and shows the plan and how to allow it", () => {
     const effects = [
       effect("web_ip", "starts", [], ["node-01"]),
       effect("web", "restarts"),
@@ -56,18 +56,18 @@ describe("maxDisruption", () => {
         { ids: ["web_ip", "web"], limit: "restart", effects },
         { ids: ["b"], limit: "none", effects: other },
       ]).message,
-      `this change would disturb more than is declared of web_ip, web (maxDisruption "restart"):
+      `this change would exceed the disruption limit of web_ip, web (maxDisruption "restart"):
     theirs moves from node-01 to node-02
     web restarts on node-01 (allowed)
     web_ip starts on node-01 (allowed)
 and of b (maxDisruption "none"):
     b reloads on node-01
-Nothing was changed. To let it through once, run it with PACEMAKER_MAX_DISRUPTION=move in the environment; for good, set ` +
+Nothing was changed. To allow it once, run it with PACEMAKER_MAX_DISRUPTION=move in the environment; to allow it permanently, set ` +
         `maxDisruption to "move".`,
     );
   });
 
-  test("gives way to the environment, where it is declared", () => {
+  test("lets the environment variable override a declared limit", () => {
     assert.equal(effectiveDisruptionLimit("none"), "none");
     process.env.PACEMAKER_MAX_DISRUPTION = "move";
     assert.equal(effectiveDisruptionLimit("none"), "move");
@@ -78,14 +78,14 @@ Nothing was changed. To let it through once, run it with PACEMAKER_MAX_DISRUPTIO
     });
   });
 
-  test("asks nothing where everything may happen, or nothing is declared", () => {
+  test("needs no simulation if the limit allows everything or is not declared", () => {
     const gated = (inputs: object) => hasDisruptionLimit([change("a", inputs)]);
     assert.equal(gated({}), false);
     assert.equal(gated({ maxDisruption: "stop" }), false);
     assert.equal(gated({ maxDisruption: "move" }), true);
   });
 
-  test("counts what is done to the resource and its members, whoever does it", async () => {
+  test("counts effects on the resource and its members, whichever change causes them", async () => {
     const effects = [effect("web_ip", "restarts")];
     const group = { members: ["web_ip"], maxDisruption: "reload" };
     const found = await findViolations(
@@ -96,7 +96,7 @@ Nothing was changed. To let it through once, run it with PACEMAKER_MAX_DISRUPTIO
     assert.deepEqual(found, [{ ids: ["web"], limit: "reload", effects }]);
   });
 
-  test("of a clone of a group counts what is done to the group's members", async () => {
+  test("counts effects on the members of a cloned group", async () => {
     const effects = [effect("a", "restarts")];
     const found = await findViolations(
       [
@@ -114,7 +114,7 @@ Nothing was changed. To let it through once, run it with PACEMAKER_MAX_DISRUPTIO
     assert.deepEqual(found, [{ ids: ["grp-clone"], limit: "none", effects }]);
   });
 
-  test("counts what its own change does to others, and not what another change does to them", async () => {
+  test("counts effects on other resources only if its own change causes them", async () => {
     const effects = [effect("theirs", "moves")];
     const gated = { maxDisruption: "reload" };
     // It alone changes.
@@ -138,22 +138,22 @@ Nothing was changed. To let it through once, run it with PACEMAKER_MAX_DISRUPTIO
     assert.deepEqual(asked, Array(2).fill(["a", "needed"]));
   });
 
-  test("holds for what Pulumi replaces without a word: it asks as of something new, and deletes", async () => {
+  test("applies to a replacement that Pulumi checks as a new resource and then deletes", async () => {
     const { cluster, connection } = newCluster();
     const given = { connection, resourceId: "a", ip: "192.0.2.9" };
     const { outs } = await floatingIp.create(given);
     const gated = { ...given, maxDisruption: "none" };
     const { epoch } = cluster.version;
     await floatingIp.check({}, gated);
-    // The cluster in memory cannot rehearse: it shows that it was asked to.
+    // The in-memory cluster cannot simulate, so the error shows that a simulation was attempted.
     await assert.rejects(
       floatingIp.delete("a", { ...outs, maxDisruption: "none" }),
-      /what the cluster would do could not be computed/,
+      /the cluster's actions could not be simulated/,
     );
     assert.equal(cluster.version.epoch, epoch);
   });
 
-  test("holds for whoever changes another resource, where the program has said so", async () => {
+  test("applies a limit in the program to a change of another resource", async () => {
     const { cluster, connection } = newCluster();
     const given = { connection, resourceId: "a", ip: "192.0.2.9" };
     const limits = (all: Record<string, string>) => ({
@@ -167,8 +167,8 @@ Nothing was changed. To let it through once, run it with PACEMAKER_MAX_DISRUPTIO
       () => floatingIp.update("a", outs, news),
       () => floatingIp.delete("a", outs),
     ])
-      await assert.rejects(change, /what the cluster would do could not be/);
-    // One that ignores all changes is told nothing, and ends no limit.
+      await assert.rejects(change, /the cluster's actions could not be/);
+    // A resource that ignores all changes is not given the limits, and does not clear them.
     await floatingIp.check(outs, given);
     await assert.rejects(() => floatingIp.update("a", outs, news));
     assert.equal(cluster.version.epoch, epoch);
@@ -179,7 +179,7 @@ Nothing was changed. To let it through once, run it with PACEMAKER_MAX_DISRUPTIO
     }
   });
 
-  test("of others counts what is done to them and to their members, but not that a member goes", () => {
+  test("counts effects on other resources and their members, except the removal of a member", () => {
     const cib = parseCib(`<cib epoch="1"><configuration><resources>
       <clone id="web-clone"><group id="web"><primitive id="web_ip"/></group></clone>
       <primitive id="db"/></resources></configuration></cib>`);
@@ -201,7 +201,7 @@ Nothing was changed. To let it through once, run it with PACEMAKER_MAX_DISRUPTIO
     assert.deepEqual(found("stops", "db", ["web_ip"]), ["db move"]);
   });
 
-  test("and survives are checked", async () => {
+  test("is validated, and so is survives", async () => {
     const connection = { hosts: ["192.0.2.11"], password: "x" };
     const { failures } = await floatingIp.check(
       {},
@@ -220,7 +220,7 @@ Nothing was changed. To let it through once, run it with PACEMAKER_MAX_DISRUPTIO
     assert.deepEqual(
       group.failures.map(({ reason }) => reason),
       [
-        "[validation] survives is 3, but must be how many nodes may be lost at once, 1 or 2",
+        "[validation] survives is 3, but must be the number of nodes that may fail at the same time, 1 or 2",
       ],
     );
   });

@@ -111,7 +111,7 @@ function holdsUndefined(value: unknown): boolean {
 }
 
 describe("create", () => {
-  test("what is made is Pulumi's to delete, also where no node answers any more", async () => {
+  test("a created resource is stored in the state, even if the nodes then stop responding", async () => {
     const setting = mailCluster();
     const { cluster } = setting;
     const ip = { ...inputsOf(setting).ip, group: undefined };
@@ -128,7 +128,7 @@ describe("create", () => {
     assert.equal(cluster.primitive("smtp_ip"), undefined);
   });
 
-  test("a member is staged: it stands there and does not run", async () => {
+  test("a group member is staged: it is configured but not started", async () => {
     const setting = mailCluster();
     const { ip } = inputsOf(setting);
     assert.deepEqual(await floatingIp.create({ ...ip, __provider: "text" }), {
@@ -142,7 +142,7 @@ describe("create", () => {
     });
   });
 
-  test("what has no group starts at once, and tells where", async () => {
+  test("a resource without a group starts immediately, and reports its node", async () => {
     const setting = mailCluster();
     const { ip } = inputsOf(setting);
     const { outs } = await floatingIp.create({ ...ip, group: undefined });
@@ -169,7 +169,7 @@ describe("create", () => {
     ]);
   });
 
-  test("what was down counts as started once it is up: nobody asks what else is planned", async () => {
+  test("a stopped resource counts as started once it runs, without a check for planned actions", async () => {
     const setting = mailCluster();
     const { cluster } = setting;
     const { ip, service, group } = inputsOf(setting);
@@ -281,7 +281,7 @@ describe("create", () => {
     }
   });
 
-  test("a unit that one node lacks: nothing is touched", async () => {
+  test("changes nothing if one node lacks the unit", async () => {
     const setting = mailCluster();
     setting.cluster.node("node-03").units.clear();
     const error = await errorOf(
@@ -300,7 +300,7 @@ describe("create", () => {
     );
   });
 
-  test("what exists and differs is refused before a unit is stopped, and is not in the state", async () => {
+  test("refuses a differing existing resource before stopping a unit, and stores no state", async () => {
     const setting = mailCluster();
     setting.cluster.edit(
       "resource create smtp_service systemd:exim4 op monitor interval=30s",
@@ -310,7 +310,7 @@ describe("create", () => {
     );
     assert.match(
       error.message,
-      /^\[conflict\] smtp_service exists in the cluster and differs from what is declared:\n- its agent is systemd:exim4, declared is systemd:postfix\n/,
+      /^\[conflict\] smtp_service exists in the cluster and differs from what is declared:\n- its agent is systemd:exim4, but the program declares systemd:postfix\n/,
     );
     assert.ok(!("id" in error) && !("reasons" in error));
     assert.equal(
@@ -320,7 +320,7 @@ describe("create", () => {
     assert.deepEqual(setting.cluster.commits, []);
   });
 
-  test("in any order of arrival the outcome is the same", async () => {
+  test("the result does not depend on the order of the requests", async () => {
     const setting = mailCluster();
     const { ip, service, group } = inputsOf(setting);
     await Promise.all([
@@ -335,7 +335,7 @@ describe("create", () => {
     assert.equal(resources(setting), resources(other));
   });
 
-  test("a member that an operator disabled is left so", async () => {
+  test("a member that an operator disabled stays stopped", async () => {
     const setting = mailCluster();
     const { cluster } = setting;
     const { ip, service, group } = inputsOf(setting);
@@ -355,7 +355,7 @@ describe("create", () => {
     assert.equal(outs.activeNode, "node-01");
   });
 
-  test("where the first member is, a change of a later one is made, and that is said", async () => {
+  test("changes a later member with a warning if the first member is disabled", async () => {
     const setting = mailCluster();
     const { cluster } = setting;
     const { service, group } = await createAll(setting);
@@ -365,7 +365,7 @@ describe("create", () => {
     await systemdResource.update("smtp_service", service.outs, inputs);
     assert.match(
       person.said,
-      /smtp_service: smtp_service is not started: smtp_ip is disabled by an operator \(target-role=Stopped\); left so/,
+      /smtp_service: smtp_service is not started: smtp_ip is disabled by an operator \(target-role=Stopped\); it was left stopped/,
     );
     const meta = { ...inputsOf(setting).group, meta: { priority: 1 } };
     const { outs } = await resourceGroup.update("smtp-stack", group.outs, meta);
@@ -386,7 +386,7 @@ describe("a start that fails", () => {
     return { setting, group, error };
   }
 
-  test("keeps the group in the state, marked, with the cluster's words, and the next run goes on", async () => {
+  test("stores the group as incomplete with the cluster's error, and the next run continues", async () => {
     const { setting, group, error } = await failing();
     assert.equal(error.id, "smtp-stack");
     assert.deepEqual(error.properties, {
@@ -464,7 +464,7 @@ describe("update", () => {
     assert.equal(setting.cluster.runsOn("smtp_service"), "node-01");
   });
 
-  test("that broke off half-way is taken back by the next, where the program is as before", async () => {
+  test("that was interrupted is reverted by the next update with the original inputs", async () => {
     const setting = mailCluster();
     const { cluster } = setting;
     for (const { units } of cluster.nodes) units.set("exim4", {});
@@ -477,7 +477,7 @@ describe("update", () => {
     const { properties, message } = await errorOf(
       systemdResource.update(service.id, service.outs, changed),
     );
-    assert.match(message, /left so: smtp_service\./);
+    assert.match(message, /left stopped: smtp_service\./);
     assert.equal(cluster.runsOn("smtp_service"), undefined);
 
     for (const node of cluster.nodes) delete node.answer;
@@ -488,7 +488,7 @@ describe("update", () => {
     assert.ok(cluster.runsOn("smtp_service"));
   });
 
-  test("of the address changes that alone", async () => {
+  test("of the address changes only the address", async () => {
     const setting = mailCluster();
     const { ip } = await createAll(setting);
     await floatingIp.update("smtp_ip", ip.outs, {
@@ -501,8 +501,8 @@ describe("update", () => {
   });
 });
 
-describe("a change of what runs", () => {
-  test("has ended when nothing more is planned: before its restart, it looks up as well", async () => {
+describe("an update of a running resource", () => {
+  test("waits until no action is planned, because the resource looks started before its restart", async () => {
     const setting = mailCluster();
     const { cluster } = setting;
     const { ip } = await createAll(setting);
@@ -533,7 +533,7 @@ describe("a node that is offline when its unit is to be stopped", () => {
     return { node, outs };
   }
 
-  test("is said and kept in the state, and the others are done", async () => {
+  test("is reported and recorded in the state, and the other nodes are processed", async () => {
     const setting = mailCluster();
     const { outs } = await createWithout(setting);
     assert.deepEqual(outs, {
@@ -556,7 +556,7 @@ describe("a node that is offline when its unit is to be stopped", () => {
     );
   });
 
-  test("is a change of the same inputs, while it is down and when it is back", async () => {
+  test("causes a diff with unchanged inputs, both while it is offline and after it returns", async () => {
     const setting = mailCluster();
     const { service } = inputsOf(setting);
     const { node, outs } = await createWithout(setting);
@@ -568,7 +568,7 @@ describe("a node that is offline when its unit is to be stopped", () => {
     assert.deepEqual(await diff(), expected);
   });
 
-  test("stays so after an update while it is down, and after a refresh", async () => {
+  test("stays recorded after an update while it is offline, and after a refresh", async () => {
     const setting = mailCluster();
     const { service } = inputsOf(setting);
     const { outs } = await createWithout(setting);
@@ -578,7 +578,7 @@ describe("a node that is offline when its unit is to be stopped", () => {
     assert.deepEqual(props?.pendingNodes, ["node-03"]);
   });
 
-  test("is done by the first update when it is back, and then nothing is left to do", async () => {
+  test("is processed by the first update after it returns, which leaves no diff", async () => {
     const setting = mailCluster();
     const { service } = inputsOf(setting);
     const { node, outs } = await createWithout(setting);
@@ -605,7 +605,7 @@ describe("a node that is offline when its unit is to be stopped", () => {
 });
 
 describe("read", () => {
-  test("what is as declared reads as the state, twice", async () => {
+  test("returns the stored state for unchanged resources, also on a second read", async () => {
     const setting = mailCluster();
     const { ip, service, group } = await createAll(setting);
     const inputs = inputsOf(setting);
@@ -628,7 +628,7 @@ describe("read", () => {
     assert.equal(setting.cluster.version.epoch, epoch);
   });
 
-  test("what somebody changed", async () => {
+  test("returns values that someone else changed", async () => {
     const setting = mailCluster();
     const { ip } = await createAll(setting);
     setting.cluster.edit(
@@ -642,7 +642,7 @@ describe("read", () => {
     assert.ok(!holdsUndefined(found));
   });
 
-  test("a member that somebody took out, and one that somebody put in", async () => {
+  test("returns the members that someone else removed or added", async () => {
     const setting = mailCluster();
     const { group } = await createAll(setting);
     setting.cluster.edit(
@@ -654,14 +654,14 @@ describe("read", () => {
     assert.deepEqual(found.inputs?.members, ["smtp_ip"]);
   });
 
-  test("a spelling that means the same is no change", async () => {
+  test("ignores an equivalent spelling", async () => {
     const setting = mailCluster();
     const { ip } = await createAll(setting);
     setting.cluster.edit("resource update smtp_ip op monitor interval=30000ms");
     assert.deepEqual((await floatingIp.read(ip.id, ip.outs)).props, ip.outs);
   });
 
-  test("all that is read at the same time asks the cluster once", async () => {
+  test("queries the cluster once for concurrent reads", async () => {
     const setting = mailCluster();
     const { ip, service, group } = await createAll(setting);
     setting.cluster.log.length = 0;
@@ -676,7 +676,7 @@ describe("read", () => {
     );
   });
 
-  test("what is gone is gone", async () => {
+  test("reports a deleted resource as missing", async () => {
     const setting = mailCluster();
     const { ip, service, group } = inputsOf(setting);
     assert.deepEqual(await floatingIp.read("smtp_ip", ip), {});
@@ -684,7 +684,7 @@ describe("read", () => {
     assert.deepEqual(await resourceGroup.read("smtp-stack", group), {});
   });
 
-  test("a cluster that cannot be asked is no resource that is gone", async () => {
+  test("fails if the cluster is unreachable, instead of reporting the resource as missing", async () => {
     const setting = mailCluster();
     const { ip } = await createAll(setting);
     for (const node of setting.cluster.nodes) {
@@ -708,7 +708,7 @@ describe("read", () => {
 });
 
 describe("delete", () => {
-  test("the group stops its members and dissolves, then they go; nothing is left", async () => {
+  test("stops the members, removes the group, then removes the members", async () => {
     const setting = mailCluster();
     const { cluster } = setting;
     const { ip, service, group } = await createAll(setting);
@@ -723,7 +723,7 @@ describe("delete", () => {
     assert.deepEqual(cluster.resources, []);
   });
 
-  test("what nothing names goes by one call; of what is named, pcs takes away the rest", async () => {
+  test("removes an unreferenced resource with cibadmin, and a referenced one with pcs", async () => {
     const setting = mailCluster();
     const { cluster } = setting;
     const { ip, service, group } = await createAll(setting);
@@ -739,7 +739,7 @@ describe("delete", () => {
     ]);
   });
 
-  test("it ends when the last node has forgotten what went", async () => {
+  test("waits until every node has cleared the removed resource", async () => {
     const setting = mailCluster();
     const { cluster } = setting;
     const { ip, group } = await createAll(setting);
@@ -759,7 +759,7 @@ describe("delete", () => {
     await deletion;
   });
 
-  test("what is gone already is no error, and nothing is written", async () => {
+  test("succeeds without a write if the resource is already missing", async () => {
     const setting = mailCluster();
     const { ip, service, group } = inputsOf(setting);
     await floatingIp.delete("smtp_ip", ip);
@@ -786,13 +786,13 @@ describe("delete", () => {
     assert.equal(cluster.runsOn("theirs"), "node-01");
     assert.match(
       person.said,
-      /smtp-stack: is left in the cluster, because it holds theirs, which this program did not declare\. So are the constraints on it: away\./,
+      /smtp-stack: is left in the cluster, because it contains theirs, which this program did not declare\. The constraints on it are also left: away\./,
     );
-    assert.doesNotMatch(person.said, /is named by/);
+    assert.doesNotMatch(person.said, /is referenced by/);
   });
 
-  // Pacemaker's daemons were killed on a node: what comes up again knows nothing of what runs there yet.
-  test("what was seen stopped before it was is waited for again", async () => {
+  // Pacemaker's daemons were killed on a node, and the restarted daemons have not probed its resources yet.
+  test("waits again for a resource that only appeared to be stopped", async () => {
     const setting = newCluster();
     const { cluster } = setting;
     const alone = { ...inputsOf(setting).ip, group: undefined };
@@ -819,7 +819,7 @@ describe("delete", () => {
     assert.ok(looks > 4, `${looks} looks`);
   });
 
-  test("what somebody starts again meanwhile is not deleted", async () => {
+  test("does not delete a resource that someone starts again in the meantime", async () => {
     const setting = newCluster();
     const { cluster } = setting;
     const alone = { ...inputsOf(setting).ip, group: undefined };
@@ -834,11 +834,11 @@ describe("delete", () => {
         return result;
       };
     const error = await errorOf(floatingIp.delete("smtp_ip", outs));
-    assert.match(error.message, /smtp_ip was started again by somebody else/);
+    assert.match(error.message, /smtp_ip was started again by someone else/);
     assert.ok(cluster.runsOn("smtp_ip"));
   });
 
-  test("a member that is to stand alone starts again, also where no word came of the push that let it go", async () => {
+  test("restarts a member that leaves its group, even if the response to the CIB push is lost", async () => {
     const { cluster, connection } = newCluster();
     const { group, ...alone } = inputsOf({ cluster, connection }).ip;
     const { outs } = await floatingIp.create({ ...alone, group });
@@ -861,7 +861,7 @@ describe("delete", () => {
     assert.ok(cluster.runsOn("smtp_ip"));
   });
 
-  test("what an interrupted run has left stopped on its way out of a group is started by the next", async () => {
+  test("starts a member that an interrupted run left stopped while it was leaving its group", async () => {
     for (const isDeleted of [true, false]) {
       const setting = mailCluster();
       const { cluster } = setting;
@@ -899,15 +899,15 @@ describe("delete", () => {
       error.message,
       "[cluster] smtp_service could not be stopped and is blocked on node-01; it is left in the configuration.\n" +
         "- smtp_service failed to stop on node-01: error\n" +
-        `Stop it there by hand, then "pcs resource cleanup smtp_service", and run this again.\n` +
-        `Stopped for it, and left so: smtp_ip, smtp_service. The same command again goes on; "pulumi up --refresh" starts ` +
-        `what is still declared.`,
+        `Stop it there by hand, then run "pcs resource cleanup smtp_service", and run this again.\n` +
+        `These resources were stopped for this change and left stopped: smtp_ip, smtp_service. Run the same command again to continue, ` +
+        `or run "pulumi up --refresh" to start the resources that are still declared.`,
     );
     assert.ok(cluster.group("smtp-stack"));
     assert.ok(cluster.primitive("smtp_service"));
   });
 
-  test("a resource in a group that is not its own is refused", async () => {
+  test("refuses a resource that is in a different group than declared", async () => {
     const setting = mailCluster();
     const { ip } = await createAll(setting);
     setting.cluster.edit(
@@ -917,8 +917,8 @@ describe("delete", () => {
     const error = await errorOf(floatingIp.delete(ip.id, ip.outs));
     assert.equal(
       error.message,
-      `[conflict] smtp_ip is a member of the group theirs, which is not the one declared for it (smtp-stack). ` +
-        `Take it out there first: "pcs resource group remove theirs smtp_ip". Nothing was changed.`,
+      `[conflict] smtp_ip is a member of the group theirs, which differs from its declared group (smtp-stack). ` +
+        `Remove it from theirs first: "pcs resource group remove theirs smtp_ip". Nothing was changed.`,
     );
     assert.equal(setting.cluster.runsOn("smtp_ip"), "node-01");
   });
@@ -934,7 +934,7 @@ test("no secret is in any command line, warning or error", async () => {
     assert.doesNotMatch(text, /SECRET/);
 });
 
-test("what has failed is tried again once it is changed, and not before", async () => {
+test("retries a failed resource only after it changes", async () => {
   const { cluster, connection } = mailCluster();
   const given = (start: string) => ({
     ...{ connection, resourceId: "a", unit: "postfix", monitorInterval: "30s" },
@@ -955,7 +955,7 @@ test("what has failed is tried again once it is changed, and not before", async 
   assert.ok(cluster.runsOn("a"));
 });
 
-test("what runs keeps its old failures when it is changed: they keep it off their nodes", async () => {
+test("keeps the recorded failures of a running resource, which exclude it from those nodes", async () => {
   const { cluster, connection } = mailCluster();
   const given = (monitorInterval: string) => ({
     ...{ connection, resourceId: "a", unit: "postfix", monitorInterval },

@@ -40,7 +40,7 @@ async function setting(of: "unit" | "ip") {
 
 for (const of of ["unit", "ip"] as const)
   for (const takerFirst of [true, false])
-    test(`${of}: one gives it up, a new one takes it, ${takerFirst ? "the new one is asked about first" : "the old one first"}`, async () => {
+    test(`${of}: is handed over to a new resource, ${takerFirst ? "with the new resource checked first" : "with the old resource checked first"}`, async () => {
       const { cluster, kind, old, inputs, program, first, second } =
         await setting(of);
       const declared = program({ old: [second], new: [first] });
@@ -75,7 +75,7 @@ for (const of of ["unit", "ip"] as const)
       assert.ok(holder);
     });
 
-test("one that keeps its unit is refused in preview, and so is an exchange", async () => {
+test("preview refuses a unit that another resource keeps, and a swap of units", async () => {
   const { kind, inputs, program, first, second, old } = await setting("unit");
   const kept = await kind.check(
     {},
@@ -84,7 +84,7 @@ test("one that keeps its unit is refused in preview, and so is an exchange", asy
       ...program({ old: [first], new: [first] }),
     },
   );
-  assert.match(kept.failures[0]!.reason, /old manages systemd:nginx already/);
+  assert.match(kept.failures[0]!.reason, /old already manages systemd:nginx/);
   const other = inputs("other", second);
   const { outs } = await kind.create(other);
   const exchange = program({ old: [second], other: [first] });
@@ -92,11 +92,14 @@ test("one that keeps its unit is refused in preview, and so is an exchange", asy
     ...inputs("other", first),
     ...exchange,
   });
-  assert.match(exchanged.failures[0]!.reason, /old manages systemd:nginx/);
+  assert.match(
+    exchanged.failures[0]!.reason,
+    /old already manages systemd:nginx/,
+  );
   assert.ok(old);
 });
 
-test("three that rotate are refused in preview: each would wait for the next", async () => {
+test("preview refuses a rotation of three units, because each would wait for the next", async () => {
   const { cluster, connection } = newCluster();
   const units = ["app@1", "app@2", "app@3"];
   for (const node of cluster.nodes)
@@ -112,7 +115,7 @@ test("three that rotate are refused in preview: each would wait for the next", a
     ...inputs("a", "app@2"),
     __manifest: encodeManifest({ exclusiveValues: program }),
   });
-  assert.match(failures[0]?.reason ?? "", /b manages systemd:app@2 already/);
+  assert.match(failures[0]?.reason ?? "", /b already manages systemd:app@2/);
 });
 
 test("an instance of a template is handed over like any other unit", async () => {
@@ -133,7 +136,7 @@ test("an instance of a template is handed over like any other unit", async () =>
   assert.deepEqual(failures, []);
 });
 
-test("two that wait for each other are told how to go on", async () => {
+test("two resources that wait for each other fail with a remedy", async () => {
   const { connection } = newCluster();
   const inputs = (resourceId: string, last: number) => ({
     ...{ connection, resourceId, monitorInterval: "30s" },
@@ -153,7 +156,7 @@ test("two that wait for each other are told how to go on", async () => {
   let skipped = 0;
   mock.method(Date, "now", () => now() + skipped);
   const refused = assert.rejects(floatingIp.create(inputs("next", 30)), {
-    message: /old has not given up 192\.0\.2\.30 .* change old first/,
+    message: /old did not release 192\.0\.2\.30 .* change old first/,
   });
   await sleep(300);
   skipped = 130_000;

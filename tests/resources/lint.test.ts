@@ -39,37 +39,37 @@ async function change(ignored?: string[], longestOutage?: string) {
   assert.deepEqual(failures, []);
   assert.ok(!("__manifest" in inputs));
   await resourceGroup.diff("web", old!, inputs);
-  // Where a member is replaced, Pulumi asks twice.
+  // Pulumi checks a replaced member twice.
   await resourceGroup.diff("web", old!, inputs);
-  return told.filter((line) => !line.startsWith("foreseen: "));
+  return told.filter((line) => !line.startsWith("expected: "));
 }
 
-test("what lint finds about a resource that changes is said below it", async () => {
+test("reports lint findings for a resource that changes", async () => {
   assert.deepEqual(await change(), [
-    "lint: web: A node that comes back may pull web back to it, and that is a second outage: its resource-stickiness is 0. " +
-      `"pcs resource meta web resource-stickiness=100" ends it. Or declare ResourceDefaults with "resource-stickiness": 100, ` +
+    "lint: web: web may move back to a node that rejoins the cluster, which causes a second outage: its resource-stickiness is 0. " +
+      `Run "pcs resource meta web resource-stickiness=100" to fix it. Or declare ResourceDefaults with "resource-stickiness": 100, ` +
       "for all resources. (no-stickiness)",
   ]);
 });
 
-test("the stack silences it by its name, and hears of a name that is none", async () => {
+test("the stack can ignore a rule by name, and gets a warning for an unknown name", async () => {
   assert.deepEqual(await change(["no-stickiness"]), []);
   const [warning, ...others] = await change(["no-stickiness", "sticky"]);
   assert.equal(
     warning,
-    `warning: pacemaker:ignore: there is no finding "sticky": "npx pulumi-pacemaker lint" shows the names.`,
+    `warning: pacemaker:ignore: there is no lint rule "sticky". "npx pulumi-pacemaker lint" shows the rule name of each finding.`,
   );
   assert.deepEqual(others, []);
 });
 
-test("the stack's longest outage must be a time", async () => {
+test("the stack's longestOutage must be a duration", async () => {
   assert.deepEqual(await change(["no-stickiness"], "60s"), []);
   assert.deepEqual(await change(["no-stickiness"], "soon"), [
-    `warning: pacemaker:longestOutage: "soon" is no time: "pulumi config set pacemaker:longestOutage 60s" is one.`,
+    `warning: pacemaker:longestOutage: "soon" is not a duration. Set one with, for example, "pulumi config set pacemaker:longestOutage 60s".`,
   ]);
 });
 
-test("a new address that another machine has is told before it is made, unless the stack silences it", async () => {
+test("reports a new address that another machine uses, unless the stack ignores the rule", async () => {
   const { cluster: fake, connection } = newCluster();
   fake.edit("resource create old ocf:heartbeat:IPaddr2 ip=192.0.2.80");
   const answer = (stdout: string) => ({ code: 0, stdout, stderr: "" });
@@ -95,8 +95,8 @@ test("a new address that another machine has is told before it is made, unless t
   await reportAddressesInUse(cluster, addresses);
   assert.deepEqual(pinged, [["192.0.2.81", "2001:db8::82", "192.0.2.83"]]);
   assert.deepEqual(told, [
-    "lint: c: 2001:db8::82 answers, though the cluster runs it nowhere: another machine has it, and both would once it starts. " +
-      `Take it away there ("ip neighbour show 2001:db8::82" on a node shows whose it is), or correct "ip". (address-elsewhere)`,
+    "lint: c: 2001:db8::82 responds, although the cluster does not run it on any node: another machine has this address, and starting it would cause an address conflict. " +
+      `Remove it from that machine ("ip neighbour show 2001:db8::82" on a node shows its MAC address), or correct "ip". (address-elsewhere)`,
   ]);
   cluster.program.merge({ ignoredFindings: ["address-elsewhere"] });
   await reportAddressesInUse(cluster, addresses);

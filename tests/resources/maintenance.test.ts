@@ -12,7 +12,7 @@ import { sessionFor } from "../support/deployment";
 
 const person = listen();
 
-const inMaintenanceMode = `the cluster is in maintenance mode, so Pacemaker neither starts nor stops it. The change is in the CIB, and waits until "pcs property set maintenance-mode=false" ends that.`;
+const inMaintenanceMode = `the cluster is in maintenance mode, so Pacemaker neither starts nor stops it. The change is in the CIB, and takes effect after you run "pcs property set maintenance-mode=false".`;
 
 /** A cluster that runs the address `vip` on node-01. */
 async function running(more: object = {}) {
@@ -56,7 +56,7 @@ for (const [why, wayOut, hold] of [
         await assert.rejects(update(changes), {
           message:
             `[conflict] vip: its address cannot be changed, because ${why}: the old address would stay on node-01. ` +
-            `Nothing was changed. "${wayOut}" ends it; then run this again.`,
+            `Nothing was changed. Run "${wayOut}" to let Pacemaker manage it, then run this again.`,
         });
       assert.equal(cluster.commits.length, commits);
     });
@@ -69,7 +69,7 @@ for (const [why, wayOut, hold] of [
       assert.equal(outs!.activeNode, "node-01");
       assert.ok(
         person.said.includes(
-          `The change is in the CIB, and waits until "${wayOut}" ends that.`,
+          `The change is in the CIB, and takes effect after you run "${wayOut}".`,
         ),
         person.said,
       );
@@ -130,7 +130,7 @@ describe("in maintenance mode", () => {
       assert.ok(cluster.runsOn("a") && cluster.runsOn("s"));
     });
 
-  test("a failed check of what runs is a warning", async () => {
+  test("a failed service check is a warning", async () => {
     const { cluster, update } = await running();
     cluster.maintenance = true;
     // The operator has taken the address off the node.
@@ -142,7 +142,7 @@ describe("in maintenance mode", () => {
     assert.equal(outs!.activeNode, "node-01");
     assert.match(
       person.said,
-      /vip: is not yet as declared, and the cluster is in maintenance mode\. When that has ended, "pulumi refresh" checks this again:\n +vip is Started on node-01, but 192\.0\.2\.31 is not on any interface/,
+      /vip: is not yet in the declared state, and the cluster is in maintenance mode\. Once Pacemaker manages it again, run "pulumi refresh" to recheck:\n +vip is Started on node-01, but 192\.0\.2\.31 is not on any interface/,
     );
   });
 

@@ -74,8 +74,8 @@ const marksOf = ({ cluster }: Setting, id: string) =>
 const makeVip = ({ cluster }: Setting): void =>
   cluster.edit("resource create vip ocf:heartbeat:IPaddr2 ip=192.0.2.77");
 
-describe("a group that goes", () => {
-  test("leaves those running that the program does not declare", async () => {
+describe("deleting a group", () => {
+  test("leaves undeclared members running", async () => {
     const here = setting();
     makeVip(here);
     const own = await floatingIp.create(here.address("own"));
@@ -86,7 +86,7 @@ describe("a group that goes", () => {
     await floatingIp.delete("own", own.outs as Properties);
   });
 
-  test("does so where its creation is undone", async () => {
+  test("leaves undeclared members running when its creation is rolled back", async () => {
     const here = setting();
     makeVip(here);
     await floatingIp.create(here.address("own"));
@@ -99,7 +99,7 @@ describe("a group that goes", () => {
     assert.ok(here.cluster.runsOn("vip"));
   });
 
-  test("does so where one of ours does not start", async () => {
+  test("leaves undeclared members running if a declared member does not start", async () => {
     const here = setting();
     makeVip(here);
     const own = await floatingIp.create(here.address("own"));
@@ -113,7 +113,7 @@ describe("a group that goes", () => {
     assert.ok(here.cluster.runsOn("vip"));
   });
 
-  test("so does one that lets somebody else's member go", async () => {
+  test("leaves an undeclared member running, as does an update that removes it from the group", async () => {
     const here = setting();
     makeVip(here);
     await floatingIp.create(here.address("own"));
@@ -126,7 +126,7 @@ describe("a group that goes", () => {
     assert.ok(here.cluster.runsOn("vip"));
   });
 
-  test("leaves those running that are declared to be in no group", async () => {
+  test("leaves members running that are now declared without a group", async () => {
     const here = setting();
     const alone = here.address("alone", { group: undefined });
     await floatingIp.check({}, alone);
@@ -149,7 +149,7 @@ describe("a group that goes", () => {
     assert.ok(here.cluster.runsOn("alone"));
   });
 
-  test("starts what an interrupted update had let go, also after a refresh", async () => {
+  test("starts members that an interrupted update removed from it, also after a refresh", async () => {
     for (const isDeleted of [false, true]) {
       const here = setting();
       makeVip(here);
@@ -171,7 +171,7 @@ describe("a group that goes", () => {
     }
   });
 
-  test("starts what waits for a constraint that somebody has deleted", async () => {
+  test("starts a member that waits for a constraint that someone deleted", async () => {
     const here = setting();
     const inputs = here.address("alone", { group: undefined });
     const { connection } = inputs;
@@ -199,7 +199,7 @@ describe("a group that goes", () => {
     assert.ok(here.cluster.runsOn("alone"));
   });
 
-  test("has those start themselves about which Pulumi asks only later", async () => {
+  test("lets members that Pulumi checks later start themselves", async () => {
     const here = setting();
     const alone = here.address("alone", { group: undefined });
     const { outs: was } = await floatingIp.create(alone);
@@ -232,7 +232,7 @@ describe("a group that goes", () => {
     assert.ok(here.cluster.runsOn("alone"));
   });
 
-  test("lets those wait that get constraints of their own", async () => {
+  test("keeps members stopped that are getting their own constraints", async () => {
     const here = setting();
     const inputs = here.address("alone", { group: undefined });
     await floatingIp.check({}, inputs);
@@ -253,7 +253,7 @@ describe("a group that goes", () => {
     assert.ok(here.cluster.runsOn("alone"));
   });
 
-  test("leaves those disabled that an operator has disabled with it", async () => {
+  test("keeps the members disabled if an operator disabled the group", async () => {
     const here = setting();
     makeVip(here);
     const web = await resourceGroup.create(here.group("web", ["vip"]));
@@ -285,18 +285,18 @@ describe("a member that is Postfix, with mail in its queue", () => {
     return { here, s, web };
   }
 
-  test("is not deleted where its group has let it go, and stays", async () => {
+  test("is not deleted after it is removed from a group that remains", async () => {
     const { here, s, web } = await withMail();
     await resourceGroup.update("web", web.outs, here.group("web", ["a"]));
     assert.equal(marksOf(here, "s")?.["pulumi-staged"], "web");
     assert.match(
       await messageOf(systemdResource.delete("s", s.outs)),
-      /^\[conflict\] s: mail would lie where no Postfix delivers it: .*on node-01 2 messages/,
+      /^\[conflict\] s: queued mail would be left with no Postfix to deliver it: .*node-01 has 2 messages/,
     );
     assert.ok(here.cluster.primitive("s"));
   });
 
-  test("nor where its group is replaced by one without it", async () => {
+  test("is not deleted if its group is replaced by one without it", async () => {
     const { here, s, web } = await withMail();
     const next = here.group("web2", ["a"]);
     await resourceGroup.diff("web", web.outs, next);
@@ -304,11 +304,11 @@ describe("a member that is Postfix, with mail in its queue", () => {
     await resourceGroup.create(next);
     assert.match(
       await messageOf(systemdResource.delete("s", s.outs)),
-      /mail would lie where no Postfix delivers it/,
+      /queued mail would be left with no Postfix to deliver it/,
     );
   });
 
-  test("nor by the next run, which knows nothing of that replacement", async () => {
+  test("is not deleted by the run after that replacement either", async () => {
     const { here, s, web } = await withMail();
     const next = here.group("web2", ["a"]);
     await resourceGroup.diff("web", web.outs, next);
@@ -320,24 +320,24 @@ describe("a member that is Postfix, with mail in its queue", () => {
       await messageOf(
         systemdResource.delete("s", { ...s.outs, connection: later }),
       ),
-      /mail would lie where no Postfix delivers it/,
+      /queued mail would be left with no Postfix to deliver it/,
     );
     assert.ok(here.cluster.primitive("s"));
   });
 
-  test("is not looked at again where its group has gone, which was told to leave the mail", async () => {
+  test("is not checked again after its group was deleted with permission to leave the mail", async () => {
     const { here, s, web } = await withMail();
     await resourceGroup.delete("web", { ...web.outs, strandedMail: "leave" });
     await systemdResource.delete("s", s.outs);
     assert.equal(here.cluster.primitive("s"), undefined);
-    assert.match(person.said, /s: leaves mail on node-01/);
+    assert.match(person.said, /s: leaves mail queued on node-01/);
   });
 });
 
-describe("what did not run before", () => {
+describe("a resource that was not running before", () => {
   const given = { monitorInterval: "30s" };
 
-  test("is taken over as it is, and the person is told", async () => {
+  test("is adopted with a warning", async () => {
     const here = setting();
     here.cluster.startFails.add("a");
     here.cluster.edit(
@@ -348,11 +348,11 @@ describe("what did not run before", () => {
     assert.equal((outs as Properties).incomplete, undefined);
     assert.match(
       person.said,
-      /a: is taken over as it is: a did not run before either\.\n/,
+      /a: is adopted although it is not fully started: a did not run before the adoption either\.\n/,
     );
   });
 
-  test("is to run where it is new, or to be changed", async () => {
+  test("must start if it is new or changed", async () => {
     for (const more of [{}, { adopt: "update" }]) {
       const here = setting();
       here.cluster.startFails.add("a");
@@ -366,8 +366,8 @@ describe("what did not run before", () => {
   });
 });
 
-describe("a member that goes", () => {
-  test("with another one lets what stands between them start again", async () => {
+describe("deleting a member", () => {
+  test("together with another one restarts the member between them", async () => {
     const here = setting();
     const { members } = await made(here, "a", "b", "theirs", "x");
     let late: Promise<void> | undefined;
@@ -384,7 +384,7 @@ describe("a member that goes", () => {
 });
 
 describe("a change of a member", () => {
-  test("that is taken back, since it was broken off on the way to another group, has the old one start it", async () => {
+  test("that reverts an interrupted move to another group lets the old group start it", async () => {
     const here = setting();
     const { members, web } = await made(here, "a", "b");
     const moved = { ...members.b!.outs, group: "other" };
@@ -402,7 +402,7 @@ describe("a change of a member", () => {
     assert.ok(here.cluster.runsOn("b"));
   });
 
-  test("forgets the failures of that one alone", async () => {
+  test("clears the failures of that member only", async () => {
     const here = setting();
     here.cluster.startFails.add("b");
     const { members } = await made(here, "a").then(async () => ({
@@ -426,7 +426,7 @@ describe("a change of a member", () => {
     );
   });
 
-  test("does not wait for those that stop because another one is replaced", async () => {
+  test("does not wait for members that stop because another member is replaced", async () => {
     const here = setting();
     const { members, web } = await made(here, "a", "c", "b");
     const [, changed] = await Promise.all([
@@ -447,11 +447,11 @@ describe("a change of a member", () => {
       assert.equal(here.cluster.runsOn(id), here.cluster.runsOn("a"), id);
     assert.match(
       person.said,
-      /c: b, after it in the group web, must stop before it goes/,
+      /c: removing it stops the members that follow it in the group web: b\./,
     );
   });
 
-  test("that goes for good lets those start again that had to stop for it", async () => {
+  test("that is permanently deleted restarts the members that had to stop", async () => {
     const here = setting();
     const { cluster, address } = here;
     // The group, and what stands last in it, are an operator's.
@@ -462,7 +462,7 @@ describe("a change of a member", () => {
     assert.notEqual(cluster.runsOn("theirs"), undefined);
   });
 
-  test("does not wait for those that leave while it waits", async () => {
+  test("does not wait for members that leave the group during the wait", async () => {
     const here = setting();
     const { members } = await made(here, "a", "b");
     const { cluster } = here;
@@ -485,7 +485,7 @@ describe("a change of a member", () => {
     assert.equal(outs.monitorInterval, "10s");
   });
 
-  test("does not fail because somebody else's member after it is broken", async () => {
+  test("does not fail because a later undeclared member is broken", async () => {
     const here = setting();
     const { members } = await made(here, "a", "b");
     here.cluster.startFails.add("theirs");
@@ -497,15 +497,15 @@ describe("a change of a member", () => {
     await floatingIp.update("a", members.a!.outs, faster);
     assert.match(
       person.said,
-      /a: theirs, after it in the group web, did not run before the change either; not waited for:\s+- theirs is Stopped/,
+      /a: theirs, a later member of the group web, was not running before the change either, so it is not waited for:\s+- theirs is Stopped/,
     );
-    // What broke by our own change is ours until it is mended.
+    // A failure that the program's own change caused stays an error until it is fixed.
     await messageOf(
       floatingIp.update("a", { ...members.a!.outs, incomplete: true }, faster),
     );
   });
 
-  test("is refused where somebody deleted it, and so is its group's", async () => {
+  test("is refused if someone deleted the member, and so is a change of its group", async () => {
     const here = setting();
     const { members, web } = await made(here, "a", "b");
     here.cluster.edit("resource delete b");
@@ -516,8 +516,8 @@ describe("a change of a member", () => {
           monitorInterval: "10s",
         }),
       ),
-      `[conflict] b was deleted by somebody else. Run "pulumi up --refresh": it is made again then, and its group starts it in its ` +
-        `place. Nothing was changed.`,
+      `[conflict] b was deleted by someone else. Run "pulumi up --refresh" to recreate it; its group then starts it in the ` +
+        `correct order. Nothing was changed.`,
     );
     const commits = here.cluster.commits.length;
     assert.equal(
@@ -527,16 +527,16 @@ describe("a change of a member", () => {
           meta: { priority: "1" },
         }),
       ),
-      `[conflict] web: b was deleted by somebody else. Run "pulumi up --refresh": it is made again then, and the group starts it in ` +
-        `its place. Nothing was changed.`,
+      `[conflict] web: b was deleted by someone else. Run "pulumi up --refresh" to recreate it and start it at its position in ` +
+        `the group. Nothing was changed.`,
     );
     assert.equal(here.cluster.commits.length, commits);
   });
 });
 
-// Without a preview, nothing is asked of the group before its members are there.
+// Without a preview, the group is not checked until its members exist.
 describe("a group that is refused", () => {
-  test("says which members wait for it, stopped", async () => {
+  test("lists the members that stay stopped", async () => {
     const here = setting();
     const { cluster, address, service, group } = here;
     await made(here, "x");
@@ -544,14 +544,14 @@ describe("a group that is refused", () => {
     await systemdResource.create(service("b"));
     const declared = group("web", ["a", "b"]);
     const waits =
-      /^\[conflict\] web: a, b were made for it already and wait, stopped, until this is fixed and run again\. web cannot be made as declared:\n- its members are x, declared are a, b/;
+      /^\[conflict\] web: the members that were already created \(a, b\) stay stopped until you fix this error and run "pulumi up" again\. web cannot be configured as declared:\n- its members are x, but the program declares a, b/;
     assert.match(await messageOf(resourceGroup.create(declared)), waits);
     const { failures } = await resourceGroup.check({}, declared);
     assert.match(failures[0]?.reason ?? "", waits);
     assert.equal(cluster.runsOn("b"), undefined);
   });
 
-  test("stops nothing where its id is another object's", async () => {
+  test("stops nothing if another object has its id", async () => {
     const { cluster, service, address } = setting();
     await floatingIp.create(address("web", { group: undefined }));
     cluster.nodes[1]!.units.set("nginx", {
@@ -560,7 +560,7 @@ describe("a group that is refused", () => {
     });
     assert.match(
       await messageOf(systemdResource.create(service("b"))),
-      /^\[conflict\] b: the cluster's configuration uses the id of its group, web, already, for a <primitive>/,
+      /^\[conflict\] b: the cluster's configuration already uses the id of its group, web, for a <primitive>/,
     );
     assert.deepEqual(cluster.nodes[1]!.units.get("nginx"), {
       ActiveState: "active",
@@ -583,7 +583,7 @@ describe("a member that moves", () => {
     return { here, members, web, other, move };
   }
 
-  test("runs where it is until its new group takes it over", async () => {
+  test("keeps running until its new group takes it", async () => {
     const { here, web, other, move } = await moving();
     await move();
     assert.equal(here.cluster.runsOn("b"), here.cluster.runsOn("a"));
@@ -599,7 +599,7 @@ describe("a member that moves", () => {
     assert.equal(here.cluster.runsOn("b"), here.cluster.runsOn("x"));
   });
 
-  test("stays stopped where an operator has disabled it", async () => {
+  test("stays stopped if an operator disabled it", async () => {
     const { here, web, other, move } = await moving();
     here.cluster.edit("resource meta b target-role=Stopped");
     await move();
@@ -614,7 +614,7 @@ describe("a member that moves", () => {
     assert.equal(here.cluster.runsOn("b"), undefined);
   });
 
-  test("and is moved back before it went: no mark is left", async () => {
+  test("leaves no mark if the move is reverted before it happens", async () => {
     const { here, members, move } = await moving();
     const { outs } = await move();
     await floatingIp.update("b", outs, members.b!.outs);
@@ -622,7 +622,7 @@ describe("a member that moves", () => {
     assert.equal(here.cluster.runsOn("b"), here.cluster.runsOn("a"));
   });
 
-  test("and is started by its new group before the old one has seen it stop", async () => {
+  test("can be started by its new group before the old group sees it stop", async () => {
     const { here, web, move } = await moving();
     await move();
     let taken = false;
@@ -643,7 +643,7 @@ describe("a member that moves", () => {
   });
 });
 
-test("a disabled group that is replaced is made again disabled", async () => {
+test("a disabled group stays disabled when it is replaced", async () => {
   const here = setting();
   const { web } = await made(here, "a", "b");
   here.cluster.edit("resource meta web target-role=Stopped");
@@ -655,7 +655,7 @@ test("a disabled group that is replaced is made again disabled", async () => {
   for (const id of ["a", "b"]) assert.equal(here.cluster.runsOn(id), undefined);
 });
 
-test("what is made again starts, though Pulumi asked about its constraint before", async () => {
+test("a recreated resource starts although its constraint was diffed earlier", async () => {
   const here = setting();
   const a = here.address("a", { group: undefined });
   const { outs } = await floatingIp.create(a);
@@ -680,7 +680,7 @@ test("what is made again starts, though Pulumi asked about its constraint before
   assert.match(here.cluster.constraints, /away/);
 });
 
-test("what is replaced starts, though nobody asks about its constraint", async () => {
+test("a replaced resource starts although its constraint is never diffed", async () => {
   const here = setting();
   const a = here.address("a", { group: undefined });
   const { outs } = await floatingIp.create(a);
@@ -697,7 +697,7 @@ test("what is replaced starts, though nobody asks about its constraint", async (
   assert.match(here.cluster.constraints, /away/);
 });
 
-test("what waits for a constraint that is taken out of the program starts", async () => {
+test("a resource starts if the constraint that it waits for is removed from the program", async () => {
   const here = setting();
   const a = here.address("a", { group: undefined });
   const declare = (olds: object, more: object = {}) =>
@@ -718,7 +718,7 @@ test("what waits for a constraint that is taken out of the program starts", asyn
   assert.equal((await floatingIp.diff("a", next!, a)).changes, false);
 });
 
-test("a constraint that is gone is asked about once", async () => {
+test("a missing constraint is checked only once", async () => {
   const here = setting();
   const a = here.address("a", { group: undefined });
   await floatingIp.check(
@@ -744,7 +744,7 @@ test("a constraint that is gone is asked about once", async () => {
   assert.deepEqual(here.cluster.log, []);
 });
 
-test("a refresh, which runs no program, finds nothing to change of what has a constraint", async () => {
+test("a refresh without a program finds no change in a resource that has a constraint", async () => {
   const here = setting();
   const a = here.address("a", { group: undefined });
   await floatingIp.check(
@@ -762,7 +762,7 @@ test("a refresh, which runs no program, finds nothing to change of what has a co
   assert.equal((await floatingIp.diff("a", olds, news)).changes, false);
 });
 
-test("what waits for a member that an earlier run deleted starts when it is deleted once more", async () => {
+test("repeating the delete of a member starts the members that were waiting for it", async () => {
   const here = setting();
   const { members } = await made(here, "a", "b", "c");
   here.cluster.edit(
@@ -773,7 +773,7 @@ test("what waits for a member that an earlier run deleted starts when it is dele
   assert.ok(here.cluster.runsOn("c"));
 });
 
-test("a member whose mark was lost on its way is taken over all the same", async () => {
+test("a moving member joins its new group even if its mark was lost", async () => {
   const here = setting();
   const { members, web } = await made(here, "a", "b");
   const b = { ...members.b!.outs, group: "other" };
@@ -789,8 +789,8 @@ test("a member whose mark was lost on its way is taken over all the same", async
   assert.ok(here.cluster.runsOn("b"));
 });
 
-describe("a member that is to stand alone", () => {
-  test("leaves first, and starts with the constraint that comes with it", async () => {
+describe("a member that becomes a standalone resource", () => {
+  test("leaves the group first, and starts with its new constraint", async () => {
     const here = setting();
     const { members, web } = await made(here, "a", "b");
     await resourceGroup.update("web", web.outs, here.group("web", ["a"]));
@@ -807,7 +807,7 @@ describe("a member that is to stand alone", () => {
 
   const alone = (state: State) => ({ ...state.outs, group: undefined });
 
-  test("leaves with its group's update, stopped, and starts again", async () => {
+  test("is stopped and removed by the group's update, and starts again", async () => {
     const here = setting();
     const { members, web } = await made(here, "a", "b");
     await floatingIp.update("b", members.b!.outs, alone(members.b!));
@@ -824,7 +824,7 @@ describe("a member that is to stand alone", () => {
     ]);
   });
 
-  test("leaves first and is declared so afterwards: the outcome is the same", async () => {
+  test("ends in the same state if the group is updated before the member", async () => {
     const here = setting();
     const { members, web } = await made(here, "a", "b");
     await resourceGroup.update("web", web.outs, here.group("web", ["a"]));
@@ -833,7 +833,7 @@ describe("a member that is to stand alone", () => {
     assert.ok(here.cluster.runsOn("b"));
   });
 
-  test("all of them: the group's end stops them in order, and then they start", async () => {
+  test("is stopped in order and restarted if all members leave and the group is deleted", async () => {
     const here = setting();
     const { members, web } = await made(here, "a", "b");
     for (const id of ["a", "b"])
@@ -846,7 +846,7 @@ describe("a member that is to stand alone", () => {
     }
   });
 
-  test("stays stopped where an operator has disabled the group", async () => {
+  test("stays stopped if an operator disabled the group", async () => {
     const here = setting();
     const { members, web } = await made(here, "a", "b");
     here.cluster.edit("resource meta web target-role=Stopped");
@@ -857,7 +857,7 @@ describe("a member that is to stand alone", () => {
       assert.deepEqual(marksOf(here, id), { "target-role": "Stopped" });
   });
 
-  test("stays stopped where it leaves a disabled group that others stay in", async () => {
+  test("stays stopped if it leaves a disabled group that keeps other members", async () => {
     const here = setting();
     const { members, web } = await made(here, "a", "b");
     here.cluster.edit("resource meta web target-role=Stopped");
@@ -867,7 +867,7 @@ describe("a member that is to stand alone", () => {
     assert.deepEqual(marksOf(here, "b"), { "target-role": "Stopped" });
   });
 
-  test("stays stopped also where the disabled group lets it go before it is asked about", async () => {
+  test("stays stopped if the disabled group removes it before it is checked", async () => {
     const here = setting();
     const { members, web } = await made(here, "a", "b");
     here.cluster.edit("resource meta web target-role=Stopped");
@@ -876,7 +876,7 @@ describe("a member that is to stand alone", () => {
     assert.deepEqual(marksOf(here, "b"), { "target-role": "Stopped" });
   });
 
-  test("runs on where it has a role of its own in the disabled group", async () => {
+  test("keeps running if it has its own target-role in the disabled group", async () => {
     const here = setting();
     const { members, web } = await made(here, "a", "b");
     here.cluster.edit(
@@ -889,7 +889,7 @@ describe("a member that is to stand alone", () => {
     assert.notEqual(marksOf(here, "b")?.["target-role"], "Stopped");
   });
 
-  test("leaves by itself where nobody updates the group", async () => {
+  test("leaves the group itself if the group is not updated", async () => {
     const here = setting();
     const { members } = await made(here, "a", "b");
     const { outs } = await floatingIp.update(
@@ -907,7 +907,7 @@ describe("a member that is to stand alone", () => {
   });
 });
 
-describe("a member that is made again while its group stays as it is", () => {
+describe("a member that is recreated in an unchanged group", () => {
   async function gone(...ids: string[]) {
     const here = setting();
     const { web } = await made(here, "a", "b", "c");
@@ -920,7 +920,7 @@ describe("a member that is made again while its group stays as it is", () => {
     return { here, unchanged };
   }
 
-  test("starts in its place, though Pulumi has asked about the group before", async () => {
+  test("starts at its position although the group was diffed earlier", async () => {
     const { here, unchanged } = await gone("b");
     await unchanged();
     await floatingIp.create(here.address("b"));
@@ -930,7 +930,7 @@ describe("a member that is made again while its group stays as it is", () => {
     await unchanged();
   });
 
-  test("also where an earlier run made it, and was killed before its group had it", async () => {
+  test("starts if an earlier run created it and was killed before it joined the group", async () => {
     const { here, unchanged } = await gone("b");
     const b = here.address("b");
     here.cluster.edit(
@@ -942,7 +942,7 @@ describe("a member that is made again while its group stays as it is", () => {
     assert.equal(here.cluster.runsOn("b"), here.cluster.runsOn("a"));
   });
 
-  test("and is undone where it does not start: what comes after it runs on", async () => {
+  test("is rolled back if it does not start, and later members keep running", async () => {
     const { here, unchanged } = await gone("b");
     await unchanged();
     here.cluster.startFails.add("b");
@@ -954,7 +954,7 @@ describe("a member that is made again while its group stays as it is", () => {
     assert.ok(here.cluster.runsOn("c"));
   });
 
-  test("waits for others that are made again too", async () => {
+  test("waits for other members that are also recreated", async () => {
     const { here, unchanged } = await gone("a", "b");
     await unchanged();
     await floatingIp.create(here.address("b"));
@@ -966,8 +966,8 @@ describe("a member that is made again while its group stays as it is", () => {
   });
 });
 
-describe("what was left stopped", () => {
-  test("by a delete that was interrupted: a refresh shows it, and the group starts it", async () => {
+describe("a resource that was left stopped", () => {
+  test("by an interrupted delete is found by a refresh and started by its group", async () => {
     const here = setting();
     const { web } = await made(here, "a", "b");
     here.cluster.edit(
@@ -980,7 +980,7 @@ describe("what was left stopped", () => {
     for (const id of ["a", "b"]) assert.ok(here.cluster.runsOn(id));
   });
 
-  test("where it stands alone: a refresh shows it, and its update starts it", async () => {
+  test("outside a group is found by a refresh and started by its update", async () => {
     const here = setting();
     const { outs } = await floatingIp.create(
       here.address("a", { group: undefined }),
@@ -993,7 +993,7 @@ describe("what was left stopped", () => {
     assert.ok(here.cluster.runsOn("a"));
   });
 
-  test("where its group waited for a constraint that is declared no more: a refresh shows it", async () => {
+  test("for a group constraint that is no longer declared is found by a refresh", async () => {
     const here = setting();
     const { web } = await made(here, "a", "b");
     for (const id of ["a", "b"])
@@ -1010,7 +1010,7 @@ describe("what was left stopped", () => {
     for (const id of ["a", "b"]) assert.ok(here.cluster.runsOn(id), id);
   });
 
-  test("by one that is replaced in another group, after their own had been updated", async () => {
+  test("by the replacement of an earlier member is started, even if the group removes that member meanwhile", async () => {
     const here = setting();
     const { cluster, address } = here;
     const { members } = await made(here, "a", "b", "c");
@@ -1019,7 +1019,7 @@ describe("what was left stopped", () => {
       members.a!.outs,
       address("a2", { group: "other" }),
     );
-    // Their group lets it go while it stops.
+    // The group's update removes the member while it is stopping.
     let isLet = false;
     for (const node of cluster.nodes)
       node.answer = () => {
@@ -1034,7 +1034,7 @@ describe("what was left stopped", () => {
     for (const id of ["b", "c"]) assert.ok(cluster.runsOn(id), id);
   });
 
-  test("somebody else's member is started with ours", async () => {
+  test("is started with the declared members even if it is undeclared", async () => {
     const here = setting();
     const { members, web } = await made(here, "a", "b");
     here.cluster.edit(
@@ -1051,7 +1051,7 @@ describe("what was left stopped", () => {
   });
 });
 
-describe("another unit", () => {
+describe("a change of unit", () => {
   async function nginx(group?: string) {
     const here = setting();
     const { cluster } = here;
@@ -1065,25 +1065,25 @@ describe("another unit", () => {
     return { here, cluster, ip, service, other };
   }
 
-  test("of a member that waits for its group does not start it", async () => {
+  test("does not start a member that waits for its group", async () => {
     const { cluster, other } = await nginx("web");
     await other();
     assert.equal(cluster.primitive("s")?.agent, "systemd:caddy");
     assert.equal(cluster.runsOn("s"), undefined);
   });
 
-  test("of one that stands alone starts it again", async () => {
+  test("restarts a standalone resource", async () => {
     const { here, cluster, other } = await nginx();
     await other();
     assert.ok(cluster.runsOn("s"));
     assert.deepEqual(marksOf(here, "s"), {});
   });
 
-  test("in the group leaves those stopped that wait for the group", async () => {
+  test("does not start other members that wait for the group", async () => {
     const { here, cluster, ip, other } = await nginx("web");
     await floatingIp.create(here.address("z"));
     await resourceGroup.create(here.group("web", ["s", "a", "z"]));
-    // It is to be made again.
+    // It has to be recreated.
     await floatingIp.check({}, here.address("a"));
     await floatingIp.delete("a", ip.outs);
     await other();
@@ -1094,7 +1094,7 @@ describe("another unit", () => {
     });
   });
 
-  test("was interrupted: the next update starts what it had stopped", async () => {
+  test("is completed after an interruption: the next update starts the stopped resources", async () => {
     const { here, cluster, service } = await nginx("web");
     await resourceGroup.create(here.group("web", ["s", "a"]));
     for (const id of ["s", "a"])
@@ -1106,22 +1106,22 @@ describe("another unit", () => {
   });
 });
 
-describe("what an operator keeps from stopping", () => {
+describe("a resource that an operator prevents from stopping", () => {
   for (const [name, hold, words] of [
     [
       "maintenance mode",
       ({ cluster }: Setting) => (cluster.maintenance = true),
-      `because the cluster is in maintenance mode. Nothing was changed. "pcs property set maintenance-mode=false" ends it; then run this again.`,
+      `because the cluster is in maintenance mode. Nothing was changed. Run "pcs property set maintenance-mode=false" to let Pacemaker manage it, then run this again.`,
     ],
     [
       "a node in maintenance",
       ({ cluster }: Setting) => cluster.maintained.add(cluster.runsOn("a")!),
-      `because node-01 is in maintenance. Nothing was changed. "pcs node unmaintenance node-01" ends it; then run this again.`,
+      `because node-01 is in maintenance. Nothing was changed. Run "pcs node unmaintenance node-01" to let Pacemaker manage it, then run this again.`,
     ],
     [
       "an unmanaged member",
       ({ cluster }: Setting) => cluster.unmanaged.add("b"),
-      `because b is unmanaged. Nothing was changed. "pcs resource manage b" ends it; then run this again.`,
+      `because b is unmanaged. Nothing was changed. Run "pcs resource manage b" to let Pacemaker manage it, then run this again.`,
     ],
   ] as const)
     test(`${name}: nothing is changed`, async () => {
@@ -1146,7 +1146,7 @@ describe("what an operator keeps from stopping", () => {
       assert.equal(here.cluster.commits.length, commits);
     });
 
-  test("unmanaged while it was to stop: it is not left marked", async () => {
+  test("keeps no mark if it becomes unmanaged while it is being stopped", async () => {
     const here = setting();
     const { web } = await made(here, "a", "b");
     here.cluster.beforePatch = () => here.cluster.unmanaged.add("a");
@@ -1158,7 +1158,7 @@ describe("what an operator keeps from stopping", () => {
 });
 
 describe("a group's last member", () => {
-  test("goes with the group, which tags and constraints name", async () => {
+  test("is removed together with a group that tags and constraints refer to", async () => {
     const here = setting();
     const { members } = await made(here, "a");
     here.cluster.tags.set("theirs", ["web", "x"]);
@@ -1166,27 +1166,27 @@ describe("a group's last member", () => {
     await floatingIp.delete("a", members.a!.outs);
     assert.deepEqual(here.cluster.tags.get("theirs"), ["x"]);
     assert.equal(here.cluster.group("web"), undefined);
-    assert.match(person.said, /web: is named by the tag theirs: /);
+    assert.match(person.said, /web: is referenced by the tag theirs: /);
     assert.match(
       person.said,
-      /web: goes with its last member a, and so do its meta attributes \(priority=1\)/,
+      /web: is removed together with its last member a\. Its meta attributes \(priority=1\) are lost/,
     );
   });
 
-  test("does not go where the group is disabled: another one would start", async () => {
+  test("is not removed from a disabled group, because its replacement would start", async () => {
     const here = setting();
     const { members } = await made(here, "a");
     here.cluster.edit("resource meta web target-role=Stopped");
     const commits = here.cluster.commits.length;
     assert.equal(
       await messageOf(floatingIp.delete("a", members.a!.outs)),
-      `[conflict] web is disabled by an operator (target-role=Stopped), and would be lost with its last member a. ` +
-        `Nothing was changed. "pcs resource enable web" ends it; or disable the member that takes its place.`,
+      `[conflict] web is disabled by an operator (target-role=Stopped), and that setting would be lost when the group is removed with its last member a. ` +
+        `Nothing was changed. Run "pcs resource enable web" to enable the group, or disable the member that replaces it.`,
     );
     assert.equal(here.cluster.commits.length, commits);
   });
 
-  test("of a group that is deleted: tags no longer name it", async () => {
+  test("leaves no tag reference to a deleted group", async () => {
     const here = setting();
     const { web } = await made(here, "a", "b");
     here.cluster.tags.set("theirs", ["web"]);
@@ -1195,7 +1195,7 @@ describe("a group's last member", () => {
   });
 });
 
-test('adopt: "update" takes a stack over whose group has another name', async () => {
+test('adopt: "update" adopts a stack whose group has a different id', async () => {
   const here = setting();
   const { cluster, address, group } = here;
   const adopt = { adopt: "update" };

@@ -147,8 +147,8 @@ test("a name in another case, an unknown value and an ordering of names are acce
 describe("an unknown node that the cluster's configuration names already", () => {
   const ban = { resource: "web", node: "node-01", score: "-INFINITY" };
   const warning =
-    `warning: ours: names node-01, but the cluster's nodes are ${nodes.join(", ")}. It stays as it is, and Pacemaker ` +
-    `matches no node by that name. Correct the name or remove it.\n`;
+    `warning: ours: names node-01, but the cluster's nodes are ${nodes.join(", ")}. The setting is left unchanged, but the name ` +
+    `does not match any node. Correct the name or remove it.\n`;
 
   function withBan() {
     const made = setUp();
@@ -156,7 +156,7 @@ describe("an unknown node that the cluster's configuration names already", () =>
     return made;
   }
 
-  test("is taken over with a warning", async () => {
+  test("is adopted with a warning", async () => {
     assert.deepEqual(await withBan().reasons("locationConstraint", ban), []);
     assert.ok(person.said.includes(warning), person.said);
   });

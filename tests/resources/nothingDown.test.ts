@@ -1,4 +1,4 @@
-/** What becomes of units where the change that they are stopped for is not made. */
+/** What happens to systemd units when the change that requires stopping them fails. */
 import { newCluster } from "./fakeSsh";
 import { failed, type FakeNode } from "../transaction/fakeCluster";
 import test, { afterEach, beforeEach, describe, mock } from "node:test";
@@ -52,7 +52,7 @@ const changesOfUnits = (log: readonly string[]): string[] =>
   log.filter((line) => /systemctl (stop|disable|enable|start)/.test(line));
 
 describe("a unit", () => {
-  test("is not touched where no node can stage its registration", async () => {
+  test("is not touched if no node can stage its registration", async () => {
     const { cluster, service } = setting();
     for (const node of cluster.nodes)
       answers(node, "/bin/sh -s", () =>
@@ -63,7 +63,7 @@ describe("a unit", () => {
     assert.deepEqual(changesOfUnits(cluster.log), []);
   });
 
-  test("is not touched where its address cannot be made, whichever comes first", async () => {
+  test("is not touched if its address cannot be created, in either order", async () => {
     for (const order of [0, 1]) {
       const { cluster, service, address } = setting();
       cluster.refuses = { words: "IPaddr2", code: 1, text: "Error: no agent" };
@@ -76,17 +76,17 @@ describe("a unit", () => {
       assert.match(messages.join("\n"), /no agent/);
       assert.match(
         messages.join("\n"),
-        /service: address, of the same group stack, could not be made/,
+        /service: address, another member of the group stack, could not be created or updated/,
       );
       assert.deepEqual(changesOfUnits(cluster.log), []);
     }
   });
 
-  test("is not touched where Pacemaker would not start it, in preview already", async () => {
+  test("is not touched if Pacemaker would not start it, which preview also reports", async () => {
     const { cluster, service } = setting();
     cluster.startsNothing = true;
     const why =
-      /^\[conflict\] service: Pacemaker would not start it as things stand, and the service would be down: it runs by itself \(web on node-01, node-02, node-03\), and is stopped there first\.\n- /;
+      /^\[conflict\] service: Pacemaker would not start it in the cluster's current state, so the service would be down: it now runs outside the cluster \(web on node-01, node-02, node-03\) and would be stopped there first\.\n- /;
     const { failures } = await systemdResource.check({}, service);
     assert.match(failures[0]?.reason ?? "", why);
     assert.match(await refused(systemdResource.create(service)), why);
@@ -99,7 +99,7 @@ describe("a unit", () => {
     assert.equal(cluster.primitive("service")?.agent, "systemd:web");
   });
 
-  test("that runs by hand while its resource is disabled is left running", async () => {
+  test("that was started manually is left running while its resource is disabled", async () => {
     const { cluster, service } = setting();
     const alone = { ...service, group: undefined };
     const { outs } = await systemdResource.create(alone);
@@ -113,7 +113,7 @@ describe("a unit", () => {
     assert.equal(other.ActiveState, "active");
   });
 
-  test("is as it was where the change is refused after all", async () => {
+  test("is restored if the cluster rejects the change", async () => {
     const { cluster, service } = setting();
     for (const node of cluster.nodes)
       answers(node, "--patch", () => failed(78, "invalid configuration"));
@@ -121,12 +121,12 @@ describe("a unit", () => {
     assert.match(message, /invalid configuration/);
     assert.match(
       message,
-      /What was stopped or disabled for it is as it was before: web on node-01, node-02, node-03\.$/,
+      /The units that were stopped or disabled for this change were restored: web on node-01, node-02, node-03\.$/,
     );
     assert.deepEqual(cluster.nodes.map(isAsItWas), [true, true, true]);
   });
 
-  test("is as it was on the others where one node cannot stop it", async () => {
+  test("is restored on the other nodes if one node cannot stop it", async () => {
     const { cluster, service } = setting();
     answers(cluster.node("node-02"), "disable --now", () =>
       failed(1, "Access denied"),
@@ -137,7 +137,7 @@ describe("a unit", () => {
     assert.equal(cluster.primitive("service"), undefined);
   });
 
-  test("that cannot be brought back is named, with the command", async () => {
+  test("that cannot be restored is reported with the command that restores it", async () => {
     const { cluster, service } = setting();
     for (const node of cluster.nodes)
       answers(node, "--patch", () => failed(78, "invalid configuration"));
@@ -150,7 +150,7 @@ describe("a unit", () => {
     );
   });
 
-  test("is not brought back where it may have been registered", async () => {
+  test("is not restored if it may have been registered", async () => {
     const { cluster, service } = setting();
     for (const node of cluster.nodes)
       answers(node, "--patch", () => failed(102, "no answer"));
@@ -158,13 +158,13 @@ describe("a unit", () => {
     assert.match(message, /^\[unknown-outcome\]/);
     assert.match(
       message,
-      /Where Pacemaker is not to run it after all: "systemctl enable --now web\.service" on node-01, node-02, node-03\.$/,
+      /If you no longer want Pacemaker to manage the service, run "systemctl enable --now web\.service" on node-01, node-02, node-03\.$/,
     );
     assert.deepEqual(cluster.nodes.map(isAsItWas), [false, false, false]);
   });
 });
 
-describe("another unit", () => {
+describe("a new unit for an existing resource", () => {
   async function made() {
     const here = setting();
     const inputs = { ...here.service, group: undefined };
@@ -174,7 +174,7 @@ describe("another unit", () => {
     return { ...here, outs, changed: { ...inputs, unit: "other" } };
   }
 
-  test("is stopped when Pacemaker has stopped the old one, and not before", async () => {
+  test("is stopped only after Pacemaker has stopped the old unit", async () => {
     const { cluster, outs, changed } = await made();
     await systemdResource.update("service", outs, changed);
     const steps = cluster.log.filter((line) =>
@@ -194,17 +194,20 @@ describe("another unit", () => {
     assert.deepEqual(changesOfUnits(cluster.log), []);
   });
 
-  test("is not made where the old one does not stop, and what stays stopped for it is named", async () => {
+  test("is not registered if the old unit does not stop, and the stopped resources are reported", async () => {
     const { cluster, outs, changed } = await made();
     cluster.stopFails.add("service");
     const message = await refused(
       systemdResource.update("service", outs, changed),
     );
     assert.match(message, /service could not be stopped and is blocked/);
-    assert.match(message, /Stopped for it, and left so: service\./);
+    assert.match(
+      message,
+      /These resources were stopped for this change and left stopped: service\./,
+    );
   });
 
-  test("that cannot be stopped somewhere leaves the old one running", async () => {
+  test("that cannot be stopped on one node leaves the old unit running", async () => {
     const { cluster, outs, changed } = await made();
     answers(cluster.node("node-03"), "disable --now", () => failed(1, "no"));
     const message = await refused(

@@ -39,7 +39,7 @@ for (const [name, before, after] of [
     assert.deepEqual(options(), { ip, [name]: after });
   });
 
-test("a refresh shows another spelling as drift, and the update takes it back", async () => {
+test("a refresh shows another spelling as drift, and the update reverts it", async () => {
   const { cluster, inputs, options } = setUp();
   const { outs } = await floatingIp.create(inputs({ flush_routes: "no" }));
   cluster.edit("resource update web flush_routes=false");
@@ -67,8 +67,8 @@ describe("a state of format 2 whose option the CIB spells differently", () => {
     return { ...made, state: made.inputs({ flush_routes: "no" }) };
   }
   const warning =
-    "warning: web: the cluster spells the value of flush_routes differently from the program, and the agent may not read both " +
-    "alike. The cluster's value stays, because a change can restart the resource. Declare that value, or set the declared " +
+    "warning: web: the cluster spells the value of flush_routes differently from the program, and the agent may not treat both " +
+    "as the same value. The cluster's value stays, because a change can restart the resource. Declare that value, or set the declared " +
     "one with pcs.\n";
 
   test("has no change after a refresh, which warns", async () => {

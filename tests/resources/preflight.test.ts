@@ -20,8 +20,8 @@ const person = listen();
 
 const address = { resourceId: "web_ip", ip: "192.0.2.80" };
 
-describe("check looks at the cluster", () => {
-  test("and refuses what it forbids, before anything is touched", async () => {
+describe("check inspects the cluster", () => {
+  test("and refuses a conflict before anything is changed", async () => {
     const { cluster, connection } = newCluster();
     cluster.edit("resource create web_ip systemd:demo");
     const { failures } = await floatingIp.check({}, { connection, ...address });
@@ -34,7 +34,7 @@ describe("check looks at the cluster", () => {
   });
 
   // A busy node: it lets us in at once, and takes its time to answer.
-  test("and waits longer for nodes that it has reached than for a cluster that it has not", async () => {
+  test("and waits longer for connected nodes than for a cluster that it has not reached", async () => {
     const { cluster, connection } = newCluster();
     cluster.edit("resource create web_ip systemd:demo");
     for (const node of cluster.nodes)
@@ -62,7 +62,7 @@ describe("check looks at the cluster", () => {
     );
   });
 
-  test("what is to be replaced is not in its own way", async () => {
+  test("and does not treat the resource being replaced as a conflict", async () => {
     const { cluster, connection } = newCluster();
     cluster.edit("resource create old systemd:demo");
     for (const node of cluster.nodes) node.units.set("demo", {});
@@ -74,7 +74,7 @@ describe("check looks at the cluster", () => {
     assert.deepEqual(failures, []);
   });
 
-  test("nor when Pulumi asks once more, as if it were new", async () => {
+  test("and finds no conflict when Pulumi checks the replacement again as a new resource", async () => {
     const { cluster, connection } = newCluster();
     cluster.edit("resource create old systemd:demo");
     for (const node of cluster.nodes) node.units.set("demo", {});
@@ -82,7 +82,7 @@ describe("check looks at the cluster", () => {
     const old = { ...inputs, resourceId: "old" };
     const young = { ...inputs, resourceId: "new" };
     const before = await systemdResource.check({}, young);
-    assert.match(before.failures[0]!.reason, /manages systemd:demo already/);
+    assert.match(before.failures[0]!.reason, /already manages systemd:demo/);
     await systemdResource.check(old, young);
     const { replaces } = await systemdResource.diff("old", old, young);
     assert.deepEqual(replaces, ["resourceId"]);
@@ -90,7 +90,7 @@ describe("check looks at the cluster", () => {
     assert.deepEqual(failures, []);
   });
 
-  test("where nothing but the way to the nodes changes, nobody is asked", async () => {
+  test("unless only the connection changes", async () => {
     const { cluster, connection } = newCluster();
     const old = { ...address, monitorInterval: "30s" };
     await floatingIp.check(
@@ -100,7 +100,7 @@ describe("check looks at the cluster", () => {
     assert.deepEqual(cluster.log, []);
   });
 
-  test("a cluster that cannot be asked is said once, and refuses nothing", async () => {
+  test("and warns once, without refusing anything, if the cluster is unreachable", async () => {
     const { cluster, connection } = newCluster();
     for (const node of cluster.nodes)
       node.openFails = new PacemakerError("connect", "nobody is there");
@@ -110,7 +110,7 @@ describe("check looks at the cluster", () => {
     }
     assert.match(
       person.said,
-      /^warning: cluster: whether it forbids what is declared could not be checked: /,
+      /^warning: cluster: could not check the declared resources against the cluster: /,
     );
     assert.equal(person.said.split("warning:").length, 2, person.said);
   });
@@ -122,7 +122,7 @@ const refusal = (reason: string): string =>
   `<output source="stderr">Nov 26 16:13:01 ERROR: ${reason}\nocf-exit-reason:[findif] failed\n</output></command>` +
   `</resource-agent-action><status code="6"/></pacemaker-result>`;
 
-describe("the agent is asked on every node", () => {
+describe("the agent validates the options on every node", () => {
   /** A cluster where the interface is missing on some nodes. */
   function without(nic: string, on: readonly string[]) {
     const made = newCluster();
@@ -143,14 +143,14 @@ describe("the agent is asked on every node", () => {
     return { ...made, asked };
   }
 
-  test("and where one could not start the address, it is refused with the agent's words, by node", async () => {
+  test("and an address that cannot start on a node is refused with the agent's error for each node", async () => {
     const { cluster, connection } = without("eth9", ["node-02", "node-03"]);
     const inputs = { connection, ...address, nic: "eth9" };
     const { failures } = await floatingIp.check({}, inputs);
     assert.match(
       failures[0]!.reason,
       new RegExp(
-        "^\\[conflict\\] web_ip: the agent ocf:heartbeat:IPaddr2 could not start it on node-02, node-03:\n" +
+        "^\\[conflict\\] web_ip: the agent ocf:heartbeat:IPaddr2 would not be able to start it on node-02, node-03:\n" +
           '    node-02: Invalid interface name \\[eth9\\]: Device "eth9" does not exist\\.\n' +
           '    node-03: Invalid .*\nCorrect "ip", "nic",',
       ),
@@ -158,7 +158,7 @@ describe("the agent is asked on every node", () => {
     assert.deepEqual(cluster.commits, []);
   });
 
-  test("also for a change of what is there", async () => {
+  test("also when an existing resource changes", async () => {
     const { cluster, connection, asked } = without("eth9", ["node-03"]);
     cluster.edit(
       "resource create web_ip ocf:heartbeat:IPaddr2 ip=192.0.2.80 nic=eth0 op monitor interval=30s",
@@ -167,11 +167,14 @@ describe("the agent is asked on every node", () => {
       ...{ connection, ...address, nic: "eth0", monitorInterval: "30s" },
     };
     const { failures } = await floatingIp.check(old, { ...old, nic: "eth9" });
-    assert.match(failures[0]!.reason, /could not start it on node-03:/);
+    assert.match(
+      failures[0]!.reason,
+      /would not be able to start it on node-03:/,
+    );
     assert.ok(asked().length > 0);
   });
 
-  test("but not where nothing changes: an interface that broke since is no reason to refuse", async () => {
+  test("but not for an unchanged resource whose interface has since broken", async () => {
     const { cluster, connection, asked } = without("eth9", ["node-03"]);
     cluster.edit(
       "resource create web_ip ocf:heartbeat:IPaddr2 ip=192.0.2.80 nic=eth9 op monitor interval=30s",
@@ -185,7 +188,7 @@ describe("the agent is asked on every node", () => {
     assert.deepEqual(asked(), []);
   });
 
-  test("but not for an interface that the program itself makes", async () => {
+  test("but not for an interface that the program creates", async () => {
     const { connection } = without("eth0.10", ["node-01", "node-02"]);
     const inputs = { connection, ...address, nic: "eth0.10" };
     const refusals = async () =>
@@ -198,7 +201,7 @@ describe("the agent is asked on every node", () => {
     assert.equal(await refusals(), 0);
   });
 
-  test("but for those that a constraint forbids it, or its group", async () => {
+  test("except on nodes from which a constraint bans the resource or its group", async () => {
     const { cluster, connection } = without("eth9", ["node-03"]);
     const inputs = { connection, ...address, nic: "eth9", group: "web" };
     const { failures } = await floatingIp.check({}, inputs);
@@ -227,7 +230,7 @@ describe("the agent is asked on every node", () => {
     }
   });
 
-  test("once for many addresses that differ in nothing that it looks at", async () => {
+  test("once for many addresses with the same relevant options", async () => {
     const { connection, asked } = without("eth9", []);
     for (const [index, ip] of ["192.0.2.81", "198.51.100.1"].entries())
       await floatingIp.check(
@@ -249,7 +252,7 @@ describe("the agent is asked on every node", () => {
     assert.equal(asked().length, 6);
   });
 
-  test("a node that does not answer is named, and refuses nothing", async () => {
+  test("and an unreachable node causes a warning, not a refusal", async () => {
     const { cluster, connection } = without("eth9", ["node-03"]);
     cluster.node("node-03").openFails = new PacemakerError(
       "connect",
@@ -259,12 +262,12 @@ describe("the agent is asked on every node", () => {
     assert.deepEqual((await floatingIp.check({}, inputs)).failures, []);
     assert.match(
       person.said,
-      /web_ip: whether it could start on node-03 could not be checked: no answer by ssh/,
+      /web_ip: could not check whether it can start on node-03: no response over SSH/,
     );
   });
 });
 
-test("what the program itself brings to the nodes may not be there yet", async () => {
+test("accepts a missing file that the program installs on the nodes", async () => {
   const { cluster, connection } = newCluster();
   let isThere = false;
   for (const node of cluster.nodes)
@@ -282,7 +285,10 @@ test("what the program itself brings to the nodes may not be there yet", async (
     ];
     return looked.map(({ failures }) => failures[0]?.reason ?? "");
   };
-  const refused = [/is no program on/, /there is no usable unit "app@one"/];
+  const refused = [
+    /is missing or not executable on/,
+    /there is no usable unit "app@one"/,
+  ];
   const matches = (given: string[]) =>
     given.forEach((reason, at) => assert.match(reason, refused[at]!));
   matches(await reasons());
@@ -294,7 +300,7 @@ test("what the program itself brings to the nodes may not be there yet", async (
   assert.deepEqual(await reasons(), ["", ""]);
   assert.match(
     person.said,
-    /told: needs \S+told, which own brings to the nodes/,
+    /told: needs \S+told, which own must first copy to the nodes/,
   );
   // One node was offline when the others got it.
   isThere = true;
@@ -310,7 +316,7 @@ test("what the program itself brings to the nodes may not be there yet", async (
   matches(await reasons());
 });
 
-test("an option by its old name is taken over where the cluster has it, and refused where it is new", async () => {
+test("adopts a deprecated option that the cluster has, and refuses a new one", async () => {
   const { cluster, connection } = newCluster();
   cluster.edit("resource create power stonith:fence_some ipaddr=192.0.2.9");
   describeAgents(
@@ -328,7 +334,7 @@ test("an option by its old name is taken over where the cluster has it, and refu
   );
 });
 
-test("what is made anew is judged whole, whatever stands in the cluster", async () => {
+test("validates all options of a recreated resource, regardless of the cluster's values", async () => {
   const { cluster, connection } = newCluster();
   cluster.edit("resource create old ocf:heartbeat:Some gone=1");
   describeAgents(cluster, `<parameter name="other"/>`);
@@ -340,10 +346,10 @@ test("what is made anew is judged whole, whatever stands in the cluster", async 
     (await primitive.check({}, inputs)).failures.map(({ reason }) => reason);
   assert.deepEqual(await refused(), []);
   recordReplacement(sessionFor(connection), inputs, inputs);
-  assert.match((await refused())[0] ?? "", /gone is no parameter/);
+  assert.match((await refused())[0] ?? "", /gone is not a parameter/);
 });
 
-test("a fencing device may have several plugs for a node, and is taken over so", async () => {
+test("a fencing device with several plugs for a node is accepted and adopted", async () => {
   const { cluster, connection } = newCluster();
   describeAgents(cluster, "");
   const map = "node-01:1,2;node-02:3,4";
@@ -358,10 +364,10 @@ test("a fencing device may have several plugs for a node, and is taken over so",
   assert.deepEqual((props as typeof inputs).hosts, inputs.hosts);
   const wrong = { ...inputs, hosts: { "node-01": "1, 2" } };
   const [failure] = (await stonithDevice.check({}, wrong)).failures;
-  assert.match(failure!.reason, /those of several, such as "1,2"/);
+  assert.match(failure!.reason, /one or more plug names, such as "1,2"/);
 });
 
-test("a fencing device that waits for a constraint which is declared no more has to be started", async () => {
+test("a fencing device must be started if it waits for a constraint that is no longer declared", async () => {
   const { cluster, connection } = newCluster();
   const state = { connection, resourceId: "power", agent: "fence_some" };
   cluster.edit("resource create power stonith:fence_some");
@@ -375,7 +381,7 @@ test("a fencing device that waits for a constraint which is declared no more has
   assert.equal(await isIncomplete(), true);
 });
 
-test("a fencing device is the same in whatever order its nodes are named", async () => {
+test("the order of a fencing device's nodes does not matter", async () => {
   const { cluster, connection } = newCluster();
   describeAgents(cluster, "");
   cluster.edit(
@@ -391,7 +397,7 @@ test("a fencing device is the same in whatever order its nodes are named", async
   assert.deepEqual((props as typeof inputs).hosts, inputs.hosts);
 });
 
-test("a tag whose new id is another one's is refused before the old one goes", async () => {
+test("a tag whose new id is in use is refused before the old tag is deleted", async () => {
   const { cluster, connection } = newCluster();
   cluster.edit(
     "resource create a ocf:heartbeat:Dummy",

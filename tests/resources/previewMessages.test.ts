@@ -1,4 +1,4 @@
-/** What preview says of a program that was rehearsed as a whole. */
+/** The messages that preview prints after simulating a whole program. */
 import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -75,12 +75,12 @@ async function told(
   await reportDryRun(cluster, all, effects, "");
   await reportDryRun(cluster, all, effects, "");
   return person.said
-    .replace(/^foreseen: /gm, "")
+    .replace(/^expected: /gm, "")
     .trimEnd()
     .split("\n");
 }
 
-test("all that happens is the doing of the one change, and is one sentence", async () => {
+test("reports the effects of a single change in one sentence", async () => {
   assert.deepEqual(
     await told(
       [result("a", "changed"), same("b")],
@@ -92,7 +92,7 @@ test("all that happens is the doing of the one change, and is one sentence", asy
   );
 });
 
-test("a change that was looked at by itself is not told again", async () => {
+test("does not repeat a change that was already simulated individually", async () => {
   const results = [
     result("a", "changed"),
     result("n", "created", { verb: "create" }),
@@ -101,12 +101,12 @@ test("a change that was looked at by itself is not told again", async () => {
     await told(results, [on("a", "restarts"), on("n", "starts")], {}, false),
     [
       "n: is new, and starts on node-01.",
-      "altogether, deletions left out: a restarts on node-01; 1 start.",
+      "in total, not counting deletions: a restarts on node-01; 1 start.",
     ],
   );
 });
 
-test("what only stores another connection is no second change", async () => {
+test("does not count a connection-only update as a second change", async () => {
   const previous = { resourceId: "b", connection: { hosts: ["old"] } };
   assert.deepEqual(
     await told(
@@ -117,15 +117,15 @@ test("what only stores another connection is no second change", async () => {
   );
 });
 
-test("a sentence does not do where another node may be chosen", async () => {
+test("uses the long form if another node may be chosen", async () => {
   const effect = on("a", "moves", { orTo: ["node-03"] });
   assert.deepEqual(await told([result("a", "changed")], [effect]), [
     "a: is changed, and moves from node-01 to node-02 (or node-03).",
-    "altogether, deletions left out: a moves from node-01 to node-02 (or node-03).",
+    "in total, not counting deletions: a moves from node-01 to node-02 (or node-03).",
   ]);
 });
 
-test("of several changes, each resource has one line, and the summary has those of others too", async () => {
+test("prints one line per resource for several changes, and includes undeclared resources in the summary", async () => {
   const replaced = { urn: "replaced", isReplacement: true };
   assert.deepEqual(
     await told(
@@ -147,14 +147,14 @@ test("of several changes, each resource has one line, and the summary has those 
       "a: is changed, and restarts on node-01 (its last stop and start took 2.1 s).",
       "b: is changed, and does not stop, restart or move.",
       "c: is not changed, but moves from node-01 to node-02.",
-      "new: takes the place of old, which stops on node-01; it starts on node-01.",
-      "altogether, deletions left out: a restarts on node-01 (its last stop and start took 2.1 s); c moves from node-01 to node-02; " +
+      "new: replaces old, which stops on node-01; it starts on node-01.",
+      "in total, not counting deletions: a restarts on node-01 (its last stop and start took 2.1 s); c moves from node-01 to node-02; " +
         "old stops on node-01; theirs starts on node-01; 1 start.",
     ],
   );
 });
 
-test("the summary counts many of the program's own, and names those of others", async () => {
+test("the summary counts the program's resources if there are many, and names undeclared ones", async () => {
   const ids = Array.from({ length: 11 }, (_, at) => `r${at}`);
   const lines = await told(
     ids.map((id) => result(id, "changed")),
@@ -163,11 +163,11 @@ test("the summary counts many of the program's own, and names those of others", 
   assert.equal(lines.length, 12);
   assert.equal(
     lines.at(-1),
-    "altogether, deletions left out: theirs restarts on node-01; 11 restart.",
+    "in total, not counting deletions: theirs restarts on node-01; 11 restarts.",
   );
 });
 
-test("what is refused, or not looked at, is not said to do nothing", async () => {
+test("does not report a refused or unsimulated change as having no effect", async () => {
   const replaced = { urn: "replaced", isReplacement: true };
   assert.deepEqual(
     await told(
@@ -185,15 +185,15 @@ test("what is refused, or not looked at, is not said to do nothing", async () =>
       [],
     ),
     [
-      "a: as things stand, this will be refused: a cannot",
-      "b: what becomes of it cannot be foreseen: b cannot.",
-      "old: as things stand, this will be refused: old cannot",
-      "altogether, deletions, a, b and old left out: nothing starts, stops or moves.",
+      "a: in the cluster's current state, this will be refused: a cannot",
+      "b: its outcome cannot be predicted: b cannot.",
+      "old: in the cluster's current state, this will be refused: old cannot",
+      "in total, not counting deletions, a, b and old: nothing starts, stops or moves.",
     ],
   );
 });
 
-test("what is changed and stays stopped is warned of, and not what is left as it is", async () => {
+test("warns of a stopped resource only if it changes", async () => {
   assert.deepEqual(
     await told([result("a", "changed"), same("b")], [], {
       a: ["a is banned"],

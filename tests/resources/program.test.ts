@@ -20,8 +20,8 @@ import { encodeManifest } from "../../provider/src/manifest/codec";
 const person = listen();
 
 const said =
-  `warning: b: its group web does not name it among its members, so nothing starts it there: it waits, stopped. Add its ` +
-  `resourceId to the members of web (an SmtpStack takes further ones as its own members).\n`;
+  `warning: b: its group web does not list it as a member, so it stays stopped. Add its ` +
+  `resourceId to the members of web (for an SmtpStack, use its members input).\n`;
 
 function declarations() {
   const { cluster, connection } = newCluster();
@@ -44,7 +44,7 @@ for (const order of [
   ["b", "web"],
   ["web", "b"],
 ] as const)
-  test(`a member that its group does not name is told so in each run, asked about as ${order.join(", ")}`, async () => {
+  test(`warns in each run of a member that its group does not list, checked in the order ${order.join(", ")}`, async () => {
     for (const isUnchanged of [false, true]) {
       const { cluster, ...inputs } = declarations();
       await floatingIp.create(inputs.a);
@@ -62,7 +62,7 @@ for (const order of [
     }
   });
 
-test("one that it names is not", async () => {
+test("does not warn of a member that its group lists", async () => {
   const { a, web } = declarations();
   await floatingIp.create(a);
   await floatingIp.check(a, a);
@@ -71,10 +71,10 @@ test("one that it names is not", async () => {
 });
 
 const without =
-  `warning: b: its group web is not declared in this program, and nothing else starts it: it waits, stopped, until a ` +
-  `ResourceGroup (or an SmtpStack) of that id names it among its members. Declare the group, or fix the id.\n`;
+  `warning: b: its group web is not declared in this program, and nothing else starts it: it stays stopped until a ` +
+  `ResourceGroup (or an SmtpStack) with that id lists it as a member. Declare the group, or fix the id.\n`;
 
-test("a member whose group nobody declares is told so in each run, while it waits", async () => {
+test("warns in each run of a waiting member whose group is not declared", async () => {
   const { b, web } = declarations();
   let runs = 0;
   const check = async (isNew: boolean, groups: string[]) => {
@@ -97,7 +97,7 @@ test("a member whose group nobody declares is told so in each run, while it wait
   assert.equal(await check(false, []), "");
 });
 
-test("a clone of what knows of one node alone is refused, whichever is asked about last", async () => {
+test("refuses a clone of a single-node resource, whichever is checked last", async () => {
   const asked = async (
     ...declared: [kind: typeof primitive, inputs: object, olds?: object][]
   ) => {
@@ -125,7 +125,7 @@ test("a clone of what knows of one node alone is refused, whichever is asked abo
   const noAddress = (where: string) => [
     `[validation] many: ip${where} is a FloatingIp, and a clone would put its one address on several nodes at once. Declare a ` +
       `FloatingIp for each of the nodes instead (examples/active-active), or a Primitive with agent "ocf:heartbeat:IPaddr2" ` +
-      `where the nodes are to share the address.`,
+      `if the nodes should share the address.`,
   ];
   const noUnit = [
     `[validation] many: web is a SystemdResource, which runs its unit on one node, and stops and disables it on the others. ` +
@@ -146,7 +146,7 @@ test("a clone of what knows of one node alone is refused, whichever is asked abo
   assert.deepEqual(await asked([...old], [floatingIp, address]), noAddress(""));
 });
 
-test("two resources of one id are refused, of one kind or of two; one that is asked about again is not", async () => {
+test("refuses two resources of any type with one id, but not a repeated check of one resource", async () => {
   const { connection } = newCluster();
   const common = { connection, resourceId: "demo" };
   const dummy = { ...common, agent: "ocf:pacemaker:Dummy" };
@@ -165,7 +165,7 @@ test("two resources of one id are refused, of one kind or of two; one that is as
   assert.deepEqual(await reasons(primitive, dummy, '"a"'), []);
   const refused = (names: string) => [
     `[validation] demo: two resources of this program have this id, ${names}, and each would undo the other. Give one of ` +
-      `them another resourceId, or take one away.`,
+      `them a different resourceId, or remove one.`,
   ];
   assert.deepEqual(
     await reasons(primitive, dummy, '"b"'),
@@ -190,7 +190,7 @@ test("two resources of one id are refused, of one kind or of two; one that is as
   assert.deepEqual(await reasons(primitive, dummy, '"b"'), []);
 });
 
-test("what an object names, and the program declares, is known before it is asked about, and kept in no state", async () => {
+test("knows a referenced resource of the program before it is checked, and does not store that in the state", async () => {
   const { connection } = newCluster();
   const constraint = {
     connection,
@@ -212,7 +212,7 @@ test("what an object names, and the program declares, is known before it is aske
   assert.equal(isDeclared(program, "node-01"), false);
 });
 
-test("what is asked about is made in one transaction, though each begins a while after the last", async () => {
+test("creates checked resources in one transaction, even if their creates start at intervals", async () => {
   const { cluster, connection } = newCluster();
   const all = Array.from({ length: 8 }, (_, index) => ({
     connection,
@@ -231,7 +231,7 @@ test("what is asked about is made in one transaction, though each begins a while
   assert.equal(cluster.commits.length, 1);
 });
 
-test("a member that is taken away right after it was made, by a tool that writes the whole configuration back, is made again", async () => {
+test("recreates a new member that another tool removes by overwriting the whole configuration", async () => {
   const { cluster, a, web } = declarations();
   await floatingIp.create(a);
   const someone = sessionFor({ ...a.connection, user: "someone" });
@@ -240,13 +240,13 @@ test("a member that is taken away right after it was made, by a tool that writes
   await resourceGroup.create(web);
   assert.equal(
     person.said,
-    `warning: a: was taken away by somebody else's change right after it had been made, as by older pcs commands, which write ` +
-      `the whole configuration back. It was made again; "pulumi up --refresh" shows whether anything else is missing.\n`,
+    `warning: a: was removed by someone else's change right after it was created (older pcs commands, for example, overwrite ` +
+      `the whole configuration). It was recreated. Run "pulumi up --refresh" to check whether anything else is missing.\n`,
   );
   assert.notEqual(cluster.runsOn("a"), undefined);
 });
 
-test("a member that this program itself has deleted is not", async () => {
+test("does not recreate a member that the program deleted", async () => {
   const { cluster, a, web } = declarations();
   const { id, outs } = await floatingIp.create(a);
   await floatingIp.delete(id, outs!);

@@ -6,12 +6,12 @@ import { listen } from "./person";
 
 const person = listen();
 
-/** The cluster in memory cannot rehearse, and that is said: so it shows when it was asked to. */
+/** The in-memory cluster cannot simulate, so each attempted simulation produces a warning. */
 const rehearsals = () =>
-  person.said.match(/what comes of the whole program cannot be foreseen/g)
+  person.said.match(/the effects of the whole program cannot be predicted/g)
     ?.length ?? 0;
 
-test("the whole program is looked at when Pulumi has asked about its last resource, and where there is something to say", async () => {
+test("simulates the whole program after its last resource is checked, if there is something to report", async () => {
   const { cluster, connection } = newCluster();
   const common = { connection, monitorInterval: "30s" };
   const inputs = [1, 2, 3].map((last) => ({

@@ -58,7 +58,7 @@ describe("a member that is deleted and created again", () => {
   const ids = ["a", "b", "c"];
 
   for (const id of ids)
-    test(`${id} returns to its place, and what had to stop starts again`, async () => {
+    test(`${id} returns to its position, and the stopped members start again`, async () => {
       const { cluster, replace, runs } = await made(ids);
       const before = cluster.cib().replace(/(epoch|num_updates)="\d+"/g, "");
       await replace(id);
@@ -70,7 +70,7 @@ describe("a member that is deleted and created again", () => {
       );
     });
 
-  test("the only one, with which its group had gone: the group's meta attributes too", async () => {
+  test("restores the group and its meta attributes if it was the only member", async () => {
     const { cluster, replace, runs } = await made(["a"], {
       meta: { priority: 3 },
     });
@@ -88,7 +88,7 @@ describe("a member that is deleted and created again", () => {
     ["c", "b", "a"],
     ["b", "a", "c"],
   ])
-    test(`all of them at once, ${order.join(", ")}: none starts before the ones that it stands on`, async () => {
+    test(`does not start before earlier members if all are replaced concurrently: ${order.join(", ")}`, async () => {
       const { cluster, inputs, runs } = await made(ids);
       await Promise.all(ids.map((id) => floatingIp.delete(id, inputs(id))));
       for (const [index, id] of order.entries()) {
@@ -105,7 +105,7 @@ describe("a member that is deleted and created again", () => {
     ["c", "b", "a"],
     ["b", "c", "a"],
   ])
-    test(`all of them by one transaction, ${order.join(", ")}: each is in its place, and runs`, async () => {
+    test(`runs at its position if all are replaced in one transaction: ${order.join(", ")}`, async () => {
       const { cluster, connection, inputs, runs } = await made(ids);
       await Promise.all(ids.map((id) => floatingIp.delete(id, inputs(id))));
       const { length } = cluster.commits;
@@ -118,7 +118,7 @@ describe("a member that is deleted and created again", () => {
       runs(...ids);
     });
 
-  test("waits for the group that is declared for it now, which is another one", async () => {
+  test("waits for its new group if the declared group has changed", async () => {
     const { cluster, connection, inputs, runs } = await made(ids);
     const two = ["b", "c"];
     await Promise.all(two.map((id) => floatingIp.delete(id, inputs(id))));
@@ -135,7 +135,7 @@ describe("a member that is deleted and created again", () => {
     assert.deepEqual(membersIn(cluster), ["a", "b"]);
   });
 
-  test("brings a ban on its group back, though another member comes in another group", async () => {
+  test("restores a ban on its group, even if another member is recreated in a different group", async () => {
     const { cluster, connection, inputs } = await made(["a", "b"]);
     cluster.constraints = `<rsc_location id="cli-ban-web" rsc="web" role="Started" node="node-03" score="-INFINITY"/>`;
     const both = ["a", "b"];
@@ -151,7 +151,7 @@ describe("a member that is deleted and created again", () => {
     assert.equal(cluster.constraints.match(/id="cli-ban-web"/g)?.length, 1);
   });
 
-  test("waits for one before it that is still being deleted", async () => {
+  test("waits for an earlier member that is still being deleted", async () => {
     const { cluster, inputs, runs } = await made(ids);
     for (const id of ["a", "b"]) await floatingIp.check({}, inputs(id));
     const end = stopsSlowly(cluster, "a");
@@ -166,7 +166,7 @@ describe("a member that is deleted and created again", () => {
     assert.deepEqual(membersIn(cluster), ids);
   });
 
-  test("waits for it also where its group, which knows them as texts, rests", async () => {
+  test("waits for an earlier member also if the group lists plain ids and is not updated", async () => {
     const { cluster, inputs, outs, group, runs } = await made(["a", "b"]);
     for (const id of ["a", "b"]) await floatingIp.check({}, inputs(id));
     assert.equal((await resourceGroup.diff("web", outs, group)).changes, false);
@@ -181,7 +181,7 @@ describe("a member that is deleted and created again", () => {
     runs("a", "b");
   });
 
-  test("is waited for by its group, which changes at the same time", async () => {
+  test("is awaited by its group, which changes at the same time", async () => {
     const { cluster, inputs, outs, group, runs } = await made(["a", "b"]);
     await floatingIp.delete("a", inputs("a"));
     const changed = { ...group, meta: { priority: 3 } };
@@ -193,7 +193,7 @@ describe("a member that is deleted and created again", () => {
     assert.equal(cluster.group("web")?.meta.priority, "3");
   });
 
-  test("keeps its group, out of which the last other one goes at the same time", async () => {
+  test("keeps its group if the only other member leaves at the same time", async () => {
     const { cluster, connection, inputs, runs } = await made(["a", "b"]);
     cluster.tags.set("night", ["web"]);
     const end = stopsSlowly(cluster, "a");
@@ -210,7 +210,7 @@ describe("a member that is deleted and created again", () => {
     runs("a", "b");
   });
 
-  test("stays stopped where an operator had disabled it, and so does what comes after it", async () => {
+  test("stays stopped, along with later members, if an operator had disabled it", async () => {
     const { cluster, replace, runs } = await made(ids);
     cluster.edit("resource meta b target-role=Stopped");
     await replace("b");
@@ -223,7 +223,7 @@ describe("a member that is deleted and created again", () => {
     assert.deepEqual(membersIn(cluster), ids);
   });
 
-  test("does not return once its group is brought to other members", async () => {
+  test("does not rejoin a group that was updated to other members", async () => {
     const { cluster, connection, inputs, outs, runs } = await made(ids);
     await floatingIp.delete("b", inputs("b"));
     const other = { ...inputs("b"), resourceId: "b2", ip: "192.0.2.77" };
@@ -237,8 +237,8 @@ describe("a member that is deleted and created again", () => {
   });
 });
 
-// The CLI was ended in between: nothing of the process that deleted is left.
-test("a group whose member was made again has work to do, though its inputs are the same", async () => {
+// The CLI was killed in between, so the in-memory state of the deleting process is lost.
+test("a group with unchanged inputs has a diff if a member was recreated", async () => {
   const { cluster, inputs, outs, group, runs } = await made(["a", "b"]);
   cluster.edit(
     "resource meta b target-role=Stopped pulumi-staged=web",
@@ -252,7 +252,7 @@ test("a group whose member was made again has work to do, though its inputs are 
   assert.equal((await resourceGroup.diff("web", outs, group)).changes, false);
 });
 
-test("a group that is to have another id takes over the members that it has", async () => {
+test("a group whose id changes keeps its members", async () => {
   const { group, outs } = await made(["a", "b"]);
   const { failures } = await resourceGroup.check(outs, {
     ...group,
@@ -261,7 +261,7 @@ test("a group that is to have another id takes over the members that it has", as
   assert.deepEqual(failures, []);
 });
 
-test("what names a resource that was made again has to name it anew, though its inputs are the same", async () => {
+test("an object with unchanged inputs has a diff if it refers to a recreated resource", async () => {
   const { cluster, connection, replace } = await made(["a", "b"]);
   cluster.tags.set("night", ["a", "b"]);
   const inputs = { connection, resourceId: "night", resources: ["a", "b"] };
@@ -272,7 +272,7 @@ test("what names a resource that was made again has to name it anew, though its 
   assert.equal(await compared(), true);
 });
 
-test("so does what names a group that was made again", async () => {
+test("an object with unchanged inputs has a diff if it refers to a recreated group", async () => {
   const { cluster, connection, group, outs } = await made(["a", "b"]);
   cluster.tags.set("night", ["web", "a"]);
   const inputs = { connection, resourceId: "night", resources: ["web", "a"] };
@@ -281,7 +281,7 @@ test("so does what names a group that was made again", async () => {
   assert.equal((await tag.diff("night", inputs, inputs)).changes, true);
 });
 
-test("what stands alone, and an operator has disabled, is made again disabled", async () => {
+test("a standalone resource that an operator disabled is recreated disabled", async () => {
   const { cluster, connection } = newCluster();
   const inputs = {
     ...{ connection, resourceId: "a", ip: "192.0.2.30" },
@@ -295,7 +295,7 @@ test("what stands alone, and an operator has disabled, is made again disabled", 
   assert.deepEqual(cluster.primitive("a")?.meta, { "target-role": "Stopped" });
 });
 
-test("so is one that gets another id", async () => {
+test("a disabled resource stays disabled when its id changes", async () => {
   const { cluster, connection } = newCluster();
   const inputs = {
     ...{ connection, resourceId: "a", ip: "192.0.2.30" },
@@ -310,7 +310,7 @@ test("so is one that gets another id", async () => {
   assert.equal(cluster.runsOn("b"), undefined);
 });
 
-test("so does a fencing level, whose id is of Pacemaker's making", async () => {
+test("a fencing level, whose id is generated, has a diff if its device was recreated", async () => {
   const { connection } = newCluster();
   const device = `<primitive id="plug" class="stonith" type="fence_x"/>`;
   const levels = `<fencing-topology><fencing-level id="fl-one-1" target="one" index="1" devices="plug"/></fencing-topology>`;
@@ -325,7 +325,7 @@ test("so does a fencing level, whose id is of Pacemaker's making", async () => {
   assert.equal(await changed("two"), false);
 });
 
-test("so does a constraint on a tag, which goes with the last that it names", async () => {
+test("a constraint on a tag has a diff if it was removed with the tag's last resource", async () => {
   const { connection } = newCluster();
   const both = ["a", "b"];
   const text = cibWith(
@@ -345,7 +345,7 @@ test("so does a constraint on a tag, which goes with the last that it names", as
   assert.deepEqual(found, [false, true]);
 });
 
-test("a constraint that gets another score is never missing in between", async () => {
+test("a constraint whose score changes is never missing during the replacement", async () => {
   const { cluster, connection } = newCluster();
   cluster.edit("resource create a ocf:heartbeat:Dummy");
   const inputs = (score: string) => ({
@@ -363,8 +363,8 @@ test("a constraint that gets another score is never missing in between", async (
   assert.equal(cluster.commits.length, length);
 });
 
-// As Pulumi does with what is tainted: it asks for no diff.
-test("nor is one that is made anew under the same id", async () => {
+// Pulumi replaces a tainted resource without calling diff.
+test("a constraint that is recreated under the same id is never missing", async () => {
   const { cluster, connection } = newCluster();
   cluster.edit("resource create a ocf:heartbeat:Dummy");
   const inputs = (score: string) => ({
@@ -383,7 +383,7 @@ test("nor is one that is made anew under the same id", async () => {
   assert.doesNotMatch(cluster.constraints, /id="ban"/);
 });
 
-test("what fails to start since a constraint was made anew is no success", async () => {
+test("recreating a constraint fails if a running resource then fails to start", async () => {
   const { cluster, connection } = newCluster();
   cluster.edit("resource create a ocf:heartbeat:Dummy");
   const inputs = (score: string) => ({
@@ -401,11 +401,11 @@ test("what fails to start since a constraint was made anew is no success", async
   cluster.edit("resource meta a target-role=");
   await assert.rejects(
     locationConstraint.create(news),
-    /a ran before, and has failed to start since/,
+    /a, which was running before the change, now fails to start/,
   );
 });
 
-describe("what moves on from one constraint to the next", () => {
+describe("a placement that moves from one constraint to another", () => {
   const both = () => {
     const { cluster, connection } = newCluster();
     cluster.edit("resource create a ocf:heartbeat:Dummy");
@@ -415,7 +415,7 @@ describe("what moves on from one constraint to the next", () => {
     return { cluster, on };
   };
 
-  test("is taken while the one before still says it", async () => {
+  test("is accepted while the old constraint still has it", async () => {
     const { cluster, on } = both();
     const [olds, news] = [on("one", "node-02"), on("one", "node-01")];
     const added = on("two", "node-02");
@@ -432,7 +432,7 @@ describe("what moves on from one constraint to the next", () => {
     assert.match(cluster.constraints, /id="two"[^>]* node="node-02"/);
   });
 
-  test("but what a program declares twice is told", async () => {
+  test("is refused if the program declares it twice", async () => {
     const { on } = both();
     const one = on("one", "node-02");
     await locationConstraint.create(one);
@@ -441,7 +441,10 @@ describe("what moves on from one constraint to the next", () => {
       {},
       on("two", "node-02"),
     );
-    assert.match(failures[0]?.reason ?? "", /one in the cluster says the same/);
+    assert.match(
+      failures[0]?.reason ?? "",
+      /the cluster already has an equivalent constraint, one\./,
+    );
   });
 });
 
@@ -496,7 +499,7 @@ async function bannedFrom(
   return state;
 }
 
-describe("a constraint that was made with its resource", () => {
+describe("a constraint that was created with its resource", () => {
   const own = (connection: Connection) => ({
     ...{ connection, resourceId: "a", agent: "ocf:heartbeat:Dummy" },
   });
@@ -510,20 +513,20 @@ describe("a constraint that was made with its resource", () => {
     return { cluster, connection, left };
   };
 
-  test("goes with it, not before", async () => {
+  test("is removed with the resource, not before", async () => {
     const { connection, left } = withA();
     const parent = "Clone";
     assert.equal(await left(await bannedFrom(connection, { parent })), true);
   });
 
-  test("goes by itself where the resource stays", async () => {
+  test("is removed on its own if the resource stays", async () => {
     const { connection, left } = withA();
     const state = await bannedFrom(connection, { parent: "Primitive" });
     await primitive.check(own(connection), own(connection));
     assert.equal(await left(state), false);
   });
 
-  test("also where the connection is another one now", async () => {
+  test("is removed on its own even if the connection has changed", async () => {
     const { connection, left } = withA();
     const state = await bannedFrom(connection, { parent: "Primitive" });
     const hosts = [...connection.hosts].reverse();
@@ -532,7 +535,7 @@ describe("a constraint that was made with its resource", () => {
     assert.equal(await left(state), false);
   });
 
-  test("does not stay on a group that is left to others", async () => {
+  test("does not stay on a group that is left in the cluster for undeclared members", async () => {
     const { cluster, connection } = await made(["a", "b"]);
     cluster.edit(
       "resource create theirs ocf:heartbeat:Dummy",
@@ -553,7 +556,7 @@ describe("a constraint that was made with its resource", () => {
   });
 });
 
-test("what ties an address to somebody else's clone comes back with it, alone or in a group", async () => {
+test("constraints between an address and an undeclared clone are restored with the address, in a group or not", async () => {
   const { cluster, connection, replace, runs } = await made(["a", "b"]);
   cluster.edit("resource create ha ocf:pacemaker:Dummy");
   cluster.edit("resource clone ha");
@@ -575,7 +578,7 @@ test("what ties an address to somebody else's clone comes back with it, alone or
     assert.match(cluster.constraints, new RegExp(`"colocation-${id}-ha`));
 });
 
-test("an operator's ban binds what was replaced, itself or its group", async () => {
+test("an operator's ban on a resource or its group still applies after a replacement", async () => {
   const setting = await made(["a"]);
   const { cluster, inputs, connection } = setting;
   const ban = (id: string) =>
@@ -597,7 +600,7 @@ test("an operator's ban binds what was replaced, itself or its group", async () 
   assert.doesNotMatch(cluster.constraints, /rsc="b"/);
 });
 
-test("so does what an operator has put between two that are replaced at once", async () => {
+test("an operator's constraint between two resources is restored if both are replaced concurrently", async () => {
   const { cluster, connection } = newCluster();
   const address = (resourceId: string, last: number) => ({
     ...{ connection, resourceId, ip: `192.0.2.${last}` },
@@ -613,7 +616,7 @@ test("so does what an operator has put between two that are replaced at once", a
   assert.equal(cluster.constraints.match(/id="theirs"/g)?.length, 1);
 });
 
-test("what starts with a constraint that was made ahead is proved", async () => {
+test("the start of a resource is verified if its constraint was created first", async () => {
   const { cluster, connection } = newCluster();
   const a = {
     ...{ connection, resourceId: "a", ip: "192.0.2.41" },
@@ -665,7 +668,7 @@ for (const atOnce of [true, false])
     assert.equal(cluster.constraints.match(/id="cli-ban-web"/g)?.length, 1);
   });
 
-test("what a person has replaced on a change is replaced", async () => {
+test("a change of an input in replaceOnChanges replaces the resource", async () => {
   const { connection } = newCluster();
   const inputs = {
     ...{ connection, resourceId: "a", ip: "192.0.2.30" },
@@ -682,7 +685,7 @@ test("what a person has replaced on a change is replaced", async () => {
   assert.deepEqual(await replaces("ip"), []);
   assert.deepEqual(await replaces("monitorInterval"), ["monitorInterval"]);
   assert.deepEqual(await replaces("*"), ["monitorInterval"]);
-  // The change of another value is none of this one.
+  // A change of one option does not count as a change of another.
   const labelled = (iflabel: string) => ({
     ...inputs,
     options: { arp_count: "5", iflabel },

@@ -18,7 +18,7 @@ const mistake =
   "- hours=22-6 must go from the lower number to the higher one: to wrap around, write " +
   "(date-spec hours=22-23 or date-spec hours=0-6)";
 const refusal = `[validation] night: the rule "date-spec hours=22-6" is not valid:\n${mistake}\nCorrect "rule". Nothing was changed.`;
-const warning = `warning: night: the rule "date-spec hours=22-6" stays in the cluster, but it is not valid and may not hold when you expect it to:\n${mistake}\n`;
+const warning = `warning: night: the rule "date-spec hours=22-6" stays in the cluster, but it is not valid and may not apply when you expect it to:\n${mistake}\n`;
 
 function setUp(hasRule = false) {
   const { cluster, connection } = newCluster();
@@ -54,7 +54,7 @@ test("a change from one wrong rule to another is refused", async () => {
   );
 });
 
-test("a wrong rule in the state gets a warning, and no node is asked", async () => {
+test("a wrong rule in the state gets a warning, and no node is contacted", async () => {
   const { cluster, inputs } = setUp(true);
   assert.deepEqual(await reasons(inputs, inputs), []);
   assert.equal(person.said, warning);
@@ -73,7 +73,7 @@ test("a constraint with a wrong rule takes other changes and the correction", as
   );
 });
 
-test("a wrong rule in the cluster is taken over with a warning", async () => {
+test("a wrong rule in the cluster is adopted with a warning", async () => {
   assert.deepEqual(await reasons({}, setUp(true).inputs), []);
   assert.ok(person.said.includes(warning), person.said);
 });

@@ -52,7 +52,7 @@ test("scoreAttribute is refused beside score, and without a rule", () => {
     schemaFailures(kind.schema, inputs(more)).map(({ reason }) => reason);
   assert.deepEqual(failures(byAttribute), []);
   assert.deepEqual(failures({ ...byAttribute, score: "INFINITY" }), [
-    "scoreAttribute cannot be given beside score: a rule has either a fixed score or a score attribute",
+    "scoreAttribute cannot be combined with score: a rule has either a fixed score or a score attribute",
   ]);
   assert.deepEqual(failures({ node: "node-01", scoreAttribute: "pingd" }), [
     `scoreAttribute needs a rule that selects the nodes, such as "defined pingd"`,

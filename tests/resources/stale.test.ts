@@ -41,7 +41,7 @@ async function failedOver() {
   return { cluster, inputs, member, web, lone };
 }
 
-test("a run that asks the cluster nothing leaves outputs as they are", async () => {
+test("a run that does not query the cluster leaves the outputs unchanged", async () => {
   const { cluster, inputs, web, lone } = await failedOver();
   const diffs = [
     await resourceGroup.diff("web", web, inputs.web),
@@ -82,7 +82,7 @@ test("an update of the state alone stores the node that the run has seen, and do
   assert.equal(cluster.commits.length, commits);
 });
 
-test("what was left as it is before anything was seen is named", async () => {
+test("names the resources that were diffed before the offline node was noticed", async () => {
   const { inputs, member, lone } = await failedOver();
   await floatingIp.diff("lone", lone, inputs.lone);
   const wanted = { ...inputs.web_ip, monitorInterval: "20s" };
@@ -90,7 +90,7 @@ test("what was left as it is before anything was seen is named", async () => {
   assert.deepEqual(
     told.filter((line) => line.startsWith("warning: cluster")),
     [
-      'warning: cluster: offline: node-01. The others do the work. The outputs of lone are of the time before: "pulumi up --refresh" looks again.',
+      'warning: cluster: offline: node-01. Continuing with the other nodes. The outputs of lone are out of date: run "pulumi up --refresh" to update them.',
     ],
   );
 });

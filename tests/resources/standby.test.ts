@@ -42,8 +42,8 @@ async function made() {
   return { cluster, inputs, ip, service, group, cold };
 }
 
-describe("a group that stands by hot", () => {
-  test("is started by one change, and says where the address is", async () => {
+describe("a hot standby group", () => {
+  test("starts in one change, and reports the node of the address", async () => {
     const { cluster, group } = await made();
     const commands = cluster.commits.at(-1)!.join("\n");
     assert.match(commands, /^resource clone s s-clone\n/);
@@ -52,7 +52,7 @@ describe("a group that stands by hot", () => {
     assert.ok(group.outs.activeNode);
   });
 
-  test("serves on when another service has taken the place of its own", async () => {
+  test("keeps serving after its service is replaced by another", async () => {
     const { cluster, group, service, inputs } = await made();
     for (const { units } of cluster.nodes) units.set("httpd", {});
     await systemdResource.create({
@@ -68,14 +68,14 @@ describe("a group that stands by hot", () => {
     assert.ok(cluster.runsOn("ip"));
   });
 
-  test("gets cold also where its service was changed before, and did not settle", async () => {
+  test("changes to cold standby even if an earlier change of its service did not settle", async () => {
     const { service, inputs, cold } = await made();
     const news = { ...inputs.service, ...cold };
     const { outs } = await systemdResource.update("s", service.outs, news);
     await systemdResource.update("s", { ...outs, incomplete: true }, news);
   });
 
-  test("leaves its members running that are declared to be in none", async () => {
+  test("leaves members running that are now declared without a group", async () => {
     const { cluster, connection } = newCluster();
     for (const { units } of cluster.nodes) units.set("nginx", {});
     const common = { connection, monitorInterval: "30s" };
@@ -95,7 +95,7 @@ describe("a group that stands by hot", () => {
     assert.equal(cluster.runsOn("s"), undefined);
   });
 
-  test("is dissolved after its service, which goes on alone", async () => {
+  test("is deleted after its service has become a standalone resource", async () => {
     const { cluster, service, group, inputs } = await made();
     const alone = { ...inputs.service, group: undefined, standby: undefined };
     await systemdResource.check(service.outs, alone);
@@ -104,7 +104,7 @@ describe("a group that stands by hot", () => {
     assert.ok(cluster.runsOn("s"));
   });
 
-  test("is all right where another address follows its service to another node", async () => {
+  test("succeeds if another address follows its service to another node", async () => {
     const { cluster, ip, service, inputs } = await made();
     cluster.edit("resource create vip ocf:heartbeat:IPaddr2 ip=192.0.2.40");
     cluster.constraints = `<rsc_colocation id="beside" rsc="vip" with-rsc="s-clone" score="INFINITY"/>${cluster.constraints}`;
@@ -130,7 +130,7 @@ describe("a group that stands by hot", () => {
     });
   });
 
-  test("leaves somebody else's address alone where its service gets another id", async () => {
+  test("does not touch an undeclared address when its service's id changes", async () => {
     const { cluster, service, group, inputs } = await made();
     cluster.edit("resource create vip ocf:heartbeat:IPaddr2 ip=192.0.2.40");
     cluster.constraints += `<rsc_colocation id="beside" rsc="vip" with-rsc="s-clone" score="INFINITY"/>`;
@@ -145,14 +145,14 @@ describe("a group that stands by hot", () => {
     assert.ok(cluster.runsOn("ip"));
   });
 
-  test("goes also where a tag names its clone", async () => {
+  test("is deleted even if a tag refers to its clone", async () => {
     const { cluster, group } = await made();
     cluster.tags.set("mail", ["s-clone"]);
     await resourceGroup.delete("web", group.outs);
     assert.equal(cluster.runsOn("s"), undefined);
   });
 
-  test("keeps an operator's ban where its service is made anew", async () => {
+  test("keeps an operator's ban when its service is recreated", async () => {
     const { cluster, service, inputs } = await made();
     const ban = `<rsc_location id="ban" rsc="s-clone" node="node-03" score="-INFINITY"/>`;
     cluster.constraints += ban;
@@ -162,7 +162,7 @@ describe("a group that stands by hot", () => {
     assert.match(cluster.constraints, /"ban"/);
   });
 
-  test("is started again after a deletion that was broken off", async () => {
+  test("is started again after an interrupted delete", async () => {
     const { cluster, group, inputs } = await made();
     for (const id of ["ip", "s"])
       cluster.edit(
@@ -174,13 +174,13 @@ describe("a group that stands by hot", () => {
     for (const id of ["ip", "s"]) assert.ok(cluster.runsOn(id), id);
   });
 
-  test("is the same to a second look", async () => {
+  test("is unchanged when it is read again", async () => {
     const { group } = await made();
     const same = await resourceGroup.read("web", group.outs);
     assert.deepEqual(same.props, group.outs);
   });
 
-  test("is told and mended where others change it", async () => {
+  test("reports and repairs changes made by someone else", async () => {
     const { cluster, group, inputs } = await made();
     cluster.edit("resource meta s-clone interleave=false");
     cluster.constraints = cluster.constraints.replace(/<rsc_order[^<]*\/>/, "");
@@ -189,7 +189,7 @@ describe("a group that stands by hot", () => {
     assert.equal(found.props!.incomplete, true);
     assert.match(
       person.said,
-      /web: does not stand by as declared: the constraint order-s-clone-ip-mandatory is gone; interleave of s-clone is false/,
+      /web: the hot standby differs from what is declared: the constraint order-s-clone-ip-mandatory is missing; interleave of s-clone is false/,
     );
     const after = await resourceGroup.update("web", found.props!, inputs.group);
     assert.ok(!("incomplete" in after.outs));
@@ -197,7 +197,7 @@ describe("a group that stands by hot", () => {
     assert.equal(cluster.primitive("s")?.clone?.interleave, "true");
   });
 
-  test("is made again disabled where an operator had disabled it", async () => {
+  test("is recreated disabled if an operator had disabled it", async () => {
     const { cluster, group, inputs } = await made();
     cluster.edit("resource meta s-clone target-role=Stopped");
     await resourceGroup.delete("web", group.outs);
@@ -205,7 +205,7 @@ describe("a group that stands by hot", () => {
     assert.equal(cluster.primitive("s")?.clone?.["target-role"], "Stopped");
   });
 
-  test("becomes a group and hot again by one change each, and nothing of it stays", async () => {
+  test("switches to cold and back to hot in one change each, leaving nothing behind", async () => {
     const { cluster, group, service, inputs, cold } = await made();
     await systemdResource.update("s", service.outs, {
       ...inputs.service,
@@ -230,7 +230,7 @@ describe("a group that stands by hot", () => {
     assert.ok(cluster.primitive("s")?.clone);
   });
 
-  test("is removed once all of it has stopped", async () => {
+  test("is removed after all its members have stopped", async () => {
     const { cluster, group, service, ip } = await made();
     await resourceGroup.delete("web", group.outs);
     const [stop, remove] = cluster.commits
@@ -245,7 +245,7 @@ describe("a group that stands by hot", () => {
     assert.equal(cluster.constraints, "");
   });
 
-  test("a clone that somebody else has made is refused before anything is stopped", async () => {
+  test("refuses an undeclared clone before anything is stopped", async () => {
     const { cluster, connection } = newCluster();
     for (const { units } of cluster.nodes) units.set("nginx", {});
     cluster.edit("resource create s systemd:nginx", "resource clone s s-clone");
@@ -265,7 +265,7 @@ describe("a group that stands by hot", () => {
     );
   });
 
-  test("Postfix that could not run without the address is refused, in preview and when it is made, and nothing stops", async () => {
+  test("refuses a Postfix that needs the address, in preview and in create, and stops nothing", async () => {
     const { cluster, connection } = newCluster();
     for (const { units } of cluster.nodes)
       units.set("postfix", { ActiveState: "active", UnitFileState: "enabled" });
@@ -285,7 +285,7 @@ describe("a group that stands by hot", () => {
     for (const refusal of refusals)
       assert.match(
         refusal,
-        /^\[conflict\] s: Postfix cannot stand by hot:\n- on node-02: inet_interfaces names 192\.0\.2\.31, .*\nOr set standby to "cold"\. Nothing was changed\.$/,
+        /^\[conflict\] s: Postfix cannot run as a hot standby:\n- on node-02: inet_interfaces contains 192\.0\.2\.31, .*\nAlternatively, set standby to "cold"\. Nothing was changed\.$/,
       );
     assert.deepEqual(
       cluster.log.filter((line) => /systemctl (stop|disable)/.test(line)),
@@ -294,7 +294,7 @@ describe("a group that stands by hot", () => {
   });
 });
 
-test("its address is made again, and bound once", async () => {
+test("recreates its address with a single colocation constraint", async () => {
   const { cluster, inputs } = await made();
   await floatingIp.delete("ip", inputs.ip);
   await floatingIp.create(inputs.ip);
@@ -308,7 +308,7 @@ for (const order of [
   ["ip", "s"],
   ["s", "ip"],
 ])
-  test(`both of its members are made again by one change, ${order.join(" first, then ")}`, async () => {
+  test(`recreates both members in one change, ${order.join(" first, then ")}`, async () => {
     const { cluster, inputs, ip, service } = await made();
     await systemdResource.delete("s", service.outs);
     await floatingIp.delete("ip", ip.outs);
@@ -327,7 +327,7 @@ for (const order of [
     assert.ok(cluster.runsOn("s"));
   });
 
-test("its address, made again, waits for a service that is still being deleted", async () => {
+test("makes a recreated address wait for a service that is still being deleted", async () => {
   const { cluster, inputs, ip, service } = await made();
   await floatingIp.check({}, inputs.ip);
   await systemdResource.check({}, inputs.service);

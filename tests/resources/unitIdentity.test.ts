@@ -1,4 +1,4 @@
-/** Which unit a name means, who else manages it, and what goes with it. */
+/** Resolving unit names, detecting other resources that manage a unit, and finding the units that stop with it. */
 import { newCluster } from "./fakeSsh";
 import { listen } from "./person";
 import test from "node:test";
@@ -33,7 +33,7 @@ const maria = {
   WantedBy: "multi-user.target",
 };
 
-test("an alias is registered and disabled by its unit's own name, also once systemd knows it no more", async () => {
+test("an alias is registered and disabled under the unit's real name, even after systemd drops the alias", async () => {
   const { cluster, inputs } = setting({ maria }, "mysqldemo");
   const { outs } = await systemdResource.create(inputs);
   assert.equal(outs.registeredUnit, "maria");
@@ -41,7 +41,7 @@ test("an alias is registered and disabled by its unit's own name, also once syst
   assert.ok(!cluster.log.some((line) => /disable.*mysqldemo/.test(line)));
   assert.match(
     person.said,
-    /own: its unit "mysqldemo" is another name of maria\.service/,
+    /own: its unit "mysqldemo" is an alias of maria\.service/,
   );
 
   const read = await systemdResource.read("own", outs);
@@ -58,19 +58,19 @@ test("an alias is registered and disabled by its unit's own name, also once syst
   assert.equal(updated.outs.registeredUnit, "maria");
 });
 
-test("what runs by an alias is taken over only when it may be changed", async () => {
+test('a resource that uses an alias is adopted only with adopt: "update"', async () => {
   const { cluster, inputs, refusal } = setting({ maria }, "mysqldemo");
   cluster.edit("resource create own systemd:mysqldemo op monitor interval=30s");
   assert.match(
     (await refusal())!,
-    /its agent is systemd:mysqldemo, declared is systemd:maria[^]*set adopt to "update"/,
+    /its agent is systemd:mysqldemo, but the program declares systemd:maria[^]*set adopt to "update"/,
   );
   assert.equal(await refusal({ adopt: "update" }), undefined);
   await systemdResource.create({ ...inputs, adopt: "update" });
   assert.equal(cluster.primitive("own")?.agent, "systemd:maria");
 });
 
-test("with its suffix, it is the same unit: taken over untouched", async () => {
+test("a unit name with its suffix is the same unit, and is adopted unchanged", async () => {
   const { cluster, inputs } = setting({ demo: {} }, "demo");
   cluster.edit(
     "resource create own systemd:demo.service op monitor interval=30s",
@@ -88,11 +88,11 @@ for (const [agent, unit, units] of [
   ["lsb:demo", "demo", { demo: { UnitFileState: "generated" } }],
   ["systemd:demo.service", "demo", { demo: {} }],
 ] as [string, string, Record<string, FakeUnit>][])
-  test(`${agent} is the manager of ${unit}: no second one, in preview and in create`, async () => {
+  test(`preview and create refuse ${unit} if ${agent} already manages it`, async () => {
     const { cluster, inputs, refusal } = setting(units, unit);
     cluster.edit(`resource create other ${agent}`);
     const words = new RegExp(
-      `^\\[conflict\\] own: the cluster's resource other manages ${agent} already\\.`,
+      `^\\[conflict\\] own: the cluster's resource other already manages ${agent}\\.`,
     );
     assert.match((await refusal())!, words);
     await assert.rejects(systemdResource.create(inputs), words);
@@ -113,30 +113,30 @@ const wrapper = {
 const instance = { ActiveState: "active", WantedBy: "pg.service" };
 const instances = { "pg@a": instance, "pg@b": instance };
 
-test("a wrapper and its instance have one manager", async () => {
+test("a wrapper and its instance cannot be managed by different resources", async () => {
   for (const [agent, unit] of [
     ["systemd:pg", "pg@a"],
     ["systemd:pg@a", "pg"],
   ] as const) {
     const { cluster, refusal } = setting({ pg: wrapper, ...instances }, unit);
     cluster.edit(`resource create other ${agent}`);
-    assert.match((await refusal())!, /resource other manages/);
+    assert.match((await refusal())!, /resource other already manages/);
   }
 });
 
-test("two instances of a wrapper may have one each", async () => {
+test("two instances of a wrapper can be managed by different resources", async () => {
   const { cluster, inputs } = setting({ pg: wrapper, ...instances }, "pg@a");
   cluster.edit("resource create other systemd:pg@b");
   await systemdResource.create(inputs);
   assert.equal(cluster.primitive("own")?.agent, "systemd:pg@a");
 });
 
-test("a wrapper that others run by is left running; enabled, it is refused unless they start by themselves", async () => {
+test("a wrapper with other instances is left running, and is refused if only it starts them at boot", async () => {
   const enabled = { ...wrapper, UnitFileState: "enabled" };
   const refused = setting({ pg: enabled, ...instances }, "pg@a");
   assert.match(
     (await refused.refusal())!,
-    /own: pg must not start pg@a at boot, but it is all that starts pg@b\.service there/,
+    /own: pg must not start pg@a at boot, but it is the only unit that starts pg@b\.service there/,
   );
   const own = { ...instance, WantedBy: "pg.service multi-user.target" };
   const { cluster, inputs } = setting(
@@ -155,7 +155,7 @@ test("a wrapper that others run by is left running; enabled, it is refused unles
   );
 });
 
-test("what a stop takes along is refused, directly or by way of another unit; what is down is no loss", async () => {
+test("refuses a stop that would also stop other running units, directly or indirectly", async () => {
   const units = {
     base: { ActiveState: "active", BoundBy: "middle.target" },
     "middle.target": {
@@ -168,7 +168,7 @@ test("what a stop takes along is refused, directly or by way of another unit; wh
   const { refusal } = setting(units, "base");
   assert.match(
     (await refusal())!,
-    /and with it systemd stops top\.service there\./,
+    /but then systemd would also stop top\.service there\./,
   );
   const idle = setting(
     { ...units, base: { BoundBy: "middle.target" } },
@@ -177,7 +177,7 @@ test("what a stop takes along is refused, directly or by way of another unit; wh
   assert.equal(await idle.refusal(), undefined);
 });
 
-test("what a wrapper starts beside its instance does not come back with that", async () => {
+test("leaves a wrapper running if its helper would not restart with the instance", async () => {
   const both = "pg@a.service helper.service";
   const { cluster, inputs } = setting(
     {
@@ -199,7 +199,7 @@ test("what a wrapper starts beside its instance does not come back with that", a
   );
 });
 
-test("a helper that only the unit starts comes back with it", async () => {
+test("accepts a helper that only the unit starts, because it restarts with the unit", async () => {
   const units = (more = {}) => ({
     base: {
       ...{ ActiveState: "active", Requires: "helper.service" },
@@ -209,10 +209,13 @@ test("a helper that only the unit starts comes back with it", async () => {
   });
   assert.equal(await setting(units(), "base").refusal(), undefined);
   const wanted = units({ WantedBy: "multi-user.target" });
-  assert.match((await setting(wanted, "base").refusal())!, /stops helper/);
+  assert.match(
+    (await setting(wanted, "base").refusal())!,
+    /would also stop helper/,
+  );
 });
 
-test("a socket that triggers the unit goes with it", async () => {
+test("accepts that a socket that triggers the unit stops with it", async () => {
   const { refusal } = setting(
     {
       base: {
@@ -227,23 +230,23 @@ test("a socket that triggers the unit goes with it", async () => {
   assert.equal(await refusal(), undefined);
 });
 
-test("an agent that may run the same program is named, and the one that runs Postfix is refused", async () => {
+test("warns of an agent that may run the same service, and refuses the Postfix agent", async () => {
   const { cluster, inputs } = setting({ nginx: {} }, "nginx");
   cluster.edit("resource create web ocf:heartbeat:nginx");
   await systemdResource.create(inputs);
   assert.match(
     person.said,
-    /own: the cluster's resource web \(ocf:heartbeat:nginx\) may run the service of nginx as well\./,
+    /own: the cluster's resource web \(ocf:heartbeat:nginx\) may run the same service as nginx\./,
   );
   const mail = setting({ postfix: {} }, "postfix");
   mail.cluster.edit("resource create theirs ocf:heartbeat:postfix");
   assert.match(
     (await mail.refusal())!,
-    /own: the cluster's resource theirs \(ocf:heartbeat:postfix\) runs the service of postfix already, without its unit\./,
+    /own: the cluster's resource theirs \(ocf:heartbeat:postfix\) already runs the same service as postfix, without using the systemd unit\./,
   );
 });
 
-test("a service with other work that has the unit started is named, and left alone", async () => {
+test("warns of an unrelated service that starts the unit, and does not touch it", async () => {
   const { cluster, inputs } = setting(
     {
       demo: { WantedBy: "setup.service" },

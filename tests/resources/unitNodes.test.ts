@@ -1,4 +1,4 @@
-/** On which nodes a systemd unit is stopped and disabled, and what is said of the others. */
+/** The nodes on which a systemd unit is stopped and disabled, and the warnings about the other nodes. */
 import { newCluster } from "./fakeSsh";
 import { listen } from "./person";
 import { failed, type FakeNode } from "../transaction/fakeCluster";
@@ -43,7 +43,7 @@ function answersOf(
     argv[0] === tool ? answer() : before?.(argv, options);
 }
 
-test("a node that is cut off from the others is not written to, and is done later", async () => {
+test("a partitioned node is not changed, and is processed later", async () => {
   const { cluster, inputs } = setting();
   cluster.nodes[2]!.online = false;
   const { outs } = await systemdResource.create(inputs);
@@ -52,7 +52,7 @@ test("a node that is cut off from the others is not written to, and is done late
   assert.match(person.said, /could not be stopped and disabled on node-03/);
 });
 
-test("a node whose Pacemaker is down, and whose ssh answers, is done at once", async () => {
+test("a node whose Pacemaker is down is processed immediately if SSH works", async () => {
   const { cluster, inputs } = setting();
   const third = cluster.nodes[2]!;
   third.online = false;
@@ -69,7 +69,7 @@ test("a node whose Pacemaker is down, and whose ssh answers, is done at once", a
   assert.equal(outs.pendingNodes, undefined);
 });
 
-test("a host without Pacemaker that is none of the offline nodes is left alone", async () => {
+test("a host without Pacemaker is not touched unless it is one of the offline nodes", async () => {
   const { cluster, inputs } = setting();
   const third = cluster.nodes[2]!;
   third.online = false;
@@ -93,14 +93,14 @@ test("a host that is a node of another cluster is refused before anything is tou
   }));
   await assert.rejects(systemdResource.create(inputs), {
     message:
-      "[configuration] mail: 192.0.2.13:22 is the node db-1, and the cluster has only node-01, node-02, node-03. " +
+      "[configuration] mail: 192.0.2.13:22 is the node db-1, but the cluster's only nodes are node-01, node-02, node-03. " +
       "Correct connection.hosts. Nothing was changed.",
   });
   assert.deepEqual(cluster.nodes.map(isOff), [false, false, false]);
   assert.deepEqual(cluster.commits, []);
 });
 
-test("a host that is down does not hold up what is done on the others", async () => {
+test("a host that is down does not delay the other hosts", async () => {
   const { cluster, inputs } = setting();
   const third = cluster.nodes[2]!;
   third.online = false;
@@ -112,7 +112,7 @@ test("a host that is down does not hold up what is done on the others", async ()
   assert.deepEqual(outs.pendingNodes, ["node-03"]);
 });
 
-test("a connection that is lost under systemctl is looked at again", async () => {
+test("checks the unit again if the connection is lost during systemctl", async () => {
   const { cluster, inputs } = setting();
   const first = cluster.nodes[0]!;
   first.answer = async (argv, options) => {
@@ -124,7 +124,7 @@ test("a connection that is lost under systemctl is looked at again", async () =>
   assert.deepEqual(cluster.nodes.map(isOff), [true, true, true]);
 });
 
-test("a script for SysV's init is disabled with its links", async () => {
+test("a SysV init script is disabled together with its links", async () => {
   const { cluster, inputs } = setting();
   for (const node of cluster.nodes) {
     node.units.set("postfix", {
@@ -154,7 +154,7 @@ test("a script for SysV's init is disabled with its links", async () => {
     );
 });
 
-test("what Podman has made of a container can only be stopped", async () => {
+test("a unit that Podman generated is stopped but not disabled", async () => {
   const { cluster, inputs } = setting();
   for (const node of cluster.nodes) {
     node.units.set("postfix", {
@@ -174,7 +174,7 @@ test("what Podman has made of a container can only be stopped", async () => {
   assert.match(person.said, /starts on node-01 at every boot/);
 });
 
-test("a socket that the service requires is not to be stopped under it", async () => {
+test("does not advise stopping a socket that the service requires", async () => {
   for (const UnitFileState of ["enabled", "disabled"]) {
     const { cluster, inputs } = setting();
     for (const node of cluster.nodes) {
@@ -191,12 +191,15 @@ test("a socket that the service requires is not to be stopped under it", async (
     await systemdResource.create(inputs);
     const said = person.said.slice(before);
     if (UnitFileState === "enabled")
-      assert.match(said, /"systemctl disable postfix\.socket" there ends it/);
+      assert.match(
+        said,
+        /"systemctl disable postfix\.socket" there to prevent this/,
+      );
     else assert.doesNotMatch(said, /postfix\.socket/);
   }
 });
 
-test("a socket that would start the service beside the cluster is named", async () => {
+test("warns of a socket that would start the service outside the cluster's control", async () => {
   const { cluster, inputs } = setting();
   for (const node of cluster.nodes.slice(0, 2)) {
     node.units.set("postfix", {
@@ -208,12 +211,12 @@ test("a socket that would start the service beside the cluster is named", async 
   await systemdResource.create(inputs);
   assert.match(
     person.said,
-    /^warning: mail: its unit can still be started by postfix\.socket on node-01, node-02, beside the cluster: "systemctl disable --now postfix\.socket" there ends it\.$/m,
+    /^warning: mail: its unit can still be started by postfix\.socket on node-01, node-02, outside the cluster's control\. Run "systemctl disable --now postfix\.socket" there to prevent this\.$/m,
   );
   assert.doesNotMatch(person.said, /other\.timer/);
 });
 
-test("a service that takes this one down where it stops is named, as long as it is used", async () => {
+test("warns of a service whose stop also stops this one, if that service is in use", async () => {
   const { cluster, inputs } = setting();
   for (const node of cluster.nodes) {
     node.units.set("web@mx", { PartOf: "web.service idle.service some.slice" });
@@ -224,12 +227,12 @@ test("a service that takes this one down where it stops is named, as long as it 
   await systemdResource.create({ ...inputs, unit: "web@mx" });
   assert.match(
     person.said,
-    /^warning: mail: systemd stops web@mx\.service wherever web\.service stops \(PartOf= in its \[Unit\] section, on node-01, node-02\), also where Pacemaker or an upgrade stops that: /m,
+    /^warning: mail: systemd stops web@mx\.service whenever web\.service stops \(PartOf= in its \[Unit\] section, on node-01, node-02\), even if Pacemaker or an upgrade stops web\.service\. /m,
   );
   assert.doesNotMatch(person.said, /idle\.service/);
 });
 
-test("a wrapper of several instances is refused: none of them is the service", async () => {
+test("refuses a wrapper of several instances", async () => {
   const { cluster, inputs } = setting();
   for (const node of cluster.nodes)
     node.units.set("postfix", {
@@ -243,13 +246,13 @@ test("a wrapper of several instances is refused: none of them is the service", a
     {
       message:
         '[cluster] mail: "postfix" on node-01 is an empty wrapper for several units: postfix@-, postfix@out. It would count as ' +
-        'running whatever became of them, so give as "unit" the one that Pacemaker shall run. Nothing was changed.',
+        'running even if they failed, so set "unit" to the one that Pacemaker should run. Nothing was changed.',
     },
   );
   assert.deepEqual(cluster.commits, []);
 });
 
-test("what runs elsewhere while an operator keeps Pacemaker from acting is theirs", async () => {
+test("leaves a unit running on another node while an operator has made the resource unmanaged", async () => {
   const { cluster, inputs } = setting();
   const { outs } = await systemdResource.create({
     ...inputs,
@@ -273,11 +276,11 @@ test("what runs elsewhere while an operator keeps Pacemaker from acting is their
   assert.equal(second!.units.get("postfix")!.ActiveState, "active");
   assert.match(
     person.said,
-    /mail: postfix runs on node-02 without Pacemaker, which would not start it now \(mail is unmanaged\); left so\./,
+    /mail: postfix runs on node-02 outside the cluster's control\. It was left running, because Pacemaker would not start it now \(mail is unmanaged\)\./,
   );
 });
 
-test("what the cluster has moved while the nodes were looked at is not stopped", async () => {
+test("does not stop a service that the cluster moved while the nodes were inspected", async () => {
   const { cluster, inputs } = setting();
   const alone = { ...inputs, group: undefined };
   const { outs } = await systemdResource.create(alone);
@@ -304,7 +307,7 @@ test("what the cluster has moved while the nodes were looked at is not stopped",
   assert.equal(now.units.get("postfix")!.ActiveState, "active");
 });
 
-test("followWrapper, once it is set, has the instance run in the wrapper's place", async () => {
+test("setting followWrapper runs the instance instead of the wrapper", async () => {
   const { cluster, inputs } = setting();
   for (const node of cluster.nodes) {
     node.units.set("postfix", {
@@ -326,7 +329,7 @@ test("followWrapper, once it is set, has the instance run in the wrapper's place
   assert.equal(updated.outs.registeredUnit, "postfix@-");
 });
 
-test("the instance that runs for a wrapper is in the state, also where it does not start", async () => {
+test("stores the wrapper's instance in the state even if it does not start", async () => {
   const { cluster, inputs } = setting();
   for (const node of cluster.nodes) {
     node.units.set("postfix", {
@@ -345,7 +348,7 @@ test("the instance that runs for a wrapper is in the state, also where it does n
   );
 });
 
-test("a wrapper that is taken over is left so, and said", async () => {
+test("an adopted wrapper is left unchanged, with a warning", async () => {
   const { cluster, inputs } = setting();
   for (const node of cluster.nodes) {
     node.units.set("postfix", {
@@ -364,11 +367,11 @@ test("a wrapper that is taken over is left so, and said", async () => {
   assert.equal(cluster.primitive("mail")?.agent, "systemd:postfix");
   assert.match(
     person.said,
-    /mail: runs systemd:postfix, which is an empty wrapper: it counts as running whatever becomes of postfix@-; left so\. Set unit to "postfix@-" to have that one run instead\./,
+    /mail: runs systemd:postfix, which is an empty wrapper: it is reported as running regardless of the state of postfix@-\. It is left unchanged\. Set unit to "postfix@-" to run that unit instead\./,
   );
 });
 
-test("what systemd does to others with it is said of a new one, and asked for no more once Pacemaker runs it", async () => {
+test("reports a new unit's effects on other units, and skips those queries once Pacemaker runs it", async () => {
   const { cluster, inputs } = setting();
   for (const { units } of cluster.nodes) {
     Object.assign(units.get("postfix")!, {
@@ -401,7 +404,7 @@ test("what systemd does to others with it is said of a new one, and asked for no
   assert.equal(asked(), before);
 });
 
-test("a unit that is linked from elsewhere stays so: the cluster could not start it any more", async () => {
+test("restores the link of a linked unit, which the cluster needs to start it", async () => {
   const { cluster, inputs } = setting();
   const first = cluster.nodes[0]!;
   const links: string[] = [];
@@ -421,7 +424,7 @@ test("a unit that is linked from elsewhere stays so: the cluster could not start
   assert.match(person.said, /postfix is no longer linked .* on node-01, and/);
 });
 
-test("a unit whose link could not be made again is not disabled", async () => {
+test("does not disable a unit whose link cannot be restored", async () => {
   const { cluster, inputs } = setting();
   const first = cluster.nodes[0]!;
   first.answer = (argv) =>
@@ -437,7 +440,7 @@ test("a unit whose link could not be made again is not disabled", async () => {
   assert.equal(first.units.get("postfix")?.UnitFileState, "enabled");
 });
 
-test("what ran by itself does so again where its creation is undone", async () => {
+test("restarts a previously running unit when the creation is rolled back", async () => {
   const { cluster, inputs } = setting();
   const [first] = cluster.nodes;
   for (const node of cluster.nodes.slice(1))
@@ -451,7 +454,7 @@ test("what ran by itself does so again where its creation is undone", async () =
   assert.deepEqual([UnitFileState, ActiveState], ["enabled", "active"]);
 });
 
-test("a static unit that starts at every boot is told of", async () => {
+test("warns of a static unit that starts at every boot", async () => {
   const { cluster, inputs } = setting();
   for (const node of cluster.nodes)
     node.units.set("postfix", {
@@ -460,7 +463,7 @@ test("a static unit that starts at every boot is told of", async () => {
       WantedBy: "multi-user.target",
     });
   await systemdResource.check({}, inputs);
-  assert.match(person.said, /postfix starts on node-01 at every boot, beside/);
+  assert.match(person.said, /postfix starts on node-01 at every boot, outside/);
 });
 
 test("with one node down, a guest node need not be reached", async () => {
@@ -474,7 +477,7 @@ test("with one node down, a guest node need not be reached", async () => {
   assert.match(person.said, /was not stopped and disabled on guest/);
 });
 
-test("what must stop first, and is the cluster's, is not to be stopped by hand", async () => {
+test("advises pcs instead of systemctl to stop a dependent unit that the cluster manages", async () => {
   const { cluster, inputs } = setting();
   for (const { units } of cluster.nodes) {
     Object.assign(units.get("postfix")!, { ConsistsOf: "postfix@mx.service" });

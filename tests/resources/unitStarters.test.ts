@@ -20,10 +20,12 @@ function inputsWith(units: Record<string, object>, unit = "demo") {
 }
 
 const warnings = () =>
-  person.said.split("\n").filter((line) => line.includes("beside the cluster"));
+  person.said
+    .split("\n")
+    .filter((line) => line.includes("outside the cluster's control"));
 
 const start =
-  "warning: web: systemd can still start its unit on node-01, node-02, beside the cluster: ";
+  "warning: web: systemd can still start its unit on node-01, node-02, outside the cluster's control: ";
 
 for (const verb of ["preview", "up"])
   test(`${verb} warns of a unit that upholds the service`, async () => {
@@ -49,7 +51,7 @@ for (const [property, name, state, expected] of [
     "OnSuccessOf",
     "other.service",
     { TriggeredBy: "other.timer" },
-    "whenever it ends (OnSuccess=)",
+    "whenever it exits successfully (OnSuccess=)",
   ],
   ["BoundBy", "other.service", enabled, '"systemctl disable other.service"'],
   ["WantedBy", "other.target", active, "(Wants=)"],

@@ -39,7 +39,7 @@ async function setting(greeting: string) {
 }
 
 describe("verify", () => {
-  test("has a passive node talk with the address of a group that has started", async () => {
+  test("checks the address of a started group from a passive node", async () => {
     const { cluster, group } = await setting("220 mail.example.org ESMTP");
     await resourceGroup.create(group);
     const [talk, ...more] = cluster.log.filter((line) =>
@@ -57,15 +57,15 @@ describe("verify", () => {
     });
   });
 
-  test("fails the change with what was said", async () => {
+  test("fails the change with the SMTP transcript", async () => {
     const { group } = await setting("220 other.example.org ESMTP");
     await assert.rejects(
       resourceGroup.create(group),
-      /\[cluster\] smtp is Started on node-01, but seen from outside it does not answer as "verify" says:\n- 192\.0\.2\.25, port 25, seen from node-02: the greeting is "other\.example\.org ESMTP", and must hold "mail\.example\.org"\n {4}< 220 other\.example\.org ESMTP\n/,
+      /\[cluster\] smtp is Started on node-01, but does not respond to an SMTP client as "verify" specifies:\n- 192\.0\.2\.25, port 25, seen from node-02: the greeting is "other\.example\.org ESMTP", but must contain "mail\.example\.org"\n {4}< 220 other\.example\.org ESMTP\n/,
     );
   });
 
-  test("talks after a change of a member too, though nothing of the group changes", async () => {
+  test("checks again after a member changes, although the group is unchanged", async () => {
     const { address, group, says, talks } = await setting(
       "220 mail.example.org ESMTP",
     );
@@ -81,7 +81,7 @@ describe("verify", () => {
     assert.equal(talks(), before + 1);
   });
 
-  test("a refresh tells what is no longer so, and the next update looks again", async () => {
+  test("a refresh warns of a failed check, and the next update checks again", async () => {
     const { group, says } = await setting("220 mail.example.org ESMTP");
     const { outs } = await resourceGroup.create(group);
     const { props: fine } = await resourceGroup.read("smtp", outs);
@@ -91,7 +91,7 @@ describe("verify", () => {
     assert.equal(props!.incomplete, true);
     assert.match(
       person.said,
-      /warning: smtp: is Started on node-01, but seen from outside/,
+      /warning: smtp: is Started on node-01, but does not respond to an SMTP client/,
     );
   });
 });
