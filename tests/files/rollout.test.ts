@@ -1,4 +1,4 @@
-/** Files on their way to the nodes: a node is the Python of this machine, in folders of its own. */
+/** Tests the rollout of files. Each node is simulated by the local Python, working in its own directories. */
 import test from "node:test";
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -89,7 +89,7 @@ const apply = (declared: DeclaredFiles) =>
     previous: undefined,
   });
 
-test("two resources that edit one file at the same time keep each other's lines", async (t) => {
+test("two resources that edit one file concurrently keep each other's lines", async (t) => {
   const { folder, path } = newFile(t, "");
   const cluster = newCluster({ "192.0.2.11": execHere });
   const add = (name: string) =>
@@ -99,7 +99,7 @@ test("two resources that edit one file at the same time keep each other's lines"
   assert.deepEqual(readdirSync(folder), ["a.conf"]);
 });
 
-test("what somebody writes while the files are on their way stays, and is said", async (t) => {
+test("keeps and reports a change that someone else makes during the rollout", async (t) => {
   const { folder, path } = newFile(t, "old\n");
   const cluster = newCluster({ "192.0.2.11": execHere });
   const declared = edited(cluster, "web", path, (text) => {
@@ -107,26 +107,30 @@ test("what somebody writes while the files are on their way stays, and is said",
     return `${text}ours\n`;
   });
   await assert.rejects(apply(declared), {
-    message: /a\.conf on .*: it has changed meanwhile: run this again/,
+    message:
+      /a\.conf on .*: it was modified during this operation: run this again/,
   });
   assert.equal(readFileSync(path, "utf8"), "theirs\n");
   assert.deepEqual(readdirSync(folder), ["a.conf"]);
 });
 
-test("a command that cannot put files to use quotes no secret, neither of the new file nor of the old one", async (t) => {
+test("the error of a failed activation command contains no secret from the new or the old file", async (t) => {
   const { path } = newFile(t, "password = canary-old\n");
   const cluster = newCluster({ "192.0.2.11": execHere });
   const edit = () => "password = canary-new\n";
   const reload = ["/bin/sh", "-c", 'cat "$1"; exit 3', "the reload", path];
   const declared = edited(cluster, "web", path, edit, [reload]);
   const error = await apply(declared).then(() => assert.fail(), String);
-  assert.match(error, /could not be put to use on [^]*"the reload" ended with/);
-  assert.match(error, /The old files are back on [^]*"the reload" ended with/);
+  assert.match(error, /could not be activated on [^]*"the reload" failed with/);
+  assert.match(
+    error,
+    /The old files were restored on [^]*"the reload" failed with/,
+  );
   assert.doesNotMatch(error, /canary/);
   assert.equal(readFileSync(path, "utf8"), "password = canary-old\n");
 });
 
-test("files that would disturb their service more than it lets them stay where they are", async (t) => {
+test("does not install files that would disrupt their service more than it allows", async (t) => {
   const { folder, path } = newFile(t, "old\n");
   const cluster = newCluster({ "192.0.2.11": execHere });
   const declared = {
@@ -146,7 +150,7 @@ test("files that would disturb their service more than it lets them stay where t
   assert.equal(readFileSync(path, "utf8"), "new\n");
 });
 
-test("a service that does not run on a node is not disturbed there", () => {
+test("does not disrupt a service on a node where it is not running", () => {
   const at = { node: "node-01", nodesRunning: () => ["node-02"] } as never;
   const byCluster = () => Promise.resolve();
   const activation = { argv: [], byCluster };
@@ -160,7 +164,7 @@ test("a service that does not run on a node is not disturbed there", () => {
   limitRolloutDisruption("web", "none", undefined)(at, { argv: [] });
 });
 
-test("a node that is cut off and answers first does not keep the others from being asked", async () => {
+test("queries the other nodes even if a partitioned node responds first", async () => {
   const names = ["node-01", "node-02", "node-03"];
   const status = (quorum: boolean, online: string[]) => {
     const nodes = names.map(
@@ -210,7 +214,7 @@ const away: Exec = () =>
 
 const nothing = { paths: [], texts: [], owners: [], reports: [] };
 
-test("a node without Pacemaker is known by its host's name, however short", async () => {
+test("identifies a node without Pacemaker by its host name, even a short one", async () => {
   const names = ["n1.example.org", "n2.example.org", "n3.example.org"];
   const nodes = Object.fromEntries(
     names.map((name, at) => [name, `online="${at < 2}"`]),
@@ -228,7 +232,7 @@ test("a node without Pacemaker is known by its host's name, however short", asyn
   assert.deepEqual(seen.down, []);
 });
 
-test("a node that is named by two addresses is worked on once", async () => {
+test("processes a node only once if two addresses refer to it", async () => {
   const nodes = { n1: `online="true"`, n2: `online="true"` };
   const cluster = newCluster({
     "192.0.2.11": withStatus(nodes, { node: "n1" }),
@@ -244,7 +248,7 @@ test("a node that is named by two addresses is worked on once", async () => {
   assert.deepEqual(seen.down, []);
 });
 
-test("a remote node is none that has to have the files", async () => {
+test("does not require the files on a remote node", async () => {
   const nodes = {
     ...{ n1: `online="true"`, n2: `online="true"`, n3: `online="false"` },
     r1: `online="true" type="remote"`,
@@ -297,7 +301,7 @@ function losing(step: string, folder: string, other: string) {
   return { cluster, comesBack };
 }
 
-test("that a service was never told of its new file is still known after a run that gets no further", async (t) => {
+test("remembers that a service has not loaded its new file, even after another incomplete run", async (t) => {
   const { folder, path } = newFile(t, "new\n");
   writeFileSync(join(folder, ".a.conf.web.old"), "old\n");
   const other = newFile(t, "new\n");
@@ -312,7 +316,7 @@ test("that a service was never told of its new file is still known after a run t
   assert.match(readFileSync(log, "utf8"), /reload/);
 });
 
-test("a node that is lost before all is done there is looked at again", async (t) => {
+test("inspects a node again if it was lost before its rollout finished", async (t) => {
   const { path } = newFile(t, "old\n");
   const cluster = newCluster({
     "192.0.2.11": (argv, options = {}) =>
@@ -323,7 +327,7 @@ test("a node that is lost before all is done there is looked at again", async (t
   assert.equal(outputs!.pendingNodes?.length, 1);
 });
 
-test("after a rollout that was broken off, one that fails takes every node back to the same files", async (t) => {
+test("a failed rollout after an interrupted one restores the same files on every node", async (t) => {
   const { folder, path } = newFile(t, "first\n");
   const others = newFile(t, "second\n");
   writeFileSync(join(others.folder, ".a.conf.web.old"), "first\n");
@@ -334,12 +338,12 @@ test("after a rollout that was broken off, one that fails takes every node back 
   const declared = edited(cluster, "web", path, () => "third\n", [
     ["/bin/false"],
   ]);
-  await assert.rejects(apply(declared), { message: /could not be put to use/ });
+  await assert.rejects(apply(declared), { message: /could not be activated/ });
   for (const file of [path, others.path])
     assert.equal(readFileSync(file, "utf8"), "first\n");
 });
 
-test("a node that was lost at the very end goes back to the last files, not to those before", async (t) => {
+test("a node that was lost in the last step is rolled back to the latest files, not to older ones", async (t) => {
   const { folder, path } = newFile(t, "first\n");
   const others = newFile(t, "first\n");
   const { cluster, comesBack } = losing("finish", folder, others.folder);
@@ -353,7 +357,7 @@ test("a node that was lost at the very end goes back to the last files, not to t
     assert.equal(readFileSync(one, "utf8"), "second\n");
 });
 
-test("nor where each node has lines of its own in the file, as Postfix's main.cf", async (t) => {
+test("does not roll back to older files if each node has its own lines in the file, as in Postfix's main.cf", async (t) => {
   const { folder, path } = newFile(t, "one\nfirst\n");
   const others = newFile(t, "two\nfirst\n");
   const { cluster, comesBack } = losing("finish", folder, others.folder);
@@ -391,7 +395,7 @@ test("nor where each node has lines of its own in the file, as Postfix's main.cf
   assert.equal(readFileSync(others.path, "utf8"), "two\nsecond\n");
 });
 
-test("nor does it where the same is brought once more, and cannot be put to use", async (t) => {
+test("does not roll back to older files if the same files are rolled out again and cannot be activated", async (t) => {
   const { folder, path } = newFile(t, "first\n");
   const others = newFile(t, "first\n");
   const { cluster, comesBack } = losing("finish", folder, others.folder);
@@ -404,7 +408,7 @@ test("nor does it where the same is brought once more, and cannot be put to use"
     assert.equal(readFileSync(one, "utf8"), "second\n");
 });
 
-test("a node that goes back to what was before a broken-off rollout is restarted by the cluster", async (t) => {
+test("the cluster restarts the service on a node that is rolled back to its files from before an interrupted rollout", async (t) => {
   const { folder, path } = newFile(t, "first\n");
   const others = newFile(t, "second\n");
   writeFileSync(join(others.folder, ".a.conf.web.old"), "first\n");
@@ -430,7 +434,7 @@ test("a node that goes back to what was before a broken-off rollout is restarted
   assert.equal(restarts, 1);
 });
 
-test("a path that the system refuses is an error in its words", async (t) => {
+test("reports the system's error message for a path that the system rejects", async (t) => {
   const { folder } = newFile(t, "");
   const cluster = newCluster({ "192.0.2.11": execHere });
   const path = join(folder, "a".repeat(250));

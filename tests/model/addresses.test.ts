@@ -12,18 +12,18 @@ const holder = (id: string, ip: string, type = "IPaddr2") =>
 const look = (resources: string, ip: string) => () =>
   assertAddressNotInUse(parseCib(cibWith(resources)), "mine", ip);
 
-describe("an address that another resource holds", () => {
-  test("is refused with its id, and with the way to take it over", () => {
+describe("an address that another resource manages", () => {
+  test("is refused with that resource's id and instructions to adopt it", () => {
     assert.throws(look(holder("theirs", "192.0.2.80"), "192.0.2.80"), {
       kind: "conflict",
       message:
-        `mine: the cluster's resource theirs holds the address 192.0.2.80 already. Set resourceId to "theirs" to take it over, ` +
-        `or remove it first ("pcs resource delete theirs"). Where it is this one under another Pulumi name, keep its id (an ` +
-        `SmtpStack's: idPrefix) and name the old one in aliases. Nothing was changed.`,
+        `mine: the cluster's resource theirs already manages the address 192.0.2.80. Set resourceId to "theirs" to adopt it, ` +
+        `or remove it first ("pcs resource delete theirs"). If it is the same resource under another Pulumi name, keep its id ` +
+        `(idPrefix for an SmtpStack) and list the old name in aliases. Nothing was changed.`,
     });
   });
 
-  test("is no reason to change the id of a resource that is there", () => {
+  test("does not lead to advice to change the id of an existing resource", () => {
     const both = holder("theirs", "192.0.2.80") + holder("mine", "192.0.2.81");
     assert.throws(
       look(both, "192.0.2.80"),
@@ -31,7 +31,7 @@ describe("an address that another resource holds", () => {
     );
   });
 
-  test("in whatever spelling, by whatever agent, in a group or a clone", () => {
+  test("is detected in any notation, with any agent, and in a group or a clone", () => {
     assert.throws(
       look(holder("a", "2001:DB8:0::25"), "2001:db8::25"),
       /a holds/,
@@ -43,14 +43,14 @@ describe("an address that another resource holds", () => {
     assert.throws(look(cloned, "192.0.2.80"), /It is in the clone c: leave/);
   });
 
-  test("is none where it is its own, another one, or only used", () => {
+  test("is not reported for the resource's own address, a different address, or one that is only used", () => {
     look(holder("mine", "192.0.2.80"), "192.0.2.80")();
     look(holder("a", "192.0.2.81"), "192.0.2.80")();
     look(holder("a", "192.0.2.80", "IPsrcaddr"), "192.0.2.80")();
   });
 });
 
-test("a link-local address is one on each interface, and one on a loopback disturbs none", () => {
+test("a link-local address conflicts only on the same interface, and a loopback address never conflicts", () => {
   const held = (ip: string) =>
     parseCib(
       cibWith(
@@ -68,7 +68,7 @@ test("a link-local address is one on each interface, and one on a loopback distu
   refused("192.0.2.80", "lo")();
 });
 
-test("an interface that the cluster makes is known by its resource", () => {
+test("recognizes an interface that a cluster resource creates", () => {
   const vlan = parseCib(
     cibWith(
       holder("v", "", "iface-vlan").replace(

@@ -25,7 +25,7 @@ const printed = `<?xml version="1.0"?>
 
 const metadata = parseAgentMetadata(printed)!;
 
-test("what an agent says of its parameters", () => {
+test("an agent's parameter metadata", () => {
   assert.equal(metadata.get("device")?.isRequired, true);
   assert.equal(metadata.get("tries")?.isRequired, false);
   assert.deepEqual(
@@ -36,7 +36,7 @@ test("what an agent says of its parameters", () => {
     assert.equal(parseAgentMetadata(text), undefined);
 });
 
-test("options that the agent takes", () => {
+test("accepts valid options", () => {
   const taken: Record<string, string>[] = [
     {},
     { tries: "-1", fast: "YES", kind: "b" },
@@ -49,7 +49,7 @@ test("options that the agent takes", () => {
     );
 });
 
-test("a type that the agent's own default is not of says nothing", () => {
+test("ignores a parameter's type if the agent's own default does not match it", () => {
   const ping = parseAgentMetadata(
     `<resource-agent name="ping"><parameters>
 <parameter name="dampen"><content type="integer" default="5s"/></parameter>
@@ -67,7 +67,7 @@ test("a type that the agent's own default is not of says nothing", () => {
   );
 });
 
-test("options that it does not take, without their values", () => {
+test("reports invalid options without their values", () => {
   assert.deepEqual(
     validateAgentOptions(metadata, {
       ...{ tries: "SECRET", fast: "SECRET", kind: "SECRET" },
@@ -78,23 +78,23 @@ test("options that it does not take, without their values", () => {
       "tries must be a whole number",
       "fast must be true or false",
       "kind must be one of a, b",
-      "devise is no parameter of the agent: check the spelling",
+      "devise is not a parameter of the agent: check the spelling",
       "old is deprecated: use device",
       "older is deprecated: leave it out",
     ],
   );
 });
 
-test("what a resource has already, or has always lacked, is no mistake; a change of it may be one", () => {
+test("accepts existing or already missing options of a resource, but validates changes to them", () => {
   const present = { devise: "x", tries: "many" };
   for (const [options, mistakes] of [
     [present, []],
-    // pcs takes another value of what is there, too.
+    // pcs also accepts a new value for an option that is already set.
     [{ ...present, devise: "y" }, []],
     [{ ...present, tries: "more" }, ["tries must be a whole number"]],
     [
       { ...present, fats: "1" },
-      ["fats is no parameter of the agent: check the spelling"],
+      ["fats is not a parameter of the agent: check the spelling"],
     ],
   ] as const)
     assert.deepEqual(
@@ -116,7 +116,7 @@ const ofFencing =
 <parameter name="passwd" required="0" deprecated="1"><content type="string"/></parameter>
 </parameters></resource-agent>`)!;
 
-test("an old name of a fence agent's option", () => {
+test("handles a deprecated name of a fence agent's option", () => {
   const old = { ipaddr: "192.0.2.9", passwd: "SECRET" };
   for (const [options, present, mistakes] of [
     [{ ip: "192.0.2.9" }, undefined, []],
@@ -140,7 +140,7 @@ test("an old name of a fence agent's option", () => {
     );
 });
 
-test("Pacemaker's own options are read from one text or from several, and their values judged", () => {
+test("reads Pacemaker's own options from one or several documents, and validates their values", () => {
   const one = `<pacemaker-result><resource-agent name="cluster-options"><parameters>
 <parameter name="batch-limit" generated="0"><content type="integer" default="0"/></parameter>
 <parameter name="load-threshold"><content type="percentage" default="80%"/></parameter>

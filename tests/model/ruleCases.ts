@@ -38,7 +38,7 @@ export const invalidRules: Record<string, string> = {
   "date-spec hours=9-9": "hours=9-9 must be written hours=9",
   "date-spec hours=1 hours=2": "hours is given more than once",
   "date-spec days=1":
-    "date-spec has no part days: it has years, weekyears, months, weeks, yeardays, monthdays, weekdays, hours, minutes, seconds",
+    "date-spec has no field days: its fields are years, weekyears, months, weeks, yeardays, monthdays, weekdays, hours, minutes, seconds",
   "date lt 31.12.2027": `31.12.2027 ${date}`,
   "defined x and (defined y or date gt 2027-02-29)": `2027-02-29 ${date}`,
   "date gt 2027-366": `2027-366 ${date}`,
@@ -48,7 +48,7 @@ export const invalidRules: Record<string, string> = {
   "date in_range 2027-001 to 2026-W53-5":
     "the range starts at 2027-001, which is not before its end, 2026-W53-5",
   "date in_range 2027-01-01 to duration monthdays=3":
-    "duration has no part monthdays: it has years, months, weeks, days, hours, minutes, seconds",
+    "duration has no field monthdays: its fields are years, months, weeks, days, hours, minutes, seconds",
   "date in_range 2027-01-01 to duration hours=1.5":
     "hours=1.5 in a duration must be a whole number above 0",
   "pingd lt integer 1.5": "1.5 is not an integer, such as 5",

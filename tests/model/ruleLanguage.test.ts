@@ -23,7 +23,7 @@ const rules = {
   "date lt 2026-01-01": `<rule boolean-op="and"><date_expression operation="lt" end="2026-01-01"/></rule>`,
 };
 
-describe("rules in pcs's language", () => {
+describe("rules in pcs syntax", () => {
   for (const [text, xml] of Object.entries(rules))
     test(text, () => {
       const rule = parseRule(text);
@@ -31,7 +31,7 @@ describe("rules in pcs's language", () => {
       assert.equal(formatRule(parseXml(xml)), text);
     });
 
-  test("are the same in any spelling that means the same, with any ids and scores", () => {
+  test("are equal if they mean the same, regardless of notation, ids and scores", () => {
     const found = parseXml(
       `<rule id="r" score="5" role="Promoted" boolean-op="and"><rule id="r2"><expression id="e" attribute="x" operation="defined"/>` +
         `</rule><expression id="f" value="1" attribute="y" operation="eq"/></rule>`,
@@ -43,7 +43,7 @@ describe("rules in pcs's language", () => {
     assert.ok(!sameRule(found, parseRule("defined x")));
   });
 
-  test("get the ids that pcs would give", () => {
+  test("get the ids that pcs would generate", () => {
     const used = new Set<string>();
     const free = (wanted: string) => {
       let id = wanted;
@@ -66,21 +66,21 @@ describe("rules in pcs's language", () => {
   });
 
   const mistakes = {
-    "": "is no rule of pcs's at its end: expected is defined, not_defined, date, date-spec, the name of a node attribute or (",
-    x: "is no rule of pcs's at its end: expected is lt, gt, lte, gte, eq, ne",
-    "x is 5": `is no rule of pcs's at "is": expected is lt, gt, lte, gte, eq, ne`,
-    "x eq": "is no rule of pcs's at its end: expected is a value",
-    "(x eq 5": "is no rule of pcs's at its end: expected is )",
-    "x eq 5)": `is no rule of pcs's at ")": expected is and, or, or its end`,
-    "date on 5": `is no rule of pcs's at "on": expected is gt, lt or in_range`,
-    "date-spec nine": `is no rule of pcs's at "nine": expected is NAME=VALUE, such as hours=9-16`,
-    "defined and": `is no rule of pcs's at "and": expected is the name of a node attribute`,
-    "a eq 1 and b eq 2 or c eq 3": `has "and" and "or" side by side: say by parentheses what belongs together, such as "a eq 1 and (b eq 2 or c eq 3)"`,
+    "": "is not a valid pcs rule at its end: expected defined, not_defined, date, date-spec, the name of a node attribute or (",
+    x: "is not a valid pcs rule at its end: expected lt, gt, lte, gte, eq, ne",
+    "x is 5": `is not a valid pcs rule at "is": expected lt, gt, lte, gte, eq, ne`,
+    "x eq": "is not a valid pcs rule at its end: expected a value",
+    "(x eq 5": "is not a valid pcs rule at its end: expected )",
+    "x eq 5)": `is not a valid pcs rule at ")": expected "and", "or" or the end of the rule`,
+    "date on 5": `is not a valid pcs rule at "on": expected gt, lt or in_range`,
+    "date-spec nine": `is not a valid pcs rule at "nine": expected NAME=VALUE, such as hours=9-16`,
+    "defined and": `is not a valid pcs rule at "and": expected the name of a node attribute`,
+    "a eq 1 and b eq 2 or c eq 3": `mixes "and" and "or": use parentheses to group the conditions, such as "a eq 1 and (b eq 2 or c eq 3)"`,
     'a eq "b c"':
-      "holds a quotation mark: no version of pcs takes one in a rule of a location",
+      "contains a quotation mark: no version of pcs accepts one in a location rule",
   };
   for (const [text, message] of Object.entries(mistakes))
-    test(`${JSON.stringify(text)} is none`, () => {
+    test(`${JSON.stringify(text)} is rejected`, () => {
       assert.throws(() => parseRule(text), { message });
     });
 });

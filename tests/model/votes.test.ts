@@ -39,7 +39,7 @@ const withDevice = said(3, 2, "Quorate Qdevice", [
 ]);
 
 suite("votes", () => {
-  test("are read by node, beside what a quorum device adds", () => {
+  test("reads the votes of each node and of a quorum device", () => {
     assert.deepEqual(parseVotes(three), {
       ...{ total: 3, needed: 2, flags: ["Quorate"] },
       byNode: new Map([
@@ -59,37 +59,37 @@ suite("votes", () => {
     assert.equal(parseVotes(""), undefined);
   });
 
-  test("what may keep a quorum beside the votes is named where it applies", () => {
+  test("mentions the options that may keep quorum only if they apply", () => {
     const four = parseVotes(
       said(4, 3, "Quorate LastManStanding AutoTieBreaker", []),
     );
     assert.equal(explainQuorumLoss(four, ["a"]), undefined);
     assert.equal(
       explainQuorumLoss(four, ["a", "b"]),
-      "of 4 votes 3 are needed, and 2 would be missing; auto_tie_breaker is not counted, and may keep the quorum for this half; " +
-        "last_man_standing is not counted, and may keep the quorum if they are lost one after the other",
+      "quorum needs 3 of 4 votes, and 2 would be lost; auto_tie_breaker is not taken into account, and may keep quorum for the remaining half; " +
+        "last_man_standing is not taken into account, and may keep quorum if the nodes are lost one at a time",
     );
     assert.doesNotMatch(explainQuorumLoss(four, ["a", "b", "c"])!, /tie/);
   });
 
-  test("those that are left have a quorum, or it is said why not", () => {
+  test("explains why the remaining nodes would lose quorum, if they would", () => {
     const without = (text: string, ...lost: string[]) =>
       explainQuorumLoss(parseVotes(text), lost);
     assert.equal(without(three, "node-02"), undefined);
     assert.equal(
       without(three, "node-01", "node-02"),
-      "of 3 votes 2 are needed, and 2 would be missing",
+      "quorum needs 2 of 3 votes, and 2 would be lost",
     );
     assert.equal(without(two, "one"), undefined);
     assert.equal(without(withDevice, "two"), undefined);
     const heavy = three.replace("2          1 node-02", "2          2 node-02");
     assert.equal(
       without(heavy, "node-02"),
-      "of 3 votes 2 are needed, and 2 would be missing",
+      "quorum needs 2 of 3 votes, and 2 would be lost",
     );
     assert.equal(
       without(said(2, 2, "Quorate", []), "known by another name"),
-      "of 2 votes 2 are needed, and one would be missing",
+      "quorum needs 2 of 2 votes, and one would be lost",
     );
     assert.match(without("", "one")!, /cannot be read/);
   });

@@ -55,8 +55,8 @@ const taken = (kind: string, name: string) => [
   gone(`${kind}[@id="${name}" and not(role)]`),
 ];
 
-describe("a role of the access control", () => {
-  test("is made, with ids of its own, and given to users and groups", () => {
+describe("an ACL role", () => {
+  test("is created with generated ids and assigned to users and groups", () => {
     assert.deepEqual(
       plan({
         ...{ id: "new", description: undefined, users: ["alice", "carol"] },
@@ -80,12 +80,12 @@ describe("a role of the access control", () => {
     );
   });
 
-  test("is left as it is where it permits all that is declared, and more", () => {
+  test("is left unchanged if it has all the declared permissions and others", () => {
     assert.deepEqual(plan({}), []);
     assert.deepEqual(plan({ description: undefined, users: [] }), []);
   });
 
-  test("is changed where ours differ: theirs stay, and other roles of the same users", () => {
+  test("is updated without removing other people's permissions or its users' other roles", () => {
     const write = { access: "write", xpath: "/cib" } as const;
     assert.deepEqual(
       plan({ permissions: [write], users: [], groups: [] }, {}),
@@ -107,7 +107,7 @@ describe("a role of the access control", () => {
     ]);
   });
 
-  test("that somebody has made is refused where it differs, and changed where that is asked for", () => {
+  test("is refused if it exists and differs, and updated if adoption allows that", () => {
     const other = {
       description: "by day",
       permissions: [read, { access: "deny", xpath: "//acls" } as const],
@@ -116,7 +116,7 @@ describe("a role of the access control", () => {
     };
     assert.throws(
       () => plan(other),
-      /watch exists in the cluster and differs from what is declared:\n- its description is on call, declared is by day\n- it has no permission deny xpath \/\/acls\n- the user carol does not have it\n- the group night does not have it\n/,
+      /watch exists in the cluster and differs from what is declared:\n- its description is on call, but the program declares by day\n- it has no permission deny xpath \/\/acls\n- the user carol does not have this role\n- the group night does not have this role\n/,
     );
     assert.deepEqual(plan(other, undefined, true), [
       written(
@@ -127,29 +127,32 @@ describe("a role of the access control", () => {
     ]);
   });
 
-  test("is refused under an id that something else has, and for what is not there", () => {
-    assert.throws(() => plan({ id: "a" }), /a: .* already, for a <primitive>/);
+  test("is refused if its id is in use or it refers to a missing object", () => {
+    assert.throws(
+      () => plan({ id: "a" }),
+      /a: .* already uses this id for a <primitive>/,
+    );
     assert.throws(
       () => plan({ permissions: [{ access: "read", reference: "b" }] }),
-      /watch: a permission is for b, which the cluster's configuration does not hold/,
+      /watch: a permission refers to b, which the cluster's configuration does not contain/,
     );
   });
 
-  test("is refused to a group whose name is another's id, and not to a user of that name", () => {
+  test("is refused for a group whose name is another object's id, but not for a user with that name", () => {
     assert.throws(
       () => plan({ groups: ["a"] }, {}),
-      /watch: the group a cannot have the role: .* for a <primitive>/,
+      /watch: the group a cannot be given the role: .* as the id of a <primitive>/,
     );
     assert.throws(
       () => plan({ id: "new", groups: ["new"] }),
-      /the group new cannot have the role: .* for this role/,
+      /the group new cannot be given the role: .* as the id of this role/,
     );
     assert.deepEqual(plan({ users: ["alice", "bob", "a"] }, {}), [
       written(`<acl_target id="a"><role id="watch"/></acl_target>`),
     ]);
   });
 
-  test("goes from all who have it, and stays where others have put something into it", () => {
+  test("is unassigned on deletion, and is kept if others have added to it", () => {
     const removed = (given: Partial<DeclaredAclRole>) => {
       const { commands, kept } = planAclRoleDeletion(cib, {
         ...declared,

@@ -63,7 +63,7 @@ const gone = (xpath: string) =>
   `cibadmin --delete-all --force --xpath //alerts${xpath}`;
 
 describe("an alert", () => {
-  test("hides an address that may be a secret", () => {
+  test("hides a recipient address that may be a secret", () => {
     const hook = "https://hooks.example.com/canary";
     const theirs = parseCib(cib.text.replace("two@mail.example", hook));
     assert.deepEqual(planAlertDeletion(theirs, declared).kept.slice(0, 1), [
@@ -80,7 +80,7 @@ describe("an alert", () => {
       assert.doesNotMatch(formatCommand(command), /canary/);
   });
 
-  test("is made with its recipients; no option's value is shown", () => {
+  test("is created with its recipients, without showing any option value", () => {
     const made = commands({
       ...{
         id: "new",
@@ -104,12 +104,12 @@ describe("an alert", () => {
     assert.doesNotMatch(made.map((one) => formatCommand(one)).join(), /canary/);
   });
 
-  test("is left as it is where all that is declared is the same", () => {
+  test("is left unchanged if everything declared matches", () => {
     assert.deepEqual(plan({}), []);
     assert.deepEqual(plan({ description: undefined, options: {} }), []);
   });
 
-  test("is changed where ours differ: what others have added stays", () => {
+  test("is updated without removing what others have added", () => {
     assert.deepEqual(
       plan(
         { path: "/opt/new", options: {}, recipients: [recipient("three")] },
@@ -137,7 +137,7 @@ describe("an alert", () => {
     );
   });
 
-  test("never has its values in a set that stands under a rule, whatever that is called", () => {
+  test("never writes its values to a set that has a rule, whatever the set's id is", () => {
     const ruled = parseCib(
       cib.text.replace(
         "<select>",
@@ -161,7 +161,7 @@ describe("an alert", () => {
     );
   });
 
-  test("that somebody has made is refused where it differs, without an option's value", () => {
+  test("is refused if it exists and differs, without showing an option value", () => {
     const other = {
       ...{ path: "/opt/x", options: { from: "canary" } },
       recipients: [
@@ -173,15 +173,18 @@ describe("an alert", () => {
       () => plan(other),
       (error: Error) =>
         !error.message.includes("canary") &&
-        /- its path is \/opt\/mail, declared is \/opt\/x\n- its option from is another one\n- the recipient one@mail\.example's timeout is 10s, declared is 1s\n- it has no recipient z\n/.test(
+        /- its path is \/opt\/mail, but the program declares \/opt\/x\n- its option from differs from the declared value\n- the recipient one@mail\.example's timeout is 10s, but the program declares 1s\n- it has no recipient z\n/.test(
           error.message,
         ),
     );
     assert.equal(plan(other, undefined, true).length, 1);
-    assert.throws(() => plan({ id: "a" }), /a: .* already, for a <primitive>/);
+    assert.throws(
+      () => plan({ id: "a" }),
+      /a: .* already uses this id for a <primitive>/,
+    );
   });
 
-  test("goes with what was declared of it, and stays where others have put something into it", () => {
+  test("is deleted with its declared parts, and is kept if others have added to it", () => {
     const removed = (given: Partial<DeclaredAlert>) => {
       const { commands: all, kept } = planAlertDeletion(cib, {
         ...declared,

@@ -33,7 +33,7 @@ const declared = { id: "all", content: "a", meta: { interleave: "true" } };
 const refusal = refusalBy(planClone);
 
 describe("a clone", () => {
-  test("is made, and starts what waits for it", () => {
+  test("is created and starts its staged content", () => {
     assert.deepEqual(plan(cib(primitive("a")), declared, undefined), [
       "resource clone a all",
       "resource meta all interleave=true",
@@ -44,7 +44,7 @@ describe("a clone", () => {
     assert.equal(plan(waiting, declared, undefined, ["away"]).length, 2);
   });
 
-  test("is what the program's constraints name, and leaves them to its content", () => {
+  test("replaces its content in the program's constraints, which return to the content afterwards", () => {
     const ticket = (on: string) =>
       `<rsc_ticket id="t" rsc="${on}" ticket="berlin"/>`;
     const made = cib(clone(primitive("a")), ticket("a"));
@@ -67,7 +67,7 @@ describe("a clone", () => {
     assert.equal(first!.at(-1), ticket("a"));
   });
 
-  test("that says nothing of it is neither promotable nor unique", () => {
+  test("is neither promotable nor unique by default", () => {
     const meta = { promotable: "false", "globally-unique": "false" };
     const found = cib(`<clone id="all">${primitive("a")}</clone>`);
     assert.doesNotThrow(() =>
@@ -75,7 +75,7 @@ describe("a clone", () => {
     );
   });
 
-  test("as it is declared, is left alone; what others have set stays", () => {
+  test("is left unchanged if it matches the declaration, and keeps other people's settings", () => {
     const found = cib(
       clone(
         primitive("a"),
@@ -89,7 +89,7 @@ describe("a clone", () => {
     );
   });
 
-  test("that an old configuration calls a master is promotable, and is changed under that name", () => {
+  test("is promotable if it is a legacy master element, and is updated as one", () => {
     const set = (id: string, name: string, text: string) =>
       `<meta_attributes id="${id}"><nvpair id="${id}-1" name="${name}" value="${text}"/></meta_attributes>`;
     const master = cib(
@@ -100,12 +100,12 @@ describe("a clone", () => {
     assert.deepEqual(plan(master, given(promotable), undefined), []);
     assert.match(
       refusal(master, declared, undefined),
-      /- its promotable is true, declared is none\n/,
+      /- its promotable is true, but the program declares none\n/,
     );
     for (const previous of [undefined, { meta: promotable }])
       assert.match(
         refusal(master, given({ promotable: "false" }), previous),
-        /:\n- it is a <master>, .*: declare promotable as true\nNothing/,
+        /:\n- it is a legacy <master> element, .*: set promotable to true\nNothing/,
       );
     assert.deepEqual(
       plan(
@@ -120,7 +120,7 @@ describe("a clone", () => {
     );
   });
 
-  test("that is a master goes by that name too, where pcs cannot take it away", () => {
+  test("is deleted as a master element if it is one and pcs cannot remove it", () => {
     const templated = cib(
       `<template id="kind" class="ocf" provider="pacemaker" type="Stateful"/><master id="all"><primitive id="a" template="kind"/></master>`,
     );
@@ -137,31 +137,31 @@ describe("a clone", () => {
     assert.match(commands[2]!, /@id="a" or @id="b"/);
   });
 
-  test("starts what an earlier one of another id has left behind", () => {
+  test("starts content that an earlier clone with another id left stopped", () => {
     assert.match(
       plan(cib(primitive("a", "older")), declared, undefined).at(-1)!,
       /@id="a".*pulumi-staged/,
     );
   });
 
-  test("is refused where the id or the content is another one's", () => {
+  test("is refused if its id or its content belongs to another object", () => {
     const words = (text: string) =>
-      `all cannot be the clone that is declared:\n- ${text}\nNothing was changed.`;
+      `all cannot be configured as the declared clone:\n- ${text}\nNothing was changed.`;
     assert.equal(
       refusal(cib(primitive("a") + primitive("all")), declared, undefined),
       words(
-        "the cluster's configuration uses this id already, for a <primitive>",
+        "the cluster's configuration already uses this id for a <primitive>",
       ),
     );
     assert.equal(
       refusal(cib(primitive("b")), declared, undefined),
-      words("a is no resource and no group of the cluster's configuration"),
+      words("a is not a resource or group in the cluster's configuration"),
     );
-    // What is about to be made is not missed; the id is another one's all the same.
+    // Content that is about to be created is not reported as missing, but the id conflict is still reported.
     assertNoCloneConflict(cib(primitive("b")), declared, false, true);
     assert.throws(
       () => assertNoCloneConflict(cib(primitive("all")), declared, false, true),
-      /uses this id already, for a <primitive>\n/,
+      /already uses this id for a <primitive>\n/,
     );
     assert.match(
       refusal(cib(clone(primitive("a"), "", "other")), declared, undefined),
@@ -173,7 +173,7 @@ describe("a clone", () => {
         declared,
         undefined,
       ),
-      words("a is a member of the group g: clone the group"),
+      words("a is a member of the group g: clone the group instead"),
     );
     assert.equal(
       refusal(
@@ -181,23 +181,25 @@ describe("a clone", () => {
         { ...declared, meta: {} },
         undefined,
       ),
-      words("its promotable is true, declared is none"),
+      words("its promotable is true, but the program declares none"),
     );
     assert.equal(
       refusal(cib(clone(primitive("a"))), declared, undefined),
       words(
-        `its interleave is not set, declared is true (adopt: "update" changes it)`,
+        `its interleave is not set, but the program declares true (adopt: "update" changes it)`,
       ),
     );
     assert.equal(
       refusal(cib(clone(primitive("b")) + primitive("a")), declared, {
         meta: {},
       }),
-      words("the clone all holds b, declared is a: give it another resourceId"),
+      words(
+        "the clone all contains b, but the program declares a: choose another resourceId",
+      ),
     );
   });
 
-  test("goes with what names it, and leaves what it was of", () => {
+  test("is deleted with the references to it, and its content is kept", () => {
     const found = cib(
       clone(primitive("a")),
       `<rsc_location id="l" rsc="all" node="node-01" score="1"/>`,

@@ -33,8 +33,8 @@ const plan = (...given: Parameters<typeof planClusterProperties>) => {
   };
 };
 
-describe("properties", () => {
-  test("that are not there are set; what was there is remembered", () => {
+describe("cluster properties", () => {
+  test("are set if missing, and the previous values are recorded", () => {
     assert.deepEqual(
       plan(
         plain,
@@ -48,13 +48,13 @@ describe("properties", () => {
     );
   });
 
-  test("that somebody else has set otherwise are refused", () => {
+  test("are refused if someone else has set different values", () => {
     assert.throws(() => plan(plain, declare({ "batch-limit": "9" })), {
       kind: "conflict",
       message:
-        `ours: the cluster has other values than are declared:\n- batch-limit is 3, declared is 9\n` +
-        `Change the program to the values that the cluster has, or set adopt to "update" to change the cluster; a delete then brings ` +
-        `the old values back. Nothing was changed.`,
+        `ours: the cluster's values differ from what is declared:\n- batch-limit is 3, but the program declares 9\n` +
+        `Change the program to the values that the cluster has, or set adopt to "update" to change the cluster; deleting the resource then restores ` +
+        `the old values. Nothing was changed.`,
     });
     assert.deepEqual(plan(plain, declare({ "batch-limit": "9" }, true)), {
       commands: ["property set batch-limit=9"],
@@ -68,7 +68,7 @@ describe("properties", () => {
     before: { "batch-limit": "7" },
   };
 
-  test("that are taken out get back what they had; what others have changed since, or declare, stays", () => {
+  test("are restored when removed, unless others have since changed or declared them", () => {
     assert.deepEqual(plan(plain, declare({}), owned), {
       commands: ["property set batch-limit=7"],
       before: {},
@@ -85,7 +85,7 @@ describe("properties", () => {
     );
   });
 
-  test("that were changed by somebody else are set again, and what was before is not forgotten", () => {
+  test("are set again after someone else changes them, and keep their recorded previous values", () => {
     assert.deepEqual(plan(plain, declare({ "batch-limit": "5" }), owned), {
       commands: ["property set batch-limit=5"],
       before: { "batch-limit": "7" },
@@ -93,7 +93,7 @@ describe("properties", () => {
     });
   });
 
-  test("in several sets: the first one counts, and is written to", () => {
+  test("are read from and written to the first of several sets", () => {
     const several = cibOf(
       `<cluster_property_set id="theirs" score="100">${pair("c", "batch-limit", "9")}</cluster_property_set>` +
         `<cluster_property_set id="cib-bootstrap-options">${pair("a", "batch-limit", "3")}</cluster_property_set>`,
@@ -118,15 +118,15 @@ describe("properties", () => {
     );
   });
 
-  test("under a rule, or without the first set, are refused", () => {
+  test("are refused if they are set under a rule or the first set is missing", () => {
     const ruled = `<cluster_property_set id="night"><rule id="r"><date_expression id="d" operation="lt" end="2026-01-01"/></rule>${pair("e", "maintenance-mode", "true")}</cluster_property_set>`;
     assert.throws(
       () => plan(cibOf(ruled), declare({ "maintenance-mode": "false" })),
-      /maintenance-mode is set under a rule too, in the set night, and one would hide the other/,
+      /maintenance-mode is also set under a rule, in the set night, and one value would override the other/,
     );
     assert.throws(
       () => plan(cibOf(ruled), declare({ "batch-limit": "1" })),
-      /stand in several sets \(night\), and there is no cib-bootstrap-options without a rule/,
+      /are in several sets \(night\), and there is no cib-bootstrap-options without a rule/,
     );
   });
 });

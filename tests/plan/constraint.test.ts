@@ -68,7 +68,7 @@ const replaced = (id: string, xml: string) =>
 const refusal = refusalBy(planConstraint);
 
 describe("a constraint", () => {
-  test("on what a clone holds names the clone, and stays so", () => {
+  test("on a clone's content refers to the clone, and is then stable", () => {
     const held = (constraints = "") =>
       parseCib(
         cibWith(`<clone id="all">${primitive("a")}</clone>`, { constraints }),
@@ -87,11 +87,11 @@ describe("a constraint", () => {
       ).attributes.rsc;
     };
     assert.equal(seen(right), "a");
-    // It differs from what is declared, and is mended.
+    // The constraint differs from the declaration, and is updated.
     assert.equal(seen(made), "all");
   });
 
-  test("is made as it is declared, and then left alone", () => {
+  test("is created as declared, and then left unchanged", () => {
     assert.deepEqual(plan(cib(), near), [created(made)]);
     assert.deepEqual(plan(cib(made), near), []);
     assert.deepEqual(plan(cib(made), near, near), []);
@@ -105,7 +105,7 @@ describe("a constraint", () => {
     ]);
   });
 
-  test("calls roles as the configuration's schema does", () => {
+  test("uses the role names of the CIB's schema version", () => {
     const old = parseCib(
       cibWith(primitive("a")).replace(
         /validate-with="[^"]*"/,
@@ -115,7 +115,7 @@ describe("a constraint", () => {
     assert.match(plan(old, ruled)[0]!, /role="Master"/);
   });
 
-  test("is the same where the program says what would hold in any case", () => {
+  test("is unchanged if the program declares default values", () => {
     const found = `<rsc_order id="o" first="a" then="b" kind="Serialize"/>`;
     const attributes = { first: "a", then: "b", kind: "Serialize" };
     const declared = (symmetrical: string): DeclaredConstraint => ({
@@ -126,7 +126,7 @@ describe("a constraint", () => {
     assert.throws(() => plan(cib(found), declared("true")), /symmetrical/);
   });
 
-  test("is taken over as pcs has made it, its ids and the order of its attributes included", () => {
+  test("is adopted as pcs created it, including its ids and attribute order", () => {
     const found =
       `<rsc_order id="o" kind="Serialize"><resource_set sequential="false" id="o_set"><resource_ref id="a"/><resource_ref id="b"/>` +
       `</resource_set><resource_set require-all="false" id="o_set-1"><resource_ref id="c"/><resource_ref id="d"/></resource_set>` +
@@ -145,7 +145,7 @@ describe("a constraint", () => {
     assert.deepEqual(plan(cib(found), declared, declared), []);
   });
 
-  test("is the same in other spellings, and with what is usual said", () => {
+  test("is unchanged in an equivalent notation or with explicit defaults", () => {
     const order: DeclaredConstraint = {
       kind: "order",
       id: "o",
@@ -164,7 +164,7 @@ describe("a constraint", () => {
     assert.deepEqual(plan(cib(ticket), master), []);
   });
 
-  test("is the same where it says what holds without a word", () => {
+  test("is unchanged if the CIB contains default values", () => {
     const beside: DeclaredConstraint = {
       ...{ kind: "colocation", id: "w" },
       attributes: { rsc: "a", "with-rsc": "b", score: "INFINITY" },
@@ -176,11 +176,11 @@ describe("a constraint", () => {
     assert.deepEqual(plan(found("true"), beside), []);
     assert.match(
       refusal(found("false"), beside),
-      /- its influence is false, declared is true\n/,
+      /- its influence is false, but the program declares true\n/,
     );
   });
 
-  test("means by what is left out what Pacemaker does, which depends on the rest", () => {
+  test("uses Pacemaker's defaults for omitted attributes, which depend on the other attributes", () => {
     const promoted: DeclaredConstraint = {
       ...{ kind: "order", id: "o" },
       attributes: { first: "a", then: "b", "first-action": "promote" },
@@ -193,7 +193,7 @@ describe("a constraint", () => {
     const said = found.replace("/>", ` then-action="start"/>`);
     assert.match(
       refusal(cib(found), start),
-      /- its then-action is promote, declared is start\n/,
+      /- its then-action is promote, but the program declares start\n/,
     );
     assert.deepEqual(plan(cib(found), start, promoted), [replaced("o", said)]);
     assert.deepEqual(plan(cib(said), promoted, start), [replaced("o", found)]);
@@ -221,7 +221,7 @@ describe("a constraint", () => {
     ]);
   });
 
-  test("keeps the rules that others have put beside its own", () => {
+  test("keeps the rules that others have added", () => {
     const rule = (id: string, attribute: string, score: string) =>
       `<rule id="${id}" score="${score}"><expression id="${id}-e" attribute="${attribute}" operation="defined"/></rule>`;
     const found = (score: string, ...more: string[]) =>
@@ -252,7 +252,7 @@ describe("a constraint", () => {
     ]);
   });
 
-  test("keeps what others have put beside it, and loses what is no longer declared", () => {
+  test("keeps what others have added, and drops what is no longer declared", () => {
     const more = made.replace("/>", ` resource-discovery="never"/>`);
     assert.deepEqual(
       plan(
@@ -297,7 +297,7 @@ describe("a constraint", () => {
     );
   });
 
-  test("leaves what others have put among ours in its place", () => {
+  test("keeps the position of elements that others have inserted among the declared ones", () => {
     const set = (id: string, ...members: string[]) =>
       `<resource_set id="${id}">${members.map((one) => `<resource_ref id="${one}"/>`).join("")}</resource_set>`;
     const order = (...all: string[]) =>
@@ -323,7 +323,7 @@ describe("a constraint", () => {
     ]);
   });
 
-  test("has a score of its own in the place of a node attribute's", () => {
+  test("replaces a score attribute with the declared score", () => {
     const expression = `<expression id="e" attribute="x" operation="defined"/>`;
     const found = (score: string) =>
       `<rsc_location id="near" rsc="a"><rule id="r" ${score}>${expression}</rule></rsc_location>`;
@@ -333,7 +333,7 @@ describe("a constraint", () => {
     };
     assert.match(
       refusal(cib(found(`score-attribute="pingd"`)), own),
-      /- rule: its score is not set, declared is 5\n- rule: its score-attribute is pingd, declared is none\n/,
+      /- rule: its score is not set, but the program declares 5\n- rule: its score-attribute is pingd, but the program declares none\n/,
     );
     assert.deepEqual(
       plan(
@@ -345,7 +345,7 @@ describe("a constraint", () => {
     );
   });
 
-  test("has the kind that is declared in the place of a score, and is the same where that says it", () => {
+  test("replaces a score with the declared kind, and is unchanged if they are equivalent", () => {
     const found = (more: string) =>
       `<rsc_order id="o" first="a" then="b" ${more}/>`;
     const own = (kind?: string): DeclaredConstraint => ({
@@ -360,7 +360,7 @@ describe("a constraint", () => {
     assert.deepEqual(plan(never!, own("Optional")), []);
     assert.match(
       refusal(never!, own()),
-      /- its kind is Optional, declared is Mandatory\n/,
+      /- its kind is Optional, but the program declares Mandatory\n/,
     );
     for (const [cluster, kind] of [
       [always!, "Optional"],
@@ -371,7 +371,7 @@ describe("a constraint", () => {
       ]);
   });
 
-  test("takes another shape under its id", () => {
+  test("changes its form and keeps its id", () => {
     const rule = `<rule id="near-rule" boolean-op="and" score="5" role="Promoted"><expression id="near-rule-expr" attribute="x" operation="defined"/></rule>`;
     const withRule = `<rsc_location id="near" rsc="a">${rule}</rsc_location>`;
     assert.deepEqual(plan(cib(made), ruled, near), [
@@ -382,35 +382,35 @@ describe("a constraint", () => {
     ]);
   });
 
-  test("is made beside an operator's ban that says the same for a time", () => {
+  test("is created even if an operator's temporary ban is equivalent", () => {
     const ban = `<rsc_location id="cli-ban-a-on-node-01" rsc="a" role="Started" node="node-01" score="-INFINITY"/>`;
     const attributes = { ...near.attributes, score: "-INFINITY" };
     const away = { ...near, attributes };
     assert.deepEqual(plan(cib(ban), away), plan(cib(), away));
   });
 
-  test("is refused where its id, or what it says, is there already", () => {
+  test("is refused if its id is in use or an equivalent constraint exists", () => {
     assert.equal(
       refusal(cib(), { ...near, id: "b" }),
-      `b: the cluster's configuration uses this id already, for a <primitive>. Choose another resourceId. Nothing was changed.`,
+      `b: the cluster's configuration already uses this id for a <primitive>. Choose another resourceId. Nothing was changed.`,
     );
     assert.equal(
       refusal(cib(made), { ...near, id: "other" }),
-      `other: the constraint near in the cluster says the same already. Set resourceId to "near" to take it over, or delete ` +
+      `other: the cluster already has an equivalent constraint, near. Set resourceId to "near" to adopt it, or delete ` +
         `it ("pcs constraint delete near"). Nothing was changed.`,
     );
     assert.equal(
       refusal(cib(), { ...near, attributes: { rsc: "x", node: "node-01" } }),
-      `near names x, which the cluster's configuration does not hold. Nothing was changed.`,
+      `near refers to x, which the cluster's configuration does not contain. Nothing was changed.`,
     );
     const found = made
       .replace("INFINITY", "7")
       .replace("/>", ` role="Stopped"/>`);
     assert.equal(
       refusal(cib(found), near),
-      `near exists in the cluster and differs from what is declared:\n- its score is 7, declared is INFINITY\n` +
-        `- its role is Stopped, declared is Started\nDeclare what the cluster has, choose another resourceId, or set adopt to "update" to ` +
-        `take it over and change it. Nothing was changed.`,
+      `near exists in the cluster and differs from what is declared:\n- its score is 7, but the program declares INFINITY\n` +
+        `- its role is Stopped, but the program declares Started\nDeclare what the cluster has, choose another resourceId, or set adopt to "update" to ` +
+        `adopt and change it. Nothing was changed.`,
     );
     assert.equal(plan(cib(found), near, adoptedConstraintBaseline).length, 1);
     assert.match(
@@ -426,11 +426,11 @@ describe("a constraint", () => {
           attributes: { rsc: "a", "with-rsc": "b" },
         },
       ),
-      /its sets are a b sequential=false; c, declared are none/,
+      /its sets are a b sequential=false; c, but the program declares none/,
     );
   });
 
-  test("starts what waits for it and for nothing else", () => {
+  test("starts the resources that wait only for it", () => {
     const starts = (...values: Parameters<typeof plan>) =>
       plan(...values).some((command) => command.includes("target-role"));
     assert.ok(starts(cib("", "near"), near));
@@ -441,7 +441,7 @@ describe("a constraint", () => {
     assert.ok(starts(cib(then + made, "near,then"), near, near));
   });
 
-  test("is read as it was declared, or as it is", () => {
+  test("is read in its declared form if that matches, and otherwise as it is in the CIB", () => {
     const found = (text: string) => cib(text).constraints[0]!;
     assert.deepEqual(readConstraint(found(made), near), {
       attributes: near.attributes,
@@ -469,7 +469,7 @@ describe("a constraint", () => {
     );
   });
 
-  test("goes, and is gone, by its id and kind", () => {
+  test("is deleted and recognized as deleted by its id and kind", () => {
     const gone = (...values: Parameters<typeof planConstraintDeletion>) =>
       planConstraintDeletion(...values).length;
     assert.equal(gone(cib(made), "location", "near"), 1);
@@ -478,13 +478,13 @@ describe("a constraint", () => {
   });
 });
 
-describe("an order has resources stop in the opposite order", () => {
+describe("an order constraint stops resources in reverse order", () => {
   const order = (attributes: Record<string, string>): DeclaredConstraint => ({
     ...{ kind: "order", id: "o" },
     attributes: { first: "a", then: "b", ...attributes },
   });
 
-  test("of two, and of sets", () => {
+  test("for two resources and for sets", () => {
     assert.deepEqual(stopOrderPairs(order({})), [["a", "b"]]);
     assert.deepEqual(stopOrderPairs(sets), [
       ["a", "c"],
@@ -499,7 +499,7 @@ describe("an order has resources stop in the opposite order", () => {
     ]);
   });
 
-  test("but not where it is for starts alone, or is no order", () => {
+  test("unless it applies only to starts or is not an order constraint", () => {
     for (const [name, value] of [
       ["symmetrical", "false"],
       ["kind", "Optional"],

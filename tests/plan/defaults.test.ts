@@ -37,13 +37,13 @@ const plan = (
   );
 
 describe("a set of defaults", () => {
-  test("is made where there is none", () => {
+  test("is created if it does not exist", () => {
     assert.deepEqual(plan({ id: "new", of: "operations" }), [
       "resource op defaults set create id=new score=5 meta priority=1 rule resource ocf:heartbeat:IPaddr2",
     ]);
   });
 
-  test("is taken over where it is the same, and refused with each difference", () => {
+  test("is adopted if it matches, and otherwise refused with each difference", () => {
     assert.deepEqual(plan({}), []);
     assert.deepEqual(plan({ score: undefined }), []);
     assert.throws(
@@ -51,18 +51,18 @@ describe("a set of defaults", () => {
       {
         kind: "conflict",
         message:
-          `ours exists in the cluster and differs from what is declared:\n- its priority is 1, declared is 2\n` +
-          `- its rule is resource ocf:heartbeat:IPaddr2, declared is none\n- its score is 5, declared is 6\n` +
-          `Declare what the cluster has, choose another resourceId, or set adopt to "update" to take it over and change it. Nothing was changed.`,
+          `ours exists in the cluster and differs from what is declared:\n- its priority is 1, but the program declares 2\n` +
+          `- its rule is resource ocf:heartbeat:IPaddr2, but the program declares none\n- its score is 5, but the program declares 6\n` +
+          `Declare what the cluster has, choose another resourceId, or set adopt to "update" to adopt and change it. Nothing was changed.`,
       },
     );
     assert.throws(
       () => plan({ id: "taken" }),
-      /taken: the cluster's configuration uses this id already, for a <primitive>/,
+      /taken: the cluster's configuration already uses this id for a <primitive>/,
     );
   });
 
-  test("is changed where it stands, and only a new rule makes it anew, others' values and score included", () => {
+  test("is updated in place, and recreated only for a new rule, keeping other people's values and its score", () => {
     assert.deepEqual(
       plan({ values: { critical: "no" }, score: "6" }, declared),
       [
@@ -82,7 +82,7 @@ describe("a set of defaults", () => {
     );
   });
 
-  test("goes with what was declared of it, and stays where others' values stand in it", () => {
+  test("is deleted with its declared values, and is kept if it contains other people's values", () => {
     assert.deepEqual(planDefaultsDeletion(cib, declared), {
       commands: [
         ["resource", "defaults", "set", "update", "ours", "meta", "priority="],
@@ -110,7 +110,7 @@ describe("a set of defaults", () => {
     });
   });
 
-  test("gives back what stood there before, and leaves what somebody has changed since", () => {
+  test("restores the previous values, except those that someone has changed since", () => {
     const before = { priority: "0" };
     assert.deepEqual(plan({ values: {} }, { ...declared, before }), [
       "resource defaults set update ours meta priority=0",
@@ -133,7 +133,7 @@ describe("a set of defaults", () => {
     assert.deepEqual(originalDefaultValues(cib, declared, known), before);
   });
 
-  test("has the rule that pcs made of what was declared", () => {
+  test("matches the rule that pcs generated from the declaration", () => {
     const spelling = { rule: "RESOURCE ocf:heartbeat:IPaddr2" };
     const before = { ...declared, ...spelling };
     assert.deepEqual(
@@ -147,7 +147,7 @@ describe("a set of defaults", () => {
   });
 });
 
-test("a rule is spelled as pcs spells it", () => {
+test("a rule is formatted as pcs formats it", () => {
   const text = formatRule(
     parseXml(
       `<rule id="a" boolean-op="or"><op_expression id="b" name="monitor" interval="10s"/>` +

@@ -52,8 +52,8 @@ const declared = (members: string[], meta = {}) => ({ id: "g", members, meta });
 
 const refusal = refusalBy(planGroup);
 
-describe("a group that is not there", () => {
-  test("is made with its members in order, and starts those that wait for it", () => {
+describe("a group that does not exist", () => {
+  test("is created with its members in order, and starts the staged ones", () => {
     assert.deepEqual(
       plan(cib([], [staged("b"), staged("a")]), declared(["a", "b"])),
       ["resource group add g a b", unstaging("a", "b")],
@@ -80,10 +80,10 @@ describe("a group that is not there", () => {
     );
   });
 
-  test("is refused where something else has its id", () => {
+  test("is refused if its id is in use", () => {
     assert.equal(
       refusal(cib([], [{ id: "g" }, { id: "a" }]), declared(["a"])),
-      "g cannot be made as declared:\n- the cluster's configuration uses this id already, for a <primitive>\nNothing was changed.",
+      "g cannot be configured as declared:\n- the cluster's configuration already uses this id for a <primitive>\nNothing was changed.",
     );
   });
 
@@ -95,16 +95,16 @@ describe("a group that is not there", () => {
     );
     assert.equal(
       refusal(other, declared(["a", "b"])),
-      "g cannot be made as declared:\n" +
-        `- a is a member of the group web: take it out there first ("pcs resource group remove web a")\n` +
-        `- b is a member of the group web: take it out there first ("pcs resource group remove web b")\n` +
+      "g cannot be configured as declared:\n" +
+        `- a is a member of the group web: remove it from that group first ("pcs resource group remove web a")\n` +
+        `- b is a member of the group web: remove it from that group first ("pcs resource group remove web b")\n` +
         "Nothing was changed.",
     );
   });
 });
 
 for (const suite of suites)
-  test(`the group that people made by hand on ${suite} is taken over untouched`, () => {
+  test(`a manually created group on ${suite} is adopted unchanged`, () => {
     const byHand = parseCib(fixture(suite, "cib-smtp.xml"));
     assert.deepEqual(
       plan(byHand, {
@@ -126,10 +126,10 @@ test("a group that differs is refused with each difference", () => {
       ),
       declared(["a", "b"], { priority: "2", "resource-stickiness": "5" }),
     ),
-    "g cannot be made as declared:\n" +
-      "- its members are b, a, declared are a, b\n" +
-      "- meta: its priority is 1, declared is 2\n" +
-      "- meta: its resource-stickiness is not set, declared is 5\n" +
+    "g cannot be configured as declared:\n" +
+      "- its members are b, a, but the program declares a, b\n" +
+      "- meta: its priority is 1, but the program declares 2\n" +
+      "- meta: its resource-stickiness is not set, but the program declares 5\n" +
       "Nothing was changed.",
   );
 });
@@ -137,7 +137,7 @@ test("a group that differs is refused with each difference", () => {
 describe("an update", () => {
   const previous = (members: string[], meta = {}) => declared(members, meta);
 
-  test("of nothing does nothing", () => {
+  test("without changes does nothing", () => {
     assert.deepEqual(
       plan(
         cib([{ id: "a" }, { id: "b" }]),
@@ -148,7 +148,7 @@ describe("an update", () => {
     );
   });
 
-  test("puts a new member where it belongs, and starts it", () => {
+  test("inserts a new member at its position, and starts it", () => {
     assert.deepEqual(
       plan(
         cib([{ id: "a" }, { id: "c" }], [staged("b")]),
@@ -170,7 +170,7 @@ describe("an update", () => {
     );
   });
 
-  test("moves one of two that change places", () => {
+  test("moves only one of two members that swap positions", () => {
     const commands = plan(
       cib([{ id: "a" }, { id: "b" }]),
       declared(["b", "a"]),
@@ -179,7 +179,7 @@ describe("an update", () => {
     assert.equal(commands.length, 2, commands.join("; "));
   });
 
-  test("of meta attributes leaves those that it did not declare", () => {
+  test("of meta attributes keeps the undeclared ones", () => {
     assert.deepEqual(
       plan(
         cib(
@@ -242,7 +242,7 @@ function longestCommon(a: readonly string[], b: readonly string[]): number {
   );
 }
 
-test("any group comes to any order with the fewest moves, and what was not declared stays where it is", () => {
+test("any group is reordered with the fewest moves, and undeclared members keep their positions", () => {
   const ids = ["a", "b", "c", "d", "e", "f"];
   const foreign = ["x", "y"];
   const shuffled = (values: string[], minLength = 0) =>

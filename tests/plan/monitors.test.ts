@@ -80,7 +80,7 @@ describe("one monitor per role", () => {
         refusal(perRole, { monitor: { timeout: "30s" } }, previous),
         `db has a monitor per role in the cluster, and operations.monitor names no role. Declare a list with one monitor per role:\n` +
           `    monitor: [{ role: "Promoted", timeout: "30s", interval: "15s" }, { role: "Unpromoted", timeout: "30s", interval: "16s" }]\n` +
-          `In other languages than TypeScript, give the list as the input monitors. Nothing was changed.`,
+          `In languages other than TypeScript, pass the list as the monitors input. Nothing was changed.`,
       );
   });
 
@@ -146,10 +146,10 @@ describe("one monitor per role", () => {
     assert.deepEqual(plan(perRole, {}, { monitor: monitor[0]! }), []);
   });
 
-  test("a takeover names the role whose monitor differs", () => {
+  test("an adoption error names the role whose monitor differs", () => {
     assert.match(
       refusal(op("p", "15s", "Promoted"), both),
-      /- its Promoted monitor timeout is 10s, declared is 30s\n- it has no Unpromoted monitor\n/,
+      /- its Promoted monitor timeout is 10s, but the program declares 30s\n- it has no Unpromoted monitor\n/,
     );
   });
 

@@ -31,8 +31,8 @@ const plan = (
   return { commands: commands.map((one) => one.join(" ")), before };
 };
 
-describe("a node", () => {
-  test("gets what is declared of it", () => {
+describe("node attributes", () => {
+  test("are set as declared", () => {
     assert.deepEqual(
       plan({
         attributes: { rack: "y" },
@@ -53,7 +53,7 @@ describe("a node", () => {
     );
   });
 
-  test("gets a secret without a word of it among a program's arguments", () => {
+  test("are set without passing a secret as a command line argument", () => {
     const isSecret = (name: string) => name === "token";
     const given = (node: string, value: string) =>
       planNodeSettings(cib, {
@@ -69,7 +69,7 @@ describe("a node", () => {
     assert.match(given("a", "x")[0]!.join(" "), /<instance_attributes id="i">/);
   });
 
-  test("has its attributes as they are declared, word for word: rules compare texts", () => {
+  test("are compared literally, because rules compare strings", () => {
     const one = parseCib(cib.text.replace('value="x"', 'value="1"'));
     const wanted = {
       ...{ ...declared, node: "a", adopts: true },
@@ -83,10 +83,10 @@ describe("a node", () => {
     );
   });
 
-  test("in standby by an operator is not woken, unless that is asked for", () => {
+  test("do not end an operator's standby unless adoption allows that", () => {
     assert.throws(
       () => plan({ node: "a", modes: { standby: false } }),
-      /ours \(a\): the cluster has other values than are declared:\n- standby is true, declared is off/,
+      /ours \(a\): the cluster's values differ from what is declared:\n- standby is true, but the program declares off/,
     );
     assert.deepEqual(
       plan({ node: "a", modes: { standby: true } }).commands,
@@ -101,7 +101,7 @@ describe("a node", () => {
     );
   });
 
-  test("gets back what it had before", () => {
+  test("are restored to their previous values", () => {
     const nothing = { values: {}, before: {} };
     assert.deepEqual(
       plan(
@@ -118,7 +118,7 @@ describe("a node", () => {
     );
   });
 
-  test("whose attribute stands in several sets has it changed in the one that counts", () => {
+  test("are changed in the effective set if they are in several sets", () => {
     const twice = parseCib(
       cib.text.replace(
         `<node id="2" uname="b"/>`,
@@ -144,18 +144,21 @@ describe("a node", () => {
     ]);
   });
 
-  test("whose attribute is a secret has neither value in an error", () => {
+  test("that are secret show neither value in an error", () => {
     const given = { node: "a", attributes: { rack: "canary" } };
-    assert.throws(() => plan(given), /rack is .*, declared is canary/);
+    assert.throws(
+      () => plan(given),
+      /rack is .*, but the program declares canary/,
+    );
     assert.throws(
       () => plan({ ...given, isSecret: (name) => name === "rack" }),
       (error: Error) =>
-        error.message.includes("- rack is another one\n") &&
+        error.message.includes("- rack differs from the declared value\n") &&
         !error.message.includes("canary"),
     );
   });
 
-  test("that is remote gets an entry before its first value", () => {
+  test("of a remote node create its node entry first", () => {
     const remote = parseCib(
       cibWith(
         `<primitive id="far" class="ocf" provider="pacemaker" type="remote"/>`,
@@ -174,7 +177,7 @@ describe("a node", () => {
     assert.deepEqual(commands({ modes: { standby: false } }), []);
   });
 
-  test("that is none is refused", () => {
+  test("are refused for an unknown node", () => {
     assert.throws(
       () => plan({ node: "c" }),
       /ours: the cluster has no node c: it has a, b\. Correct "node"/,

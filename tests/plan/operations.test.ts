@@ -36,13 +36,13 @@ const changes = (
     command.join(" "),
   );
 
-describe("a primitive by any agent", () => {
-  test("is left alone where it is as declared", () => {
+describe("a primitive with any agent", () => {
+  test("is left unchanged if it matches the declaration", () => {
     assert.deepEqual(planPrimitive(found, declared), []);
     assert.deepEqual(changes({}), []);
   });
 
-  test("keeps what stands beside ours in the same operation, and in its utilization", () => {
+  test("keeps undeclared attributes of an operation and of its utilization", () => {
     assert.deepEqual(
       changes({
         operations: { monitor: { interval: "10s", timeout: "15s" } },
@@ -55,14 +55,14 @@ describe("a primitive by any agent", () => {
     );
   });
 
-  test("loses what is no longer declared, but no interval", () => {
+  test("drops attributes that are no longer declared, except the interval", () => {
     assert.deepEqual(changes({ operations: {}, utilization: {} }), [
       "resource update some op monitor interval=20s on-fail=block",
       "resource utilization some memory=",
     ]);
   });
 
-  test("keeps the timeout of its stops: the agent's own is not known, and 20 s may fail one", () => {
+  test("keeps its stop timeout, because the agent's default is unknown and 20 s may be too short", () => {
     const stop = { stop: { interval: "0s", timeout: "300s" } };
     const slow = parseCib(
       cibWith(
@@ -76,7 +76,7 @@ describe("a primitive by any agent", () => {
     );
   });
 
-  test("loses it where pcs would lose more: what is nested, or the others of its name", () => {
+  test("drops an attribute without losing nested elements or other operations of that name, as pcs would", () => {
     const nested = `<instance_attributes id="i"><nvpair id="n" name="OCF_CHECK_LEVEL" value="10"/></instance_attributes>`;
     const op = (attributes: string) =>
       `<op id="m" name="monitor" interval="20s"${attributes}>${nested}</op>`;
@@ -103,7 +103,7 @@ describe("a primitive by any agent", () => {
     ]);
   });
 
-  test("has a check level, which the configuration nests", () => {
+  test("stores a check level as a nested attribute", () => {
     const op = (level: string, ids = { set: "i", pair: "n" }) =>
       `<op id="m" name="monitor" interval="20s"><instance_attributes id="${ids.set}">` +
       `<nvpair id="${ids.pair}" name="OCF_CHECK_LEVEL" value="${level}"/></instance_attributes></op>`;
@@ -127,7 +127,7 @@ describe("a primitive by any agent", () => {
     assert.deepEqual(text({}), [`<op id="m" name="monitor" interval="20s"/>`]);
   });
 
-  test("has a template's operation with another timeout, and all else that the template says of it", () => {
+  test("overrides the timeout of a template's operation, and keeps its other attributes", () => {
     const nested = (holder: string) =>
       `<instance_attributes id="${holder}i"><nvpair id="${holder}n" name="OCF_CHECK_LEVEL" value="10"/></instance_attributes>`;
     const templated = parseCib(
@@ -153,7 +153,7 @@ describe("a primitive by any agent", () => {
     );
   });
 
-  test("has the monitor of the role that is declared, in either word for it", () => {
+  test("matches the monitor of the declared role under either name of the role", () => {
     const promotable = (schema: string, second = "") =>
       parseCib(
         cibWith(
@@ -194,17 +194,17 @@ describe("a primitive by any agent", () => {
     ]);
   });
 
-  test("is refused where it differs, without the value of an option", () => {
+  test("is refused if it differs, without showing an option value", () => {
     assert.throws(
       () => planPrimitive(found, { ...declared, options: { passwd: "OTHER" } }),
       ({ message }: Error) => {
-        assert.match(message, /- its passwd is another one than declared\n/);
+        assert.match(message, /- its passwd differs from the declared value\n/);
         return !/SECRET|OTHER/.test(message);
       },
     );
   });
 
-  test("is read as it was declared where it means the same", () => {
+  test("is read in its declared form if that is equivalent", () => {
     const primitive = found.primitives.get("some")!;
     assert.deepEqual(
       readOperations(primitive, {

@@ -42,12 +42,12 @@ const refusal = refusalBy(planPrimitive);
 const differs = (...lines: string[]) =>
   `smtp_ip exists in the cluster and differs from what is declared:\n` +
   lines.map((line) => `- ${line}\n`).join("") +
-  // Where the agent is another one, nothing can change it.
+  // Adoption cannot change the agent.
   (lines[0]!.startsWith("its agent")
     ? `Declare what the cluster has, or choose another resourceId. Nothing was changed.`
-    : `Declare what the cluster has, choose another resourceId, or set adopt to "update" to take it over and change it. Nothing was changed.`);
+    : `Declare what the cluster has, choose another resourceId, or set adopt to "update" to adopt and change it. Nothing was changed.`);
 
-test("adopt is advised only where it helps", () => {
+test("adopt is suggested only if it would help", () => {
   const cib = parseCib(
     cibWith(`<primitive id="smtp_service" class="systemd" type="exim4"/>`),
   );
@@ -58,15 +58,15 @@ test("adopt is advised only where it helps", () => {
   );
 });
 
-describe("a primitive that is not there", () => {
-  test("is created staged where its group starts it", () => {
+describe("a primitive that does not exist", () => {
+  test("is created staged if its group starts it", () => {
     assert.deepEqual(plan(empty, ip), [
       "resource create smtp_ip ocf:heartbeat:IPaddr2 ip=192.0.2.25 cidr_netmask=24 op monitor interval=30s " +
         "meta target-role=Stopped pulumi-staged=smtp-stack",
     ]);
   });
 
-  test("is created to start at once where it has no group", () => {
+  test("is created to start at once if it has no group", () => {
     assert.deepEqual(plan(empty, { ...service, group: undefined }), [
       "resource create smtp_service systemd:postfix@- op monitor interval=30s",
     ]);
@@ -90,7 +90,7 @@ describe("a primitive that is not there", () => {
     );
   });
 
-  test("is refused where something else has its id", () => {
+  test("is refused if its id is in use", () => {
     const cib = parseCib(
       cibWith(
         `<group id="smtp_ip"><primitive id="x" class="systemd" type="x"/></group>`,
@@ -98,18 +98,18 @@ describe("a primitive that is not there", () => {
     );
     assert.equal(
       refusal(cib, ip),
-      "smtp_ip: the cluster's configuration uses this id already, for a <group>. Choose another resourceId. " +
+      "smtp_ip: the cluster's configuration already uses this id for a <group>. Choose another resourceId. " +
         "Nothing was changed.",
     );
   });
 
-  test("is refused where its group's id is something else's, or its group runs in a clone", () => {
+  test("is refused if another object has its group's id, or its group is in a clone", () => {
     const other = parseCib(
       cibWith(`<primitive id="web" class="systemd" type="x"/>`),
     );
     assert.equal(
       refusal(other, { ...ip, group: "web" }),
-      "smtp_ip: the cluster's configuration uses the id of its group, web, already, for a <primitive>: choose another id " +
+      "smtp_ip: the cluster's configuration already uses the id of its group, web, for a <primitive>: choose another id " +
         "for the group. Nothing was changed.",
     );
     const cloned = parseCib(
@@ -123,25 +123,25 @@ describe("a primitive that is not there", () => {
     );
   });
 
-  test("is refused where even a generated id is the same", () => {
+  test("is refused if its id matches a generated id", () => {
     const cib = parseCib(fixture("bookworm", "cib-smtp.xml"));
     assert.match(
       refusal(cib, { ...ip, id: "smtp_ip-instance_attributes" }),
-      /uses this id already, for a <instance_attributes>/,
+      /already uses this id for a <instance_attributes>/,
     );
   });
 });
 
 for (const suite of suites)
-  describe(`what people made by hand on ${suite}`, () => {
+  describe(`a manually created primitive on ${suite}`, () => {
     const cib = parseCib(fixture(suite, "cib-smtp.xml"));
 
-    test("is taken over untouched where it is the same", () => {
+    test("is adopted unchanged if it matches", () => {
       assert.deepEqual(plan(cib, ip), []);
       assert.deepEqual(plan(cib, service), []);
     });
 
-    test("is the same in another spelling", () => {
+    test("matches in an equivalent notation", () => {
       assert.deepEqual(
         plan(cib, {
           ...service,
@@ -173,20 +173,20 @@ for (const suite of suites)
           group: "web",
         }),
         differs(
-          "its agent is ocf:heartbeat:IPaddr2, declared is ocf:heartbeat:IPaddr",
-          "its ip is 192.0.2.25, declared is 192.0.2.26",
-          "its nic is not set, declared is eth1",
-          "its cidr_netmask is 24, declared is none",
-          "its monitor interval is 30s, declared is 10s",
-          "its monitor timeout is not set, declared is 5s",
-          "its start timeout is 20s, declared is 60s",
-          "meta: its migration-threshold is not set, declared is 3",
-          "it is a member of the group smtp-stack, declared is web",
+          "its agent is ocf:heartbeat:IPaddr2, but the program declares ocf:heartbeat:IPaddr",
+          "its ip is 192.0.2.25, but the program declares 192.0.2.26",
+          "its nic is not set, but the program declares eth1",
+          "its cidr_netmask is 24, but the program declares none",
+          "its monitor interval is 30s, but the program declares 10s",
+          "its monitor timeout is not set, but the program declares 5s",
+          "its start timeout is 20s, but the program declares 60s",
+          "meta: its migration-threshold is not set, but the program declares 3",
+          "it is a member of the group smtp-stack, but the program declares web",
         ),
       );
     });
 
-    test("is changed where that is asked for", () => {
+    test("is updated if adoption allows that", () => {
       assert.deepEqual(
         plan(
           cib,
@@ -241,18 +241,18 @@ describe("an update", () => {
   ][] = [
     ["changes nothing where nothing changed", alone],
     [
-      "of an option touches that one only",
+      "of an option changes only that option",
       { ...alone, options: { ...alone.options, ip: "192.0.2.26" } },
       "resource update smtp_ip ip=192.0.2.26",
     ],
     [
-      "takes away what was declared and no longer is, and nothing of others",
+      "removes what is no longer declared, and keeps other people's settings",
       { ...alone, options: ip.options, meta: {} },
       "resource update smtp_ip arp_count=",
       "resource meta smtp_ip priority=",
     ],
     [
-      "takes away an input of its own that is left out",
+      "removes an omitted input of the resource type",
       {
         ...alone,
         options: { ip: "192.0.2.25", arp_count: "5" },
@@ -288,12 +288,12 @@ describe("an update", () => {
       },
     ],
     [
-      "of an operation that is not there makes it",
+      "of a missing operation creates it",
       { ...alone, operations: operationsFromInputs("30s", { stop: "90s" }) },
       "resource update smtp_ip op stop interval=0s timeout=90s",
     ],
     [
-      "of a meta attribute leaves the operator's alone",
+      "of a meta attribute keeps the operator's meta attributes",
       { ...alone, meta: { priority: "20" } },
       "resource meta smtp_ip priority=20",
     ],
@@ -316,7 +316,7 @@ describe("an update", () => {
       );
     });
 
-  test("of timeouts that are no longer declared: the agent's own are back", () => {
+  test("restores the agent's default timeouts when they are no longer declared", () => {
     const commands = plan(cib, alone, {
       ...before,
       operations: operationsFromInputs("30s", { start: "60s", monitor: "20s" }),
@@ -350,7 +350,7 @@ describe("an update", () => {
     );
   });
 
-  test("of the interval, where an operator has further monitors", () => {
+  test("changes the interval when an operator has added other monitors", () => {
     const other = parseCib(
       cibWith(`<primitive id="smtp_service" class="systemd" type="postfix"><operations>
         <op id="o0" name="monitor" interval="0s"/>
@@ -372,7 +372,7 @@ describe("an update", () => {
     );
   });
 
-  test("of one that is gone makes it again", () => {
+  test("recreates a primitive that was deleted", () => {
     assert.match(plan(empty, ip, before)[0]!, /^resource create smtp_ip /);
   });
 });
@@ -381,7 +381,7 @@ function sorted(words: string): string {
   return words.split(" ").sort().join(" ");
 }
 
-test("a duration is compared as one only where a unit says so", () => {
+test("a value is compared as a duration only if it has a unit", () => {
   const cib = parseCib(
     cibWith(`<primitive id="smtp_ip" class="ocf" provider="heartbeat" type="IPaddr2">
       <instance_attributes id="i"><nvpair id="i1" name="ip" value="192.0.2.25"/><nvpair id="i2" name="arp_count" value="024"/></instance_attributes>
@@ -394,7 +394,7 @@ test("a duration is compared as one only where a unit says so", () => {
   );
 });
 
-test("of several monitors the recurring one for the role Started counts", () => {
+test("the recurring monitor for the role Started is selected among several monitors", () => {
   const cib = parseCib(
     cibWith(`<primitive id="smtp_service" class="systemd" type="postfix"><operations>
       <op id="o0" name="monitor" interval="0s"/>
@@ -405,7 +405,7 @@ test("of several monitors the recurring one for the role Started counts", () => 
   assert.deepEqual(plan(cib, { ...service, group: undefined }), []);
 });
 
-test("what a template says that it takes of a node is its own, and cannot be taken away in it", () => {
+test("utilization inherited from a template counts as the primitive's own, and cannot be removed from it", () => {
   const cib = parseCib(
     cibWith(
       `<template id="kind" class="ocf" provider="pacemaker" type="Dummy"><utilization id="u"><nvpair id="u-1" name="cpu" value="1"/><nvpair id="u-2" name="memory" value="64"/></utilization></template>` +

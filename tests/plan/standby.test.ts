@@ -46,8 +46,8 @@ const creations = [
 
 const refusal = refusalBy(planGroupOrHotStandby);
 
-describe("what stands by hot", () => {
-  test("is made of staged members by one change, which starts them last", () => {
+describe("a hot standby group", () => {
+  test("is created from staged members in one change, which starts them last", () => {
     const commands = plan(
       cib(ip("ip", staged("ip")) + service(staged("s"))),
       hot,
@@ -62,7 +62,7 @@ describe("what stands by hot", () => {
     assert.match(commands[4]!, /--delete-all .*pulumi-staged/);
   });
 
-  test("as it is declared, nothing is done, under whatever ids the constraints stand", () => {
+  test("is left unchanged if it matches the declaration, whatever ids its constraints have", () => {
     for (const constraints of [
       colocation() + order(),
       colocation("+infinity", "mine") + order(`kind="Mandatory"`, "too"),
@@ -75,7 +75,7 @@ describe("what stands by hot", () => {
         );
   });
 
-  test("with another service, its addresses leave the one before", () => {
+  test("detaches its addresses from the previous service when the service changes", () => {
     const other = `<primitive id="t" class="systemd" type="nginx"/>`;
     const commands = plan(
       cib(ip() + clone() + other, colocation() + order()),
@@ -93,7 +93,7 @@ describe("what stands by hot", () => {
       );
   });
 
-  test("with another service, its addresses stay together", () => {
+  test("keeps its addresses together when the service changes", () => {
     const other = `<primitive id="t" class="systemd" type="nginx"/>`;
     const commands = plan(
       cib(
@@ -107,7 +107,7 @@ describe("what stands by hot", () => {
     assert.match(commands.join("\n"), /@id="order-s-clone-ip-mandatory"/);
   });
 
-  test("what others changed is mended, and what they added stays", () => {
+  test("reverts what others changed, and keeps what they added", () => {
     const theirs = `<rsc_colocation id="theirs" rsc="ip" with-rsc="s-clone" score="100"/>`;
     assert.deepEqual(
       plan(
@@ -123,7 +123,7 @@ describe("what stands by hot", () => {
     );
   });
 
-  test("further addresses are where the first one is, and go without a trace", () => {
+  test("colocates additional addresses with the first one, and removes them completely", () => {
     const wider = { ...hot, members: ["ip", "ip2", "s"] };
     const made = plan(
       cib(ip() + ip("ip2") + clone(), colocation() + order()),
@@ -149,8 +149,8 @@ describe("what stands by hot", () => {
   });
 });
 
-describe("a change between the two ways", () => {
-  test("to hot takes the group away and makes the clone, in one", () => {
+describe("switching between cold and hot standby", () => {
+  test("to hot removes the group and creates the clone in one change", () => {
     assert.deepEqual(plan(cib(group), hot, cold), [
       "resource ungroup g",
       "resource clone s s-clone",
@@ -159,7 +159,7 @@ describe("a change between the two ways", () => {
     ]);
   });
 
-  test("to cold with a member after the service, the one that serves is left alone all the same", () => {
+  test("to cold leaves the active instance running even if a member follows the service", () => {
     const milter = `<primitive id="m" class="systemd" type="opendkim"/>`;
     const wider = { ...cold, members: ["ip", "s", "m"] };
     assert.equal(
@@ -180,7 +180,7 @@ describe("a change between the two ways", () => {
     );
   });
 
-  test("to hot without a member that is still there, it is told how", () => {
+  test("to hot is refused with instructions if the group still contains an omitted member", () => {
     const three = `<group id="g">${ip()}${service()}<primitive id="m" class="systemd" type="opendkim"/></group>`;
     const before = { ...cold, members: ["ip", "s", "m"] };
     assert.match(refusal(cib(three), hot, before), /with standby "cold" first/);
@@ -190,7 +190,7 @@ describe("a change between the two ways", () => {
     );
   });
 
-  test("to cold, the program's constraints are left to the service", () => {
+  test("to cold moves the program's constraints to the service", () => {
     const ban = (on: string) =>
       `<rsc_location id="c1" rsc="${on}" node="n3" score="-INFINITY"/>`;
     const commands = plan(
@@ -202,7 +202,7 @@ describe("a change between the two ways", () => {
     assert.ok(kept >= 0 && kept < gone, commands.join("\n"));
   });
 
-  test("a service that runs beside it is none of its addresses", () => {
+  test("does not treat a colocated service as one of the addresses", () => {
     const beside = `<rsc_colocation id="m" rsc="milter" with-rsc="s-clone" score="INFINITY"/>`;
     const milter = `<primitive id="milter" class="systemd" type="opendkim"/>`;
     const found = cib(ip() + clone() + milter, colocation() + order() + beside);
@@ -210,7 +210,7 @@ describe("a change between the two ways", () => {
     assert.equal(findHotStandby(found, "milter"), undefined);
   });
 
-  test("to cold, beside a template, the service takes the place of its clone by XML: pcs 0.12.0 cannot", () => {
+  test("to cold replaces the clone through XML if a template exists, because pcs 0.12.0 cannot", () => {
     const template = `<template id="kind" class="ocf" provider="pacemaker" type="Dummy"/><primitive id="made" template="kind"/>`;
     const commands = plan(
       cib(ip() + clone() + template, colocation() + order()),
@@ -228,7 +228,7 @@ describe("a change between the two ways", () => {
     );
   });
 
-  test("to cold takes the clone away, and leaves the one that serves alone", () => {
+  test("to cold removes the clone, and leaves the active instance running", () => {
     const commands = plan(
       cib(ip() + clone(), colocation() + order()),
       cold,
@@ -251,11 +251,11 @@ describe("a change between the two ways", () => {
       );
   });
 
-  test("is refused while an operator has disabled what goes", () => {
+  test("is refused while an operator has disabled the group or clone that it would remove", () => {
     const disabled = `<nvpair id="d" name="target-role" value="Stopped"/>`;
     assert.match(
       refusal(cib(ip() + clone("true", service(), disabled)), cold, hot),
-      /^g cannot change how it stands by: s-clone is disabled by an operator/,
+      /^g cannot change its standby mode: s-clone was disabled by an operator/,
     );
     const stopped = group.replace(
       "</group>",
@@ -263,20 +263,20 @@ describe("a change between the two ways", () => {
     );
     assert.match(
       refusal(cib(stopped), hot, cold),
-      /g is disabled by an operator .*"pcs resource enable g" ends it/,
+      /g was disabled by an operator .*Run "pcs resource enable g" to enable it/,
     );
   });
 });
 
-describe("what cannot stand by hot is refused", () => {
+describe("what cannot run in hot standby is refused", () => {
   for (const [name, found, members, words] of [
     [
-      "a member that is no address",
+      "a member that is not an address",
       ip() +
         `<primitive id="milter" class="systemd" type="opendkim"/>` +
         service(),
       ["ip", "milter", "s"],
-      /milter is systemd:opendkim: hot, there can be addresses/,
+      /milter is systemd:opendkim: hot standby allows only addresses/,
     ],
     [
       "an address in the service's place",
@@ -284,7 +284,7 @@ describe("what cannot stand by hot is refused", () => {
       ["s", "ip"],
       /its last member ip is an address/,
     ],
-    ["a service alone", service(), ["s"], /one address at least/],
+    ["a service alone", service(), ["s"], /at least one address/],
     [
       "a group with somebody else's member",
       group.replace(
@@ -295,7 +295,7 @@ describe("what cannot stand by hot is refused", () => {
       /the group g holds theirs as well/,
     ],
     [
-      "a clone of somebody else's",
+      "someone else's clone",
       ip() + `<clone id="other">${service()}</clone>`,
       ["ip", "s"],
       /s is part of the clone other/,
@@ -304,7 +304,7 @@ describe("what cannot stand by hot is refused", () => {
       "the clone's id taken",
       ip() + service() + ip("s-clone"),
       ["ip", "s"],
-      /uses the id s-clone already, for a <primitive>/,
+      /already uses the id s-clone for a <primitive>/,
     ],
     [
       "a clone that is promotable",
@@ -325,19 +325,19 @@ describe("what cannot stand by hot is refused", () => {
       );
     });
 
-  test("a group, or a clone that differs, which the program has not declared before", () => {
+  test("an existing group or a differing clone that the program has not declared before", () => {
     assert.match(
       refusal(cib(group), hot, undefined),
-      /g is a group, declared is standby "hot"/,
+      /g is a group in the cluster, but the program declares standby "hot"/,
     );
     assert.match(
       refusal(cib(ip() + clone("false")), hot, undefined),
-      /its interleave is false, declared is true/,
+      /its interleave is false, but the program declares true/,
     );
   });
 });
 
-test("a primitive in a clone is refused, but for the clone that is declared for it, or was", () => {
+test("a primitive in a clone is refused, unless that clone is or was declared for it", () => {
   const found = cib(clone());
   const declared = {
     ...{ id: "s", agents: ["systemd:postfix"], options: {}, meta: {} },
@@ -356,7 +356,7 @@ test("a primitive in a clone is refused, but for the clone that is declared for 
   );
 });
 
-test("service and addresses of an arrangement are found from each of them", () => {
+test("the service and addresses of a hot standby group are found from any of its members", () => {
   const found = cib(ip() + ip("other") + clone(), colocation() + order());
   for (const id of ["ip", "s"])
     assert.deepEqual(findHotStandby(found, id), {

@@ -42,8 +42,8 @@ const plan = (
 const written = (id: string, attributes: string) =>
   `cibadmin --modify --allow-create --xml-text <configuration><fencing-topology><fencing-level id="${id}" ${attributes}/></fencing-topology></configuration>`;
 
-describe("a level of the fencing topology", () => {
-  test("leaves what it was before to another resource that declares that now", () => {
+describe("a fencing level", () => {
+  test("keeps its previous level if another resource now declares it", () => {
     const before = { ...declared, id: "fl-one-1" };
     const planned = (target: string) =>
       planFencingLevel(
@@ -57,7 +57,7 @@ describe("a level of the fencing topology", () => {
     assert.deepEqual(planned("one"), []);
   });
 
-  test("is made by node, pattern or attribute", () => {
+  test("is created for a node, a pattern or an attribute", () => {
     assert.deepEqual(plan({ target: { node: "two" }, devices: ["coming"] }), [
       written("ours", `target="two" index="1" devices="coming"`),
     ]);
@@ -72,34 +72,34 @@ describe("a level of the fencing topology", () => {
     ]);
   });
 
-  test("that somebody has made is taken over where it is the same, and changed where that is asked for", () => {
+  test("is adopted if it exists and matches, and updated if adoption allows that", () => {
     assert.deepEqual(plan({}), []);
     assert.throws(() => plan({ devices: ["b"] }), {
       kind: "conflict",
       message:
         `ours: level 1 of one exists in the cluster and differs from what is declared:\n` +
-        `- its devices are a, b, declared are b\n` +
-        `Declare what the cluster has, or set adopt to "update" to take it over and change it. Nothing was changed.`,
+        `- its devices are a, b, but the program declares b\n` +
+        `Declare what the cluster has, or set adopt to "update" to adopt and change it. Nothing was changed.`,
     });
     const changed = [written("fl-one-1", `target="one" index="1" devices="b"`)];
     assert.deepEqual(plan({ devices: ["b"] }, undefined, true), changed);
     assert.deepEqual(plan({ devices: ["b"] }, declared), changed);
   });
 
-  test("is never made of somebody else's that has its id", () => {
+  test("never overwrites someone else's level that has its id", () => {
     assert.throws(
       () => plan({ id: "fl-one-1", target: { node: "two" } }),
-      /fl-one-1: the cluster's configuration uses this id already, for a <fencing-level>/,
+      /fl-one-1: the cluster's configuration already uses this id for a <fencing-level>/,
     );
     assert.throws(
       () => plan({ id: "fl-one-1", devices: ["b"] }),
-      /- its devices are a, b, declared are b/,
+      /- its devices are a, b, but the program declares b/,
     );
     const before = { ...declared, id: "fl-one-1" };
     assert.equal(plan({ id: "fl-one-1", level: 2 }, before).length, 2);
   });
 
-  test("that is declared for another node or number leaves the one before", () => {
+  test("removes its previous level when its node or index changes", () => {
     assert.deepEqual(plan({ level: 2 }, declared), [
       `cibadmin --delete-all --force --xpath //fencing-topology/fencing-level[@id="fl-one-1"]`,
       written("ours", `target="one" index="2" devices="a,b"`),
@@ -111,7 +111,7 @@ describe("a level of the fencing topology", () => {
     );
   });
 
-  test("is made for a remote node, which stands among the resources alone", () => {
+  test("is created for a remote node that appears only among the resources", () => {
     const remote = parseCib(
       cib.text.replace(
         "<resources>",
@@ -125,7 +125,7 @@ describe("a level of the fencing topology", () => {
     );
   });
 
-  test("goes on without a device that is taken away by XML", () => {
+  test("continues without a device that is deleted through XML", () => {
     const [change] = deletePrimitiveByXPathCommands(cib, "b");
     assert.match(
       change!.at(-1)!,
@@ -133,7 +133,7 @@ describe("a level of the fencing topology", () => {
     );
   });
 
-  test("of what is not there is refused", () => {
+  test("is refused if it refers to something that does not exist", () => {
     assert.throws(
       () => plan({ target: { node: "three" } }),
       /ours: the cluster has no node three: it has one, two/,
@@ -144,7 +144,7 @@ describe("a level of the fencing topology", () => {
     );
     assert.throws(
       () => plan({ id: "ip", level: 2 }),
-      /ip: the cluster's configuration uses this id already, for a <primitive>/,
+      /ip: the cluster's configuration already uses this id for a <primitive>/,
     );
   });
 });

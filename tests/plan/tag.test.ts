@@ -46,14 +46,14 @@ const without = (id: string, resource: string) =>
   `cibadmin --delete-all --force --xpath //tags/tag[@id="${id}"]/obj_ref[@id="${resource}"]`;
 
 describe("a tag", () => {
-  test("goes with the last that it names, also where several leave it at once", () => {
+  test("is deleted with its last resource, even if several are removed at once", () => {
     assert.deepEqual(
       removeFromTagsCommands(cib, "a", "b").map((command) => command.join(" ")),
       ["tag remove night"],
     );
   });
 
-  test("is made, and what is named comes before what is no longer", () => {
+  test("is created, and adds new references before it removes old ones", () => {
     assert.deepEqual(plan("new", ["a", "c"]), [written("new", "a", "c")]);
     assert.deepEqual(plan("night", ["b", "c"], ["a", "b"]), [
       written("night", "c"),
@@ -61,11 +61,11 @@ describe("a tag", () => {
     ]);
   });
 
-  test("keeps what it names in preview, as long as none of what is to come is there", () => {
+  test("keeps its references in a preview while none of the new resources exists", () => {
     assert.deepEqual(plan("other", [], ["c"]), []);
   });
 
-  test("that a constraint names goes with its last resource, and the constraint with it", () => {
+  test("is deleted with its last resource, together with a constraint that refers to it", () => {
     const named = parseCib(
       cib.text.replace(
         "</constraints>",
@@ -81,26 +81,26 @@ describe("a tag", () => {
     assert.deepEqual(words("a"), ["tag update night remove a"]);
   });
 
-  test("is left as it is where it names all that is declared, in any order, and more", () => {
+  test("is left unchanged if it contains all the declared resources, in any order, and others", () => {
     assert.deepEqual(plan("night", ["b", "a"]), []);
     assert.deepEqual(plan("night", ["b"]), []);
     assert.deepEqual(plan("night", ["b"], ["b"]), []);
   });
 
-  test("that somebody has made is changed where that is asked for, and what is his stays", () => {
+  test("is updated if it exists and adoption allows that, and keeps other people's references", () => {
     assert.throws(
       () => plan("night", ["a", "c"]),
-      /night exists in the cluster and differs from what is declared:\n- it names a, b, declared is a, c/,
+      /night exists in the cluster and differs from what is declared:\n- it contains a, b, but the program declares a, c/,
     );
     assert.deepEqual(plan("night", ["a", "c"], undefined, true), [
       written("night", "c"),
     ]);
   });
 
-  test("is refused under an id that something else has, and for what is no resource", () => {
+  test("is refused if its id is in use or it refers to something other than a resource", () => {
     assert.throws(
       () => plan("a", ["b"]),
-      /a: the cluster's configuration uses this id already, for a <primitive>/,
+      /a: the cluster's configuration already uses this id for a <primitive>/,
     );
     for (const [id, what] of [
       ["other", "tag"],
@@ -113,7 +113,7 @@ describe("a tag", () => {
     assert.throws(() => plan("new", ["nobody"]), /new: nobody is not in the/);
   });
 
-  test("goes with its last reference; what others have added keeps it", () => {
+  test("is deleted with its last reference, and is kept if others have added references", () => {
     const remove = (resources: string[], id = "night") => {
       const { commands, kept } = planTagDeletion(cib, { id, resources });
       return [commands.map((command) => command.join(" ")), kept];
@@ -126,7 +126,7 @@ describe("a tag", () => {
     assert.deepEqual(remove(["a"], "gone"), [[], []]);
   });
 
-  test("stays as long as a constraint names it, by which that is said", () => {
+  test("is kept while a constraint refers to it, and reports that constraint", () => {
     const named = parseCib(
       cib.text.replace(
         "</constraints>",
@@ -136,9 +136,9 @@ describe("a tag", () => {
     assert.deepEqual(readTagResources(named, "night"), ["a", "b"]);
     assert.throws(
       () => planTagDeletion(named, { id: "night", resources: ["a", "b"] }),
-      /night is still named by the constraint away/,
+      /night is still referenced by the constraint away/,
     );
-    // What others have added keeps the tag, and with it the constraint, which holds of less then.
+    // References that others have added keep the tag and its constraint, which then applies to fewer resources.
     const { kept, named: holding } = planTagDeletion(named, {
       id: "night",
       resources: ["a"],

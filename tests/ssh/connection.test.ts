@@ -15,7 +15,7 @@ function problems(input: unknown): string[] {
   );
 }
 
-test("what the user wrote stays as it is, without defaults", () => {
+test("parsing keeps the user's input and adds no defaults", () => {
   const inputs = [
     { hosts: ["192.0.2.11"] },
     {
@@ -49,16 +49,16 @@ test("what the user wrote stays as it is, without defaults", () => {
   }
 });
 
-test("the defaults in use", () => {
+test("applies the defaults when a connection is used", () => {
   assert.equal(portOf({ hosts: ["a"] }), 22);
   assert.equal(userOf({ hosts: ["a"] }), "root");
 });
 
-test("each mistake is named at its property", () => {
+test("reports each error at its property", () => {
   const wanted =
     'must be a hostname, an IPv4 or an IPv6 address, such as "192.0.2.11"';
   const text =
-    "must be the text of a key line or of a fingerprint, or a list of such texts";
+    "must be a string with a key line or a fingerprint, or a list of such strings";
   const hosts = ["a"];
   const table: [unknown, string[]][] = [
     [{}, ["hosts: Invalid input: expected array, received undefined"]],
@@ -68,10 +68,10 @@ test("each mistake is named at its property", () => {
     [{ hosts: ["192.0.2.256"] }, [`hosts.0: ${wanted}`]],
     [{ hosts: ["a b"] }, [`hosts.0: ${wanted}`]],
     [{ hosts: ["-a"] }, [`hosts.0: ${wanted}`]],
-    [{ hosts: ["a:22"] }, [`hosts.0: ${wanted}; the port goes into \`port\``]],
+    [{ hosts: ["a:22"] }, [`hosts.0: ${wanted}; put the port in \`port\``]],
     [
       { hosts: ["root@a"] },
-      [`hosts.0: ${wanted}; the user goes into \`user\``],
+      [`hosts.0: ${wanted}; put the user name in \`user\``],
     ],
     [
       { hosts: ["[2001:db8::1]"] },
@@ -82,8 +82,8 @@ test("each mistake is named at its property", () => {
     [{ hosts, port: 0 }, ["port: must be a port from 1 to 65535"]],
     [{ hosts, port: 65536 }, ["port: must be a port from 1 to 65535"]],
     [{ hosts, port: 22.5 }, ["port: must be a whole number from 1 to 65535"]],
-    [{ hosts, user: "a b" }, ["user: must be a login name without blanks"]],
-    [{ hosts, user: "" }, ["user: must be a login name without blanks"]],
+    [{ hosts, user: "a b" }, ["user: must be a login name without whitespace"]],
+    [{ hosts, user: "" }, ["user: must be a login name without whitespace"]],
     [
       { hosts, privateKey: "" },
       ["privateKey: must be the text of a private key"],
@@ -91,7 +91,9 @@ test("each mistake is named at its property", () => {
     [{ hosts, hostKey: "x" }, [': Unrecognized key: "hostKey"']],
     [
       { hosts, hostKeys: { b: key.public } },
-      ['hostKeys.b: "b" is not in hosts (a); name it as it is written there'],
+      [
+        'hostKeys.b: "b" is not in hosts (a); use the same spelling as in hosts',
+      ],
     ],
     [
       { hosts, hostKeys: { a: "nonsense" } },
@@ -116,12 +118,12 @@ test("each mistake is named at its property", () => {
     [{ hosts: ["host"], hostKeys: { host: 5 } }, [`hostKeys.host: ${text}`]],
     [
       { hosts, proxy: { hosts: ["a:22"] } },
-      [`proxy.hosts.0: ${wanted}; the port goes into \`port\``],
+      [`proxy.hosts.0: ${wanted}; put the port in \`port\``],
     ],
     [
       { hosts, proxy: { hosts: ["b"], hostKeys: { a: key.public } } },
       [
-        'proxy.hostKeys.a: "a" is not in hosts (b); name it as it is written there',
+        'proxy.hostKeys.a: "a" is not in hosts (b); use the same spelling as in hosts',
       ],
     ],
   ];
@@ -129,7 +131,7 @@ test("each mistake is named at its property", () => {
     assert.deepEqual(problems(input), expected);
 });
 
-test("no message holds a secret", () => {
+test("no message contains a secret", () => {
   const secret = fc.string({ minLength: 6 }).map((text) => `s3cr3t-${text}`);
   fc.assert(
     fc.property(

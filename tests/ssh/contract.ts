@@ -68,7 +68,7 @@ export function contract(
       };
     };
 
-    test("a command's code, output and input", async () => {
+    test("passes a command's input, and returns its exit code and output", async () => {
       const host = await open();
       assert.equal(host.address, address);
       assert.deepEqual(
@@ -83,7 +83,7 @@ export function contract(
       );
     });
 
-    test("a command without input finds it closed", async () => {
+    test("closes stdin for a command without input", async () => {
       assert.deepEqual(await (await open()).exec(["cat"]), {
         code: 0,
         stdout: "",
@@ -91,11 +91,11 @@ export function contract(
       });
     });
 
-    test("a command that is not there is a result", async () => {
+    test("returns a result for a missing command", async () => {
       assert.equal((await (await open()).exec(["/no/such/program"])).code, 127);
     });
 
-    test("a command that a signal ends has 128 and its number", async () => {
+    test("returns 128 plus the signal number for a command that a signal ends", async () => {
       assert.equal(
         (await (await open()).exec(["sh", "-c", "kill -TERM $$"])).code,
         143,
@@ -109,14 +109,14 @@ export function contract(
       );
     });
 
-    test("1 MiB goes in and comes out", async () => {
+    test("transfers 1 MiB of input and output", async () => {
       const stdin = "0123456789abcde\n".repeat(65_536);
       const { code, stdout } = await (await open()).exec(["cat"], { stdin });
       assert.equal(code, 0);
       assert.ok(stdout === stdin, `${stdout.length} characters came back`);
     });
 
-    test("input that the command does not read hurts nobody", async () => {
+    test("ignores input that the command does not read", async () => {
       assert.equal(
         (await (await open()).exec(["true"], { stdin: "x".repeat(4_000_000) }))
           .code,
@@ -124,7 +124,7 @@ export function contract(
       );
     });
 
-    test("every argument arrives as it is", async () => {
+    test("passes every argument unchanged", async () => {
       const host = await open();
       const args = fc.array(
         fc
@@ -162,7 +162,7 @@ export function contract(
       );
     });
 
-    test("100 commands at once share a connection, and each gets its own answer", async () => {
+    test("100 concurrent commands share a connection, and each gets its own result", async () => {
       const before = wire.count();
       const hosts = await Promise.all(
         Array.from({ length: 100 }, () =>
@@ -179,7 +179,7 @@ export function contract(
       assert.equal(wire.count() - before, 1);
     });
 
-    test("a command is stopped on the node at its bound", async () => {
+    test("stops a command on the node at its timeout", async () => {
       const host = await open();
       const error = await refused(
         host.exec(["sleep", "7.25"], { timeoutSeconds: 0.3 }),
@@ -187,12 +187,12 @@ export function contract(
       );
       assert.equal(
         error.message,
-        `127.0.0.1:${wire.port}: sleep 7.25 did not end within 0.3 s and was stopped on the node. Is it overloaded?`,
+        `127.0.0.1:${wire.port}: sleep 7.25 did not finish within 0.3 s and was stopped on the node. Is the node overloaded?`,
       );
       assert.equal((await host.exec(["pgrep", "-f", "^sleep 7.25"])).code, 1);
     });
 
-    test("a command's own 124, which is Pacemaker's for a timeout, is a result", async () => {
+    test("returns a command's own exit code 124, which Pacemaker uses for a timeout, as a result", async () => {
       assert.equal(
         (await (await open()).exec(["sh", "-c", "exit 124"])).code,
         124,
@@ -220,12 +220,12 @@ export function contract(
       assert.equal(error.host, address);
     });
 
-    test("a known_hosts line is enough", async () => {
+    test("accepts a host key that is in known_hosts", async () => {
       const knownHosts = `[127.0.0.1]:${wire.port} ${node.hostKey.public}\n`;
       await (await open({ hostKeys: undefined, knownHosts })).exec(["true"]);
     });
 
-    test("a known_hosts line for another port is not", async () => {
+    test("does not accept a known_hosts line for another port", async () => {
       const knownHosts = `127.0.0.1 ${node.hostKey.public}\n`;
       await refused(open({ hostKeys: undefined, knownHosts }), "trust");
     });
@@ -239,13 +239,16 @@ export function contract(
       );
       assert.match(
         error.message,
-        /the host key has changed: .* knownHosts line 1 holds another ssh-ed25519 key/,
+        /the host key has changed: .* knownHosts line 1 contains a different ssh-ed25519 key/,
       );
       const pinned = await refused(
         open({ hostKeys: { [address]: other.fingerprint } }),
         "trust",
       );
-      assert.match(pinned.message, /the host key is not the pinned one/);
+      assert.match(
+        pinned.message,
+        /the host key does not match the pinned key/,
+      );
     });
 
     test("a key that is not authorized is refused, tried once and never again", async () => {
@@ -257,13 +260,13 @@ export function contract(
       );
       assert.match(
         error.message,
-        /login as "\w+" refused\. Tried: publickey \(privateKey, ssh-ed25519\)\. It allows: publickey/,
+        /login as "\w+" refused\. Tried: publickey \(privateKey, ssh-ed25519\)\. The server allows: publickey/,
       );
       await refused(open({ privateKey: stranger.private }), "auth");
       assert.equal(wire.count() - tries, 1);
     });
 
-    test("an encrypted key opens with its passphrase only", async () => {
+    test("an encrypted key works only with its passphrase", async () => {
       const privateKey = encrypted.private;
       await (
         await open({ privateKey, privateKeyPassword: "open sesame" })
@@ -279,7 +282,7 @@ export function contract(
       );
       assert.match(
         wrong.message,
-        /privateKeyPassword does not open privateKey/,
+        /privateKeyPassword does not decrypt privateKey/,
       );
       assert.doesNotMatch(wrong.message, /hunter2/);
     });
@@ -320,7 +323,7 @@ export function contract(
       );
       assert.match(
         error.message,
-        /Tried: publickey \(privateKey, .*\), publickey \(agent\)\..* Besides: the ssh agent: /,
+        /Tried: publickey \(privateKey, .*\), publickey \(agent\)\..* Note: the ssh agent: /,
       );
     });
 
@@ -344,7 +347,7 @@ export function contract(
       assert.equal((await host.exec(["echo", "again"])).stdout, "again\n");
     });
 
-    test("a connection that closed while idle is replaced unnoticed", async () => {
+    test("transparently replaces a connection that closed while idle", async () => {
       const host = await open();
       await host.exec(["true"]);
       wire.cut();

@@ -113,7 +113,7 @@ describe("before the login", () => {
     assert.equal(host, "no-such-host.invalid");
   });
 
-  test("an address where nothing is", async () => {
+  test("an unreachable address", async () => {
     // A documentation address: most networks drop what is sent there; some say so at once.
     const open = createPool({ ...SHORT, tcp: 150 }).openHost(
       connectionTo(22, { hosts: ["192.0.2.1"], password: PASSWORD }),
@@ -130,11 +130,11 @@ describe("before the login", () => {
     const { message } = await refusalFrom(() => {});
     assert.equal(
       message,
-      "127.0.0.1:PORT: connected, but no ssh banner within 0.3 s. Is it sshd that listens there, and is the node alive?",
+      "127.0.0.1:PORT: connected, but no ssh banner within 0.3 s. Is sshd listening on that port, and is the node alive?",
     );
   });
 
-  test("a server that closes at once, and again", async () => {
+  test("a server that repeatedly closes the connection at once", async () => {
     const { message, connections } = await refusalFrom(
       (socket) => socket.end(),
       { reconnectDelays: [10, 10] },
@@ -147,13 +147,13 @@ describe("before the login", () => {
     assert.equal(connections, 3);
   });
 
-  test("a server that closes after a word", async () => {
+  test("a server that closes the connection after a message", async () => {
     const { message } = await refusalFrom((socket) =>
       socket.end("Not allowed at this time\r\n"),
     );
     assert.match(
       message,
-      /closed the connection during banner, saying "Not allowed at this time"\. .*\(MaxStartups\), or .*\(PerSourcePenalties\): then wait a minute\. /,
+      /closed the connection during banner, saying "Not allowed at this time"\. .*\(MaxStartups\), or .*\(PerSourcePenalties\); in that case, wait a minute\. /,
     );
   });
 
@@ -169,7 +169,7 @@ describe("before the login", () => {
     assert.equal(connections, 2);
   });
 
-  test("a server that closes after its banner: no error arrives, only the close", async () => {
+  test("a server that closes the connection after its banner without an error", async () => {
     const { message, connections } = await refusalFrom(
       (socket) => socket.end("SSH-2.0-Fake\r\n"),
       { reconnectDelays: [10] },
@@ -181,27 +181,27 @@ describe("before the login", () => {
     assert.equal(connections, 1);
   });
 
-  test("a server that falls silent after its banner", async () => {
+  test("a server that stops responding after its banner", async () => {
     const { message } = await refusalFrom((socket) =>
       socket.write("SSH-2.0-Fake\r\n"),
     );
     assert.equal(
       message,
-      `127.0.0.1:PORT: the ssh key exchange did not end within 0.3 s. ${JOURNAL}`,
+      `127.0.0.1:PORT: the ssh key exchange did not finish within 0.3 s. ${JOURNAL}`,
     );
   });
 
-  test("something else than sshd", async () => {
+  test("a server that is not sshd", async () => {
     const { message } = await refusalFrom((socket) =>
       socket.write("HTTP/1.1 400 Bad Request\r\n\r\nSSH-9.9-x\r\n"),
     );
     assert.match(
       message,
-      /^127\.0\.0\.1:PORT: .*(Is it sshd that listens there|sshd's journal)/,
+      /^127\.0\.0\.1:PORT: .*(Is sshd listening on that port|sshd's journal)/,
     );
   });
 
-  test("a drop that passes is not noticed", async () => {
+  test("recovers from a temporary connection drop", async () => {
     await withFake({}, async ({ fake }) => {
       let drops = 1;
       const onward = await relay(fake.port);
@@ -234,7 +234,7 @@ describe("before the login", () => {
         assert.equal(
           message,
           `127.0.0.1:${fake.port}: the ssh key exchange failed: Handshake failed: no matching key exchange algorithm. The ` +
-            "node's sshd and this program share no algorithm, or what answers there is no sound ssh server; compare with " +
+            "node's sshd and this program share no algorithm, or the server on that port is not a working ssh server; compare with " +
             "`ssh -vv`.",
         );
       },
@@ -243,7 +243,7 @@ describe("before the login", () => {
 });
 
 describe("login", () => {
-  test("nothing to log in with", async () => {
+  test("no login credentials", async () => {
     await withFake({}, async ({ open, fake }) => {
       // An empty password is an unset variable.
       await refused(open({ password: "" }), "configuration");
@@ -253,7 +253,7 @@ describe("login", () => {
       );
       assert.equal(
         message,
-        `127.0.0.1:${fake.port}: nothing to log in with. Set \`privateKey\`, \`agentSocketPath\` (or SSH_AUTH_SOCK) or ` +
+        `127.0.0.1:${fake.port}: no login credentials. Set \`privateKey\`, \`agentSocketPath\` (or SSH_AUTH_SOCK) or ` +
           "`password` in the connection.",
       );
       assert.equal(fake.count(), 0);
@@ -270,9 +270,9 @@ describe("login", () => {
         );
         assert.equal(
           message,
-          `127.0.0.1:${fake.port}: login as "root" refused. Tried: password. It allows: password, keyboard-interactive. ` +
-            'Check `user`, and that the key is in ~/.ssh/authorized_keys of "root" on the node. It is not tried again in ' +
-            "this run, so that no account is locked.",
+          `127.0.0.1:${fake.port}: login as "root" refused. Tried: password. The server allows: password, keyboard-interactive. ` +
+            'Check `user`, and that the key is in ~/.ssh/authorized_keys of "root" on the node. The login is not retried in ' +
+            "this run, to avoid locking the account.",
         );
         await refused(open({ password: "hunter2" }), "auth");
         assert.deepEqual(fake.attempts, ["none root", "password root"]);
@@ -336,7 +336,7 @@ describe("login", () => {
       assert.match(
         told.message,
         new RegExp(
-          `Besides: the password was not sent, since ${by.replaceAll(".", "\\.")}:${fake.port} has refused it\\.`,
+          `Note: the password was not sent, since ${by.replaceAll(".", "\\.")}:${fake.port} has refused it\\.`,
         ),
       );
       // Where one host has taken it, the refusal of another is its own.
@@ -372,7 +372,7 @@ describe("login", () => {
         // The password goes to the server once, whatever the method.
         assert.match(
           message,
-          /Tried: publickey \(privateKey, ssh-ed25519\), publickey \(agent\), password\. It allows/,
+          /Tried: publickey \(privateKey, ssh-ed25519\), publickey \(agent\), password\. The server allows/,
         );
       });
     } finally {
@@ -395,7 +395,7 @@ describe("login", () => {
     }
   });
 
-  test("the key first, then the password that the node asks for besides", async () => {
+  test("sends the key first, then the password that the node also requires", async () => {
     const key = makeKey();
     const onAuth: FakeOptions["onAuth"] = (context) => {
       if (context.method === "publickey") {
@@ -423,25 +423,25 @@ describe("login", () => {
     };
     await withFake({ onAuth }, async ({ open }) => {
       const { message } = await refused(open(), "auth");
-      assert.match(message, /Besides: the password has expired\./);
+      assert.match(message, /Note: the password has expired\./);
     });
   });
 
-  test("a server that says nothing more during the login", async () => {
+  test("a server that stops responding during the login", async () => {
     await withFake(
       { onAuth: () => {} },
       async ({ open, fake }) => {
         const { message } = await refused(open(), "connect");
         assert.equal(
           message,
-          `127.0.0.1:${fake.port}: the login did not end within 0.3 s. ${JOURNAL}`,
+          `127.0.0.1:${fake.port}: the login did not finish within 0.3 s. ${JOURNAL}`,
         );
       },
       { ready: 300 },
     );
   });
 
-  test("an ssh agent that waits for a person", async () => {
+  test("an ssh agent that waits for user input", async () => {
     const folder = scratch();
     const agentSocketPath = join(folder.path, "agent");
     const asked: Socket[] = [];
@@ -456,7 +456,10 @@ describe("login", () => {
             open({ agentSocketPath, password: undefined }),
             "connect",
           );
-          assert.match(message, /The ssh agent may be waiting for you/);
+          assert.match(
+            message,
+            /The ssh agent may be waiting for a PIN or a touch/,
+          );
         },
         { ready: 1500 },
       );
@@ -490,7 +493,7 @@ describe("login", () => {
     }
   });
 
-  test("a server that cuts off after too many keys", async () => {
+  test("a server that disconnects after too many keys", async () => {
     const onAuth: FakeOptions["onAuth"] = (context, connection) => {
       if (context.method === "none") return context.reject(["publickey"]);
       const protocol = (
@@ -505,7 +508,7 @@ describe("login", () => {
         open({ privateKey: makeKey().private }),
         "auth",
       );
-      assert.match(message, /It ended the login: /);
+      assert.match(message, /The server disconnected: /);
     });
   });
 
@@ -539,7 +542,7 @@ describe("login", () => {
     }
   });
 
-  test("an agent without the right key says so", async () => {
+  test("reports that the agent does not have the right key", async () => {
     const folder = scratch();
     const agentSocketPath = join(folder.path, "agent");
     const agent = spawn("ssh-agent", ["-D", "-a", agentSocketPath]);
@@ -553,11 +556,11 @@ describe("login", () => {
         };
         assert.match(
           await refusal(),
-          /Besides: the ssh agent does not hold any key that can be used; `ssh-add -l` lists its keys\./,
+          /Note: the ssh agent does not contain any usable key; `ssh-add -l` lists its keys\./,
         );
         assert.ok(
           (await refusal(chosen)).includes(
-            `the ssh agent does not hold the chosen key (${fingerprint}); \`ssh-add -l\` lists its keys.`,
+            `the ssh agent does not contain the chosen key (${fingerprint}); \`ssh-add -l\` lists its keys.`,
           ),
         );
       });
@@ -570,10 +573,13 @@ describe("login", () => {
   test("keys that cannot be read", async () => {
     await withFake({}, async ({ open }) => {
       const cases: [string, RegExp][] = [
-        ["~/.ssh/id_ed25519", /privateKey holds a path\. Give the file's text/],
+        [
+          "~/.ssh/id_ed25519",
+          /privateKey contains a path\. Give the file's contents/,
+        ],
         [
           "-----BEGIN PRIVATE KEY-----\nMC4=\n-----END PRIVATE KEY-----\n",
-          /privateKey \(PKCS#8\) holds no RSA, EC or Ed25519 key that can be read\./,
+          /privateKey \(PKCS#8\) does not contain a readable RSA, EC or Ed25519 key\./,
         ],
         [
           generateKeyPairSync("x25519", {
@@ -583,7 +589,7 @@ describe("login", () => {
           /`ssh-keygen -p -f <file>`/,
         ],
         ["nonsense", /privateKey cannot be read \(Unsupported key format\)/],
-        [makeKey().public, /holds a public key, .* but there is no agent/],
+        [makeKey().public, /contains a public key, .* but there is no agent/],
       ];
       for (const [privateKey, message] of cases) {
         const error = await refused(open({ privateKey }), "configuration");
@@ -595,14 +601,14 @@ describe("login", () => {
 });
 
 describe("commands", () => {
-  test("no free session: waits, and asks again", async () => {
+  test("waits and retries if no session is free", async () => {
     let refusals = 2;
     await withFake({ onSession: () => refusals-- <= 0 }, async ({ open }) => {
       assert.equal((await (await open()).exec(["echo", "in"])).stdout, "in\n");
     });
   });
 
-  test("a node with fewer sessions than commands: they wait for each other, however long one takes", async () => {
+  test("queues commands if the node has too few sessions, however long one takes", async () => {
     let open = 0;
     const onExec: FakeOptions["onExec"] = (command, accept) => {
       const channel = accept();
@@ -631,7 +637,7 @@ describe("commands", () => {
     );
   });
 
-  test("never a free session: nothing ran", async () => {
+  test("reports that nothing ran if no session becomes free", async () => {
     await withFake({ onSession: () => false }, async ({ open, fake }) => {
       const { message } = await refused(
         (await open()).exec(["true"]),
@@ -645,7 +651,7 @@ describe("commands", () => {
     });
   });
 
-  test("a server that runs no commands", async () => {
+  test("a server that refuses to run commands", async () => {
     await withFake(
       { onExec: (_command, _accept, reject) => reject() },
       async ({ open }) => {
@@ -653,7 +659,7 @@ describe("commands", () => {
           (await open()).exec(["true"]),
           "configuration",
         );
-        assert.match(message, /sshd runs no commands for "root"/);
+        assert.match(message, /sshd refuses to run commands for "root"/);
       },
     );
   });
@@ -669,7 +675,7 @@ describe("commands", () => {
     });
   });
 
-  test("a channel that closes without a word leaves the outcome unknown", async () => {
+  test("a channel that closes without an exit status leaves the outcome unknown", async () => {
     await withFake(
       { onExec: (_command, accept) => accept().close() },
       async ({ open }) => {
@@ -679,13 +685,13 @@ describe("commands", () => {
         );
         assert.match(
           message,
-          /pcs resource disable x was sent; whether it took effect is unknown\. Run this again: it looks at what is there, and does what is missing\.$/,
+          /pcs resource disable x was sent; whether it took effect is unknown\. Run this again: it checks the current state and applies the remaining changes\.$/,
         );
       },
     );
   });
 
-  test("a connection lost before the command's start is confirmed: it may run", async () => {
+  test("reports that a command may have run if the connection is lost before its start is confirmed", async () => {
     const world: { fake?: Fake } = {};
     await withFake(
       { onExec: () => world.fake?.cut() },
@@ -698,7 +704,7 @@ describe("commands", () => {
     );
   });
 
-  test("a command whose end nobody reports: the outcome is unknown, the next one takes a new connection", async () => {
+  test("a command without an exit status has an unknown outcome, and the next one uses a new connection", async () => {
     const onExec: FakeOptions["onExec"] = (command, accept) => {
       const channel = accept();
       if (!command.includes("hang")) answer(channel, 0, "fine");
@@ -711,15 +717,15 @@ describe("commands", () => {
       );
       assert.equal(
         message,
-        `127.0.0.1:${fake.port}: hang was sent, and no word of its end came within 1.4 s; it may still run, and whether ` +
-          "it took effect is unknown. Run this again: it looks at what is there, and does what is missing.",
+        `127.0.0.1:${fake.port}: hang was sent, but did not return an exit status within 1.4 s; it may still be running, and whether ` +
+          "it took effect is unknown. Run this again: it checks the current state and applies the remaining changes.",
       );
       assert.equal((await host.exec(["other"])).stdout, "fine");
       assert.equal(fake.count(), 2);
     });
   });
 
-  test("a connection that was lost while this machine slept is made anew", async (t) => {
+  test("reopens a connection that was lost while this machine was suspended", async (t) => {
     await withFake(
       {},
       async ({ open, fake }) => {
@@ -738,7 +744,7 @@ describe("commands", () => {
     );
   });
 
-  test("a node that falls silent is noticed in time, also while a command runs, and is not waited for again", async () => {
+  test("detects an unresponsive node in time, even during a command, and does not wait for it again", async () => {
     const onExec: FakeOptions["onExec"] = (_command, accept) => void accept();
     await withFake(
       { onExec },
@@ -760,19 +766,19 @@ describe("commands", () => {
         assert.ok(took > 500, `given up after ${took} ms already`);
         assert.match(
           message,
-          /the connection was lost \(three keepalives stayed without an answer\) after/,
+          /the connection was lost \(three keepalives were not answered\) after/,
         );
         assert.equal(
           (await read).message,
-          `127.0.0.1:${fake.port}: the connection was lost (three keepalives stayed without an answer) under cat x, ` +
-            "which changes nothing. Is the node up?",
+          `127.0.0.1:${fake.port}: the connection was lost (three keepalives were not answered) during the read-only command cat x. ` +
+            "Is the node up?",
         );
-        // Neither on the way to a repetition, nor for the next command.
+        // The node is not waited for again, either for a retry or for the next command.
         for (const again of [host.exec(["true"]), open()])
           assert.equal(
             (await refused(again, "connect")).message,
-            `127.0.0.1:${fake.port}: the connection was given up: three keepalives stayed without an answer. Is the node ` +
-              "up, and the network between?",
+            `127.0.0.1:${fake.port}: the connection stopped responding: three keepalives were not answered. Is the node ` +
+              "up and reachable?",
           );
         assert.equal(fake.count(), 1);
       },
@@ -780,7 +786,7 @@ describe("commands", () => {
     );
   });
 
-  test("a node that is slow to answer, or sends anything else, is not given up", async () => {
+  test("keeps the connection to a node that responds slowly or sends other data", async () => {
     await withFake(
       {},
       async ({ open, fake }) => {
@@ -800,7 +806,7 @@ describe("commands", () => {
     );
   });
 
-  test("a command that only reads is repeated once where its connection breaks", async () => {
+  test("retries a read-only command once if its connection breaks", async () => {
     const world: { fake?: Fake; cuts: number } = { cuts: 0 };
     const onExec: FakeOptions["onExec"] = (_command, accept) =>
       world.cuts-- > 0 ? world.fake?.cut() : answer(accept(), 0, "read");
@@ -818,13 +824,13 @@ describe("commands", () => {
       );
       assert.match(
         error.message,
-        /the connection was lost.* under cat x, which changes nothing\./,
+        /the connection was lost.* during the read-only command cat x\./,
       );
       assert.equal(fake.commands.length, 4);
     });
   });
 
-  test("a command that only reads, and whose end nobody reports, is a time-out", async () => {
+  test("a read-only command without an exit status times out", async () => {
     await withFake(
       { onExec: (_command, accept) => void accept() },
       async ({ open, fake }) => {
@@ -837,14 +843,14 @@ describe("commands", () => {
         );
         assert.equal(
           message,
-          `127.0.0.1:${fake.port}: no word of the end of cat x, which changes nothing, came within 1.4 s. Is the node ` +
+          `127.0.0.1:${fake.port}: the read-only command cat x did not return an exit status within 1.4 s. Is the node ` +
             "overloaded?",
         );
       },
     );
   });
 
-  test("a node that answers keepalives stays", async () => {
+  test("keeps the connection to a node that answers keepalives", async () => {
     await withFake(
       {},
       async ({ open, fake }) => {
@@ -857,8 +863,8 @@ describe("commands", () => {
     );
   });
 
-  test("output that comes slowly after the command's exit is whole", async () => {
-    // As sshd over a slow line: it says the exit at once, and still holds what the command has printed.
+  test("returns all output that arrives slowly after the command exits", async () => {
+    // Like sshd on a slow network, the server sends the exit status at once, while the output is still buffered.
     const onExec: FakeOptions["onExec"] = (_command, accept) => {
       const channel = accept();
       channel.exit(0);
@@ -883,7 +889,7 @@ describe("commands", () => {
     );
   });
 
-  test("output that the line holds up after the command's exit is whole", async () => {
+  test("returns all output that the network delays after the command exits", async () => {
     const world: { back?: Socket } = {};
     const onExec: FakeOptions["onExec"] = (_command, accept) => {
       const channel = accept();
@@ -911,7 +917,7 @@ describe("commands", () => {
     );
   });
 
-  test("output that is cut off with the connection is no result, though the exit is known", async () => {
+  test("does not return output that a lost connection truncated, even if the exit status is known", async () => {
     const world: { fake?: Fake; cuts: number } = { cuts: 2 };
     const onExec: FakeOptions["onExec"] = (_command, accept) => {
       if (world.cuts-- <= 0) return answer(accept(), 0, "all of it");
@@ -929,7 +935,7 @@ describe("commands", () => {
     });
   });
 
-  test("output without end is cut", async () => {
+  test("stops a command with endless output", async () => {
     await withFake({}, async ({ open }) => {
       const { message } = await refused(
         (await open()).exec(["yes"]),
@@ -942,12 +948,12 @@ describe("commands", () => {
       );
       assert.match(
         read.message,
-        /yes, which changes nothing, printed more than 16 MiB and was stopped\./,
+        /the read-only command yes printed more than 16 MiB and was stopped\./,
       );
     });
   });
 
-  test("the command line: in English and bounded", async () => {
+  test("the command line sets an English locale and a timeout", async () => {
     const onExec: FakeOptions["onExec"] = (_command, accept) =>
       answer(accept(), 0);
     await withFake({ onExec }, async ({ open, fake }) => {

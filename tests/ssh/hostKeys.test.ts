@@ -37,7 +37,7 @@ describe("host-keys", () => {
   });
   after(() => sshd.stop());
 
-  test("prints what a connection then accepts, and logs in nowhere", async () => {
+  test("prints keys that a connection then accepts, without logging in", async () => {
     const { code, stdout, stderr } = await command(
       ...["host-keys", "--port", String(sshd.port), "127.0.0.1"],
     );
@@ -92,7 +92,7 @@ describe("host-keys", () => {
     assert.doesNotMatch(stderr, /NOT VERIFIED/);
   });
 
-  test("is a program that ends by itself, with help and exit codes", async () => {
+  test("runs as a program that exits by itself, with help and exit codes", async () => {
     const main = join(__dirname, "../../provider/src/commands/main.ts");
     const start = (...argv: string[]) =>
       promisify(execFile)(process.execPath, ["--import", "tsx", main, ...argv]);
@@ -104,14 +104,17 @@ describe("host-keys", () => {
     ]);
     assert.match(help.stdout, /^Usage: pulumi-pacemaker status /);
     assert.match(help.stdout, /^ +pulumi-pacemaker host-keys /m);
-    assert.match(own.stdout, /^Usage: pulumi-pacemaker lint .*\n\nlint says /);
+    assert.match(
+      own.stdout,
+      /^Usage: pulumi-pacemaker lint .*\n\nlint checks /,
+    );
     assert.match(own.stdout, /^ +--host HOST /m);
     assert.ok(keys.stdout.includes(sshd.hostKey.public));
     assert.equal((wrong as { code: number }).code, 2);
   });
 });
 
-test("a wrong command line says what is wrong, and asks nobody", async () => {
+test("reports an invalid command line without contacting any host", async () => {
   const see = "\nSee: pulumi-pacemaker --help\n";
   const wanted =
     'must be a hostname, an IPv4 or an IPv6 address, such as "192.0.2.11"';
@@ -122,13 +125,19 @@ test("a wrong command line says what is wrong, and asks nobody", async () => {
     ],
     [["host-key", "a"], 'there is no command "host-key"'],
     [["host-keys"], "host-keys needs at least one HOST"],
-    [["host-keys", "root@a"], `root@a: ${wanted}; the user goes into \`user\``],
+    [
+      ["host-keys", "root@a"],
+      `root@a: ${wanted}; put the user name in \`user\``,
+    ],
     [["host-keys", "a", "b", "a"], 'a: "a" is listed twice'],
     [
       ["host-keys", "--port", "0", "a"],
       "--port 0: must be a port from 1 to 65535",
     ],
-    [["preview", "--json", "--markdown"], "give one of --json and --markdown"],
+    [
+      ["preview", "--json", "--markdown"],
+      "--json and --markdown cannot be used together",
+    ],
     [
       ["preview", "--max-disruption", "much"],
       "--max-disruption much: must be one of none, reload, restart, move, stop",
@@ -143,7 +152,7 @@ test("a wrong command line says what is wrong, and asks nobody", async () => {
     ],
     [
       ["preview", "--host", "127.0.0.1", "--plan", "/dev/null"],
-      "what /dev/null holds cannot be read: Unexpected end of JSON input",
+      "the plan from /dev/null cannot be read: Unexpected end of JSON input",
     ],
   ];
   for (const [argv, text] of table)
@@ -159,7 +168,7 @@ test("a wrong command line says what is wrong, and asks nobody", async () => {
   assert.match(stderr, /^pulumi-pacemaker: Unknown option '--user'/);
 });
 
-test("what the config commands set reaches a shell as it is written", async () => {
+test("quotes the values in the config commands so that a shell passes them unchanged", async () => {
   const fake = await startFake({ host: "::1" });
   const { stdout } = await command(
     ...["host-keys", "--port", String(fake.port), "::1"],
@@ -197,7 +206,7 @@ describe("the presented key", () => {
     }
   });
 
-  test("is waited for in bounded time", async () => {
+  test("is awaited with a timeout", async () => {
     const silent = await listen(() => {});
     const { message } = await refused(
       key(silent.port, { ...SHORT, ready: 200 }),

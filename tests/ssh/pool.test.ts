@@ -40,7 +40,7 @@ test("at most four commands run at once on a connection, and all of them run", a
   await fake.stop();
 });
 
-test("who shares a connection: the same endpoint, identity and trust", async () => {
+test("shares a connection only for the same endpoint, identity and trust settings", async () => {
   const fake = await startFake({
     password,
     onAuth: (context) => context.accept(),
@@ -72,7 +72,7 @@ test("who shares a connection: the same endpoint, identity and trust", async () 
   await fake.stop();
 });
 
-test("a failure to connect stands for a while, then it is tried again", async () => {
+test("caches a connection failure for a while, and then retries", async () => {
   let silent = true;
   const fake = await startFake({
     password,
@@ -99,7 +99,7 @@ test("a failure to connect stands for a while, then it is tried again", async ()
   await fake.stop();
 });
 
-test("a failure to connect stands longer while another host works, which is asked meanwhile", async () => {
+test("caches a connection failure longer while another host works, and uses that host", async () => {
   const other = "127.0.0.2";
   const [fake, working] = [
     await startFake({ password, onAuth: () => undefined }),
@@ -138,7 +138,7 @@ test("a failure to connect stands longer while another host works, which is aske
   await fake.stop();
 });
 
-test("who waits for a turn on a connection that hangs goes elsewhere", async () => {
+test("a command that is queued on a hanging connection moves to another one", async () => {
   let hangs = true;
   const onExec: FakeOptions["onExec"] = (_command, accept) => {
     const channel = accept();
@@ -170,7 +170,7 @@ test("who waits for a turn on a connection that hangs goes elsewhere", async () 
   await fake.stop();
 });
 
-test("a wrong host key stands for the process's life", async () => {
+test("caches a host key mismatch for the life of the process", async () => {
   const fake = await startFake({ password });
   const pool = createPool({ ...SHORT, failureAlone: 0 });
   const connection = connectionTo(fake.port, {
@@ -184,7 +184,7 @@ test("a wrong host key stands for the process's life", async () => {
   await fake.stop();
 });
 
-test("the host key of a known type is asked for, where the node has several", async () => {
+test("requests the host key of a known type if the node has several", async () => {
   const rsa = makeKey("rsa");
   const ed25519 = makeKey();
   const ecdsa = makeKey("ecdsa");
@@ -302,7 +302,7 @@ describe("jump hosts", () => {
     assert.match(
       error.message,
       new RegExp(
-        `^jump host 127\\.0\\.0\\.1:${inner.port}: the host key is not the pinned one`,
+        `^jump host 127\\.0\\.0\\.1:${inner.port}: the host key does not match the pinned key`,
       ),
     );
     const behind = to(node1, {
@@ -312,7 +312,7 @@ describe("jump hosts", () => {
     await refused(pool.openHost(behind, address), "trust");
   });
 
-  test("the first jump host that answers", async () => {
+  test("uses the first jump host that answers", async () => {
     const [jump, node] = await Promise.all([start(), start()]);
     const proxy = to(jump, { hosts: ["no-such-host.invalid", address] });
     await (
@@ -320,7 +320,7 @@ describe("jump hosts", () => {
     ).exec(["true"]);
   });
 
-  test("a jump host that hangs costs a head start, when it is connected to and later", async () => {
+  test("a hanging jump host delays only by its head start, at connection time and later", async () => {
     let silent = true;
     // Both jump hosts need the same port. It is chosen on 127.0.0.1, where client sockets hold ports too.
     const first = await listen((socket) => {
@@ -390,7 +390,7 @@ describe("jump hosts", () => {
     );
   });
 
-  test("a jump host that goes away takes its nodes along; the next command comes back", async () => {
+  test("losing a jump host closes its nodes' connections, and the next command reconnects", async () => {
     const [jump, node] = await Promise.all([start(), start()]);
     const host = await newPool().openHost(
       to(node, { proxy: to(jump) }),
@@ -469,7 +469,7 @@ describe("the process", () => {
     return { code, ...printed };
   }
 
-  test("ends by itself while connections are open and idle", async () => {
+  test("exits by itself while connections are open and idle", async () => {
     const body = `await host.exec(["true"]); console.log("last");`;
     assert.deepEqual(await program("idle", body), {
       code: 0,
@@ -483,7 +483,7 @@ describe("the process", () => {
     });
   });
 
-  test("lives while a command runs, through jump hosts too", async () => {
+  test("stays alive while a command runs, also through jump hosts", async () => {
     const running = `console.log((await host.exec(["sh", "-c", "sleep 0.3; echo done"])).stdout);`;
     assert.equal((await program("running", running)).out, "done\n\n");
     assert.equal(

@@ -17,7 +17,7 @@ import { startFake, type Fake } from "./fake";
 import { scratch } from "./keys";
 import { connectionTo, refused, SHORT } from "./support";
 
-test("when sudo is needed", () => {
+test("decides when sudo is needed", () => {
   const root = { uid: 0, groups: ["root"] };
   const member = { uid: 1000, groups: ["users", "haclient"] };
   const other = { uid: 1000, groups: ["users"] };
@@ -45,7 +45,7 @@ test("when sudo is needed", () => {
   }
 });
 
-test("sudo stands next to the command, and keeps its bound, or has it kept", () => {
+test("sudo directly precedes the command, and either sudo or a wrapper enforces the timeout", () => {
   const argv = ["/usr/sbin/pcs", "status"];
   assert.equal(
     buildRemoteCommandLine(argv, "sudo", 29.5, 5),
@@ -57,7 +57,7 @@ test("sudo stands next to the command, and keeps its bound, or has it kept", () 
   );
 });
 
-test("variables come before the command, and none changes the language of its messages", () => {
+test("environment variables precede the command, and none changes the language of its messages", () => {
   assert.equal(
     buildRemoteCommandLine(
       ["/usr/bin/systemctl", "stop", "a"],
@@ -73,8 +73,8 @@ test("variables come before the command, and none changes the language of its me
   );
 });
 
-test("who the login user is", () => {
-  // csh passes on no argument with lines, and says "Unmatched".
+test("parses the login user", () => {
+  // csh rejects an argument that contains a line break, and prints "Unmatched".
   assert.match(
     buildRemoteCommandLine(LOGIN_USER_COMMAND, "plain", 10, 5),
     /\n/,
@@ -93,7 +93,7 @@ test("who the login user is", () => {
   );
 });
 
-test("sudo's refusals, and what only looks like one", () => {
+test("distinguishes sudo's refusals from similar output", () => {
   const password = "sudo: a password is required\n";
   assert.equal(parseSudoRefusal(1, "", password), "a password is required");
   assert.equal(
@@ -140,11 +140,11 @@ test("sudo's refusals, and what only looks like one", () => {
   assert.equal(parseSudoRefusal(0, "", password), undefined);
   assert.equal(
     parseSudoRefusal(127, "", "env: 'sudo': No such file or directory\n"),
-    "there is no sudo on the node",
+    "sudo is not installed on the node",
   );
 });
 
-test("sudoers lines name the whole command, as sudoers spells it", () => {
+test("sudoers lines contain the whole command in sudoers syntax", () => {
   assert.deepEqual(
     sudoersLines(
       "deploy",
@@ -173,7 +173,7 @@ test("sudoers lines name the whole command, as sudoers spells it", () => {
   );
 });
 
-test("a timeout is ours only when the time is over, and the code is its keeper's", () => {
+test("recognizes a timeout only if the time has passed and the exit code is that of the enforcing program", () => {
   assert.equal(wasStoppedByTimeout(124, 30_010, 30, "plain"), true);
   assert.equal(wasStoppedByTimeout(137, 35_000, 30, "plain"), true);
   assert.equal(wasStoppedByTimeout(124, 12_000, 30, "plain"), false);
@@ -232,7 +232,7 @@ describe("on a node", () => {
     folder.remove();
   });
 
-  test("sudo is put in front where the user has less than is needed; the user is asked for once", async () => {
+  test("uses sudo if the user lacks the required rights, and looks up the user once", async () => {
     const before = fake.commands.length;
     const all = await Promise.all([
       exec("deploy", ["echo", "a"], { rights: "root" }),
@@ -246,7 +246,7 @@ describe("on a node", () => {
     assert.equal(fake.commands.length - before, 4);
   });
 
-  test("the connection's sudo says always, or never", async () => {
+  test("the connection's sudo setting forces or disables sudo", async () => {
     assert.equal(
       (await exec("deploy", ["echo", "a"], {}, true)).stdout,
       "by sudo: echo a\n",
@@ -257,7 +257,7 @@ describe("on a node", () => {
     );
   });
 
-  test("sudo that keeps no bound has it kept, and is asked once per connection", async () => {
+  test("enforces the timeout externally if sudo cannot, and checks that once per connection", async () => {
     stub(
       "sudo",
       `echo "$*" >>"${folder.path}/asked"
@@ -280,7 +280,7 @@ describe("on a node", () => {
     );
   });
 
-  test("sudo-rs, which has no bound, is bounded from outside; its rule needs no option", async () => {
+  test("enforces the timeout externally for sudo-rs, whose rule needs no option", async () => {
     // What sudo-rs 0.2 says, and where.
     const usage = "invalid option provided\\nusage: sudo -h | -K | -k | -V\\n";
     stub(
@@ -318,19 +318,19 @@ describe("on a node", () => {
     );
     assert.equal(
       error.message,
-      `127.0.0.1:${fake.port}: "deploy" may not run /usr/sbin/pcs as root: a password is required. Let it, by these ` +
-        "lines in /etc/sudoers.d/pacemaker on every node:\n  Defaults:deploy user_command_timeouts\n" +
+      `127.0.0.1:${fake.port}: "deploy" may not run /usr/sbin/pcs as root: a password is required. To allow it, add these ` +
+        "lines to /etc/sudoers.d/pacemaker on every node:\n  Defaults:deploy user_command_timeouts\n" +
         "  deploy ALL=(root) NOPASSWD: /usr/sbin/pcs status\nor log in as root. docs/security.md has all the lines " +
         "that a program needs.",
     );
   });
 
-  test("a command that sudo does not find is a result, as without sudo", async () => {
+  test("returns a result for a command that sudo does not find, as without sudo", async () => {
     stub("sudo", `echo "sudo: pcs: command not found" >&2; exit 1`);
     assert.equal((await exec("deploy", ["pcs"], { rights: "root" })).code, 127);
   });
 
-  test("a login shell that prints is named", async () => {
+  test("reports a login shell that prints output", async () => {
     stub("env", `echo "Welcome!"; exec /usr/bin/env "$@"`);
     const error = await refused(
       exec("chatty", ["true"], { rights: "root" }),
@@ -352,7 +352,7 @@ describe("on a node", () => {
     );
     assert.match(
       nologin.message,
-      /cannot find out who the login user is: `id` gave "This account is/,
+      /cannot determine the login user: `id` printed "This account is/,
     );
     stub("env", `exec /usr/bin/env "$@"`);
   });

@@ -63,7 +63,7 @@ function ed25519Line(key: KeyObject): string {
   return `ssh-ed25519 ${blob.toString("base64")}`;
 }
 
-describe("what only a real sshd does", () => {
+describe("behaviour that needs a real sshd", () => {
   const pool = createPool({
     ...SHORT,
     tcp: 5_000,
@@ -134,7 +134,7 @@ describe("what only a real sshd does", () => {
         how({ privateKeyPassword: "hunter2" }),
         "configuration",
       );
-      assert.match(wrong.message, /does not open privateKey\./);
+      assert.match(wrong.message, /does not decrypt privateKey\./);
     }
   });
 
@@ -150,14 +150,14 @@ describe("what only a real sshd does", () => {
     );
   });
 
-  test("a jump host that must not forward", async () => {
+  test("a jump host that does not allow forwarding", async () => {
     const { message } = await refused(
       pool.openHost(to("rsa", { proxy: to("noForwarding") }), address),
       "configuration",
     );
     assert.match(
       message,
-      /the jump host's sshd does not forward\. Allow it there: `AllowTcpForwarding yes`\./,
+      /the jump host's sshd does not allow TCP forwarding\. Enable it in its sshd_config: `AllowTcpForwarding yes`\./,
     );
   });
 
@@ -196,7 +196,7 @@ describe("what only a real sshd does", () => {
     await quick.closeAll();
   });
 
-  test("MaxStartups: logins that are dropped come back", async () => {
+  test("MaxStartups: dropped logins are retried", async () => {
     const users = Array.from({ length: 4 }, (_, index) =>
       to("oneLogin", { knownHosts: `# ${index}` }),
     );
@@ -206,7 +206,7 @@ describe("what only a real sshd does", () => {
     assert.equal(hosts.length, 4);
   });
 
-  test("sshd's own MaxStartups, with 25 logins at once and the bounds of every day", async () => {
+  test("sshd's default MaxStartups, with 25 concurrent logins and the default timeouts", async () => {
     const daily = createPool();
     const connections = Array.from({ length: 25 }, (_, index) =>
       to("plain", { knownHosts: `# ${index}` }),
@@ -223,14 +223,14 @@ describe("what only a real sshd does", () => {
     await daily.closeAll();
   });
 
-  test("output is whole where sshd is slow to send it, as while new session keys are agreed on", async () => {
+  test("output is complete if sshd sends it slowly, as during rekeying", async () => {
     const host = await pool.openHost(to("rsa"), address);
     const argv = ["head", "-c", "1000000", "/dev/zero"];
     const { code, stdout } = await host.exec(argv);
     assert.deepEqual([code, stdout.length], [0, 1_000_000]);
   });
 
-  test("a flood is ended on the node, and not only no longer listened to", async () => {
+  test("a command with endless output is stopped on the node", async () => {
     const host = await pool.openHost(to("plain"), address);
     const argv = ["yes", "flood-of-the-test"];
     await refused(host.exec(argv), "unknown-outcome");
@@ -261,7 +261,7 @@ describe("what only a real sshd does", () => {
     assert.deepEqual(calls, [true]);
   });
 
-  test("a real bash that prints in ~/.bashrc is told in words", async () => {
+  test("reports a real bash that prints output in ~/.bashrc", async () => {
     // As bash does it for sshd: it reads the file for each command, and prints before the command does.
     const host = await pool.openHost(to("chatty"), address);
     const { message } = await refused(
@@ -274,7 +274,7 @@ describe("what only a real sshd does", () => {
     );
   });
 
-  test("more keys in the agent than sshd lets try", async () => {
+  test("more keys in the agent than sshd allows attempts", async () => {
     const folder = scratch();
     const agentSocketPath = join(folder.path, "agent");
     const agent = spawn("ssh-agent", ["-D", "-a", agentSocketPath]);
@@ -297,11 +297,11 @@ describe("what only a real sshd does", () => {
       );
       assert.match(
         message,
-        /Tried: publickey \(agent\)\. .*It ended the login: Too many authentication failures\./,
+        /Tried: publickey \(agent\)\. .*The server disconnected: Too many authentication failures\./,
       );
       assert.match(
         message,
-        /Every key of the agent counts as an attempt: set `privateKey`/,
+        /Each key in the ssh agent counts as a login attempt: set `privateKey`/,
       );
     } finally {
       agent.kill();
@@ -316,7 +316,7 @@ describe("what only a real sshd does", () => {
     await alive.closeAll();
   });
 
-  test("a command that outlives its connection ends by itself at its bound", async () => {
+  test("a command that outlives its connection ends at its timeout", async () => {
     const way = await relay(server("plain").port);
     const host = await pool.openHost(
       { ...to("plain"), port: way.port },
@@ -335,7 +335,7 @@ describe("what only a real sshd does", () => {
     await until("it has ended", () => !runs());
   });
 
-  test("a server that is stopped meanwhile", async () => {
+  test("a server that is stopped while in use", async () => {
     const once = await startSshd({ authorized: [identity.public] });
     const pool = createPool({ ...SHORT, failureAlone: 0 });
     const { port, user, hostKey } = once;

@@ -37,7 +37,7 @@ const verdictOn = (key: KeyPair, more: Partial<Connection>): HostKeyVerdict =>
 const reasonOf = (verdict: HostKeyVerdict) =>
   verdict.accepted ? "accepted" : verdict.reason;
 
-test("fingerprints are ssh-keygen's", () => {
+test("fingerprints match those of ssh-keygen", () => {
   for (const key of [ed25519, rsa])
     assert.equal(keyFingerprint(blob(key)), key.fingerprint);
 });
@@ -118,7 +118,7 @@ test("only an unverified acceptance is called insecure", () => {
   );
 });
 
-test("an unverified acceptance is warned of, a verified one is not", () => {
+test("warns about an unverified key, but not about a verified one", () => {
   const warnings = (more: Partial<Connection>): string[] => {
     const found: string[] = [];
     const trust = trustOf({ knownHosts: "", ...more });
@@ -150,11 +150,11 @@ describe("refusals", () => {
     return error.message;
   };
 
-  test("changed", () => {
+  test("a changed key", () => {
     assert.equal(
       message(ed25519, { knownHosts: `\n${address} ${other.public}\n` }),
       `192.0.2.11:22: the host key has changed: the node presents ssh-ed25519 ${ed25519.fingerprint}, and knownHosts ` +
-        "line 2 holds another ssh-ed25519 key. Nothing was sent. Either the node was reinstalled, or something else " +
+        "line 2 contains a different ssh-ed25519 key. Nothing was sent. Either the node was reinstalled, or something else " +
         "answers at this address. First compare it on the node's own console: " +
         `\`ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub\` must print ${ed25519.fingerprint}. Then replace that line ` +
         `by\n  192.0.2.11 ${ed25519.public}\nor pin the key in the connection:\n  ` +
@@ -162,25 +162,25 @@ describe("refusals", () => {
     );
   });
 
-  test("pinned otherwise", () => {
+  test("a key that differs from the pinned key", () => {
     assert.equal(
       message(ed25519, { hostKeys: { [address]: other.fingerprint } }),
-      `192.0.2.11:22: the host key is not the pinned one: the node presents ssh-ed25519 ${ed25519.fingerprint}. Nothing ` +
+      `192.0.2.11:22: the host key does not match the pinned key: the node presents ssh-ed25519 ${ed25519.fingerprint}. Nothing ` +
         "was sent. Either the node was reinstalled, or something else answers at this address. First compare it on the node's own console: " +
         `\`ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub\` must print ${ed25519.fingerprint}. Then correct ` +
         `\`hostKeys: { "192.0.2.11": "${ed25519.fingerprint}" }\` in the connection.`,
     );
   });
 
-  test("revoked", () => {
+  test("a revoked key", () => {
     assert.equal(
       message(rsa, { knownHosts: `@revoked * ${rsa.public}\n` }),
       `192.0.2.11:22: the host key is revoked (knownHosts line 1): ssh-rsa ${rsa.fingerprint}. Nothing was sent. ` +
-        "Whoever answers there holds a key that was withdrawn; give the node a new host key.",
+        "The host at this address uses a key that is no longer trusted; give the node a new host key.",
     );
   });
 
-  test("unknown, with what is known besides", () => {
+  test("an unknown key, with the other known keys", () => {
     const text = message(ed25519, {
       knownHosts: `${address} ${rsa.public}\n@cert-authority * ${other.public}\n`,
     });
@@ -191,8 +191,8 @@ describe("refusals", () => {
   });
 });
 
-describe("the usual files", () => {
-  test("are read in order; those that are missing hold nothing", () => {
+describe("the default known_hosts files", () => {
+  test("are read in order, and missing files count as empty", () => {
     const folder = scratch();
     const files = [
       join(folder.path, "missing"),
@@ -205,10 +205,10 @@ describe("the usual files", () => {
     folder.remove();
   });
 
-  test("one that cannot be read is an error, not nothing", async () => {
+  test("cause an error if one cannot be read", async () => {
     const folder = scratch();
     const file = join(folder.path, "known_hosts");
-    // A folder in its place: not even root can read that.
+    // Use a directory in place of the file, because not even root can read that.
     mkdirSync(file);
     chmodSync(file, 0o700);
     const { message } = await refused(
@@ -231,10 +231,10 @@ describe("the usual files", () => {
     );
     assert.equal(pinned.verify(blob(ed25519)), "accepted");
     assert.deepEqual(warnings, [
-      `192.0.2.11:22: ${file} (EISDIR) cannot be read. The host key is the pinned one; whether that file revokes it is ` +
-        "not known.",
+      `192.0.2.11:22: ${file} (EISDIR) cannot be read. The host key matches the pinned key, but could not be checked for ` +
+        "revocation in that file.",
     ]);
-    // What can be read counts all the same.
+    // The readable files are still used.
     const revoking = join(folder.path, "revoking");
     writeFileSync(revoking, `@revoked * ${ed25519.public}\n`);
     assert.equal(
@@ -265,7 +265,7 @@ test("algorithms of known keys come first, and the others stay", () => {
   );
 });
 
-test("a key and its type must fit", () => {
+test("a key must match its type", () => {
   const [type = "", base64 = ""] = rsa.public.split(" ");
   assert.ok(parseHostKey(type, base64));
   assert.equal(parseHostKey("ssh-ed25519", base64), undefined);
@@ -273,7 +273,7 @@ test("a key and its type must fit", () => {
   assert.equal(parseHostKey(type, `${base64}!`), undefined);
 });
 
-test("no part of a key passes as a key", () => {
+test("a truncated key is not accepted", () => {
   const keys = [
     ed25519,
     rsa,
@@ -299,7 +299,7 @@ test("no part of a key passes as a key", () => {
   }
 });
 
-test("what cannot be pinned says what would be right", () => {
+test("an invalid pin is refused with the expected format", () => {
   const problem = (text: string) => {
     const pin = parseHostKeyPin(text);
     return "problem" in pin ? pin.problem : assert.fail(`"${text}" was taken`);
@@ -313,8 +313,8 @@ test("what cannot be pinned says what would be right", () => {
     problem(`192.0.2.11 ${ed25519.public}`),
     /without the host in front/,
   );
-  assert.match(problem("ssh-ed25519"), /not a whole key/);
-  assert.match(problem("ssh-ed25519 AAAA"), /not a whole key/);
+  assert.match(problem("ssh-ed25519"), /not a complete key/);
+  assert.match(problem("ssh-ed25519 AAAA"), /not a complete key/);
   assert.match(problem(ed25519.private), /a private key does not belong here/);
   assert.match(problem("nonsense"), /must be a public key line/);
   assert.match(problem(""), /must be a public key line/);

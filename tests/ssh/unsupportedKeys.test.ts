@@ -135,7 +135,7 @@ test("a security key in hostKeys is refused by name", () => {
 
 describe("the agent", () => {
   const note =
-    /Besides: the ssh agent's FIDO security keys \(sk-ssh-ed25519@openssh\.com\) are not supported, and were not offered/;
+    /Note: the ssh agent's FIDO security keys \(sk-ssh-ed25519@openssh\.com\) are not supported, and were not offered/;
 
   test("a refused login names its security keys", async (t) => {
     for (const keys of [[security], [wrong, security]]) {

@@ -37,7 +37,7 @@ function connectError(node: FakeNode, kind: ErrorKind = "connect") {
   );
 }
 
-test("the first host is asked, and no other", async () => {
+test("queries only the first host", async () => {
   const fake = new FakeCluster();
   assert.equal(await asked(fake), "node-01");
   assert.deepEqual(
@@ -46,7 +46,7 @@ test("the first host is asked, and no other", async () => {
   );
 });
 
-test("where crm_mon finds the daemon and no configuration, and succeeds, the next host is asked", async () => {
+test("tries the next host if crm_mon succeeds but finds no configuration", async () => {
   const fake = new FakeCluster();
   // Pacemaker 2.1.5, a moment after corosync was killed.
   const text =
@@ -65,7 +65,7 @@ test("where crm_mon finds the daemon and no configuration, and succeeds, the nex
   });
 });
 
-test("the look by which a host is chosen is not repeated", async () => {
+test("does not repeat the status query that selected the host", async () => {
   const fake = new FakeCluster();
   await asked(fake);
   assert.deepEqual(
@@ -74,7 +74,7 @@ test("the look by which a host is chosen is not repeated", async () => {
   );
 });
 
-test("the copy of the configuration that is read is the designated controller's", async () => {
+test("reads the designated controller's copy of the CIB", async () => {
   const fake = new FakeCluster();
   await asked(fake);
   assert.deepEqual(
@@ -93,7 +93,7 @@ test("the copy of the configuration that is read is the designated controller's"
   assert.deepEqual(queries(), [fromDc]);
 });
 
-test("a designated controller that is gone is not waited for, once another is known", async () => {
+test("does not wait for a lost designated controller once another is known", async () => {
   const fake = new FakeCluster();
   fake.dc = "node-03";
   await asked(fake);
@@ -109,7 +109,7 @@ test("a designated controller that is gone is not waited for, once another is kn
   assert.match(fake.log.at(-1)!, /--query --node node-02/);
 });
 
-test("a designated controller that goes while it is asked is looked for again", async () => {
+test("looks up the designated controller again if it is lost during a query", async () => {
   const fake = new FakeCluster();
   fake.dc = "node-03";
   fake.nodes[0]!.answer = (argv) => {
@@ -121,14 +121,14 @@ test("a designated controller that goes while it is asked is looked for again", 
   assert.match(fake.log.at(-1)!, /--query --node node-01/);
 });
 
-test("the order of hosts is the program's", async () => {
+test("tries the hosts in the program's order", async () => {
   const fake = new FakeCluster();
   const [one, two] = fake.connection.hosts;
   const cluster = sessionFor({ hosts: [two!, one!] }, fake.open);
   assert.equal((await observe(cluster)).member.node, "node-02");
 });
 
-test("a host that is down is passed over at once", async () => {
+test("skips a host that is down at once", async () => {
   const fake = new FakeCluster();
   fake.nodes[0]!.openFails = connectError(fake.nodes[0]!);
   const started = Date.now();
@@ -165,13 +165,13 @@ const partitions: [name: string, change: (text: string) => string][] = [
   ],
 ];
 for (const [name, change] of partitions)
-  test(`a host ${name} is passed over`, async () => {
+  test(`a host ${name} is skipped`, async () => {
     const fake = new FakeCluster();
     answersMon(fake.nodes[0]!, change, fake);
     assert.equal(await asked(fake), "node-02");
   });
 
-test("a member that is lost later gives way to the next", async () => {
+test("switches to the next member if the current one is lost", async () => {
   const fake = new FakeCluster();
   const cluster = handle(fake);
   assert.equal((await observe(cluster)).member.node, "node-01");
@@ -183,7 +183,7 @@ test("a member that is lost later gives way to the next", async () => {
   assert.equal((await observe(cluster)).member.node, "node-02");
 });
 
-test("a member that drops out of the partition gives way to the next", async () => {
+test("switches to the next member if the current one leaves the partition", async () => {
   const fake = new FakeCluster();
   const cluster = handle(fake);
   assert.equal((await observe(cluster)).member.node, "node-01");
@@ -191,7 +191,7 @@ test("a member that drops out of the partition gives way to the next", async () 
   assert.equal((await observe(cluster)).member.node, "node-02");
 });
 
-test("one error lists every host in the program's order, with its own trouble", async () => {
+test("one error lists every host in the program's order, each with its own failure", async () => {
   const fake = new FakeCluster();
   const [one, two, three] = fake.nodes;
   one!.openFails = connectError(one!);
@@ -213,11 +213,11 @@ test("one error lists every host in the program's order, with its own trouble", 
       `See "pcs status" and "pcs quorum status" there.\n` +
       "- 192.0.2.13: /usr/sbin/crm_mon --output-as=xml --inactive failed on node-03, 192.0.2.13:22 with exit code 102:\n" +
       "    crm_mon: Connection to cluster failed: Transport endpoint is not connected\n" +
-      `Pacemaker does not run on that node: "pcs cluster start" starts it.`,
+      `Pacemaker is not running on that node. Run "pcs cluster start" to start it.`,
   });
 });
 
-test("of several kinds of trouble, the one that a person must mend names the whole", async () => {
+test("among several kinds of failure, the one that needs manual action determines the error's kind", async () => {
   const table: [kinds: ErrorKind[], whole: ErrorKind][] = [
     [["connect", "connect", "connect"], "connect"],
     [["connect", "quorum", "connect"], "quorum"],
@@ -236,7 +236,7 @@ test("of several kinds of trouble, the one that a person must mend names the who
   }
 });
 
-test("the only host's trouble is told as it is", async () => {
+test("reports the failure of a single host unchanged", async () => {
   const fake = new FakeCluster(["node-01"]);
   fake.nodes[0]!.openFails = connectError(fake.nodes[0]!, "trust");
   await assert.rejects(asked(fake), {
@@ -246,7 +246,7 @@ test("the only host's trouble is told as it is", async () => {
   });
 });
 
-test("hosts that came back are found by the next look", async () => {
+test("the next query finds hosts that have recovered", async () => {
   const fake = new FakeCluster(["node-01"]);
   const cluster = handle(fake);
   fake.nodes[0]!.openFails = connectError(fake.nodes[0]!);
@@ -266,7 +266,7 @@ const tools: [
     "crm_node: Permission denied",
     "rights",
     "crm_node --name failed on 192.0.2.11:22 with exit code 4:\n    crm_node: Permission denied\n" +
-      "The ssh user may not use the cluster: put it into the group haclient, or let it use sudo.",
+      "The SSH user is not permitted to access the cluster: add it to the group haclient, or let it use sudo.",
   ],
   [
     127,
@@ -289,14 +289,14 @@ for (const [code, stderr, kind, message] of tools)
     await assert.rejects(asked(fake), { kind, message });
   });
 
-test("a login shell that prints something of its own", async () => {
+test("reports a login shell that prints extra output", async () => {
   const fake = new FakeCluster(["node-01"]);
   answersMon(fake.nodes[0]!, (text) => `Last login: today\n${text}`, fake);
   await assert.rejects(asked(fake), (error: PacemakerError) => {
     assert.equal(error.kind, "cluster");
     assert.match(
       error.message,
-      /^what crm_mon printed on node-01 \(192\.0\.2\.11:22\) cannot be read: .*\. Does the login shell there print something of its own\?$/s,
+      /^the output of crm_mon on node-01 \(192\.0\.2\.11:22\) cannot be parsed: .*\. Check whether the login shell on that node prints extra output\.$/s,
     );
     return true;
   });
@@ -315,7 +315,7 @@ test("a node is found by its name, and one that no host reaches is not", async (
   assert.equal(await findNodeByName(cluster, "node-03"), undefined);
 });
 
-test("a member that hangs while it reads is not waited for, nor asked first again", async () => {
+test("does not wait for a member that hangs during a read, or query it first again", async () => {
   const fake = new FakeCluster();
   assert.equal(await asked(fake), "node-01");
   fake.nodes[0]!.answer = () => new Promise(() => undefined);
@@ -330,7 +330,7 @@ test("a member that hangs while it reads is not waited for, nor asked first agai
   );
 });
 
-test("a host of another cluster is not taken for a member that was lost", async () => {
+test("does not mistake a host of another cluster for a lost member", async () => {
   const fake = new FakeCluster();
   assert.equal(await asked(fake), "node-01");
   const [first, second, third] = fake.nodes;
@@ -345,13 +345,13 @@ test("a host of another cluster is not taken for a member that was lost", async 
     assert.equal(error.kind, "configuration");
     assert.match(
       error.message,
-      /192\.0\.2\.12:22 belongs to another cluster \(db-1, db-2, db-3\) than the other hosts \(node-01, node-02, node-03\)\. connection\.hosts must name the nodes of one cluster\./,
+      /192\.0\.2\.12:22 belongs to a different cluster \(db-1, db-2, db-3\) than the other hosts \(node-01, node-02, node-03\)\. connection\.hosts must name the nodes of one cluster\./,
     );
     return true;
   });
 });
 
-test("a dead cluster of many hosts is asked once", async () => {
+test("queries an unreachable cluster with many hosts only once", async () => {
   const fake = new FakeCluster(
     Array.from({ length: 9 }, (_, index) => `node-0${index + 1}`),
   );
@@ -365,7 +365,7 @@ test("a dead cluster of many hosts is asked once", async () => {
   assert.ok(Date.now() - started < 14_000);
 });
 
-test("without quorum, a host that lets nobody in does not hide what the others see", async () => {
+test("without quorum, a host that refuses logins does not hide what the other hosts report", async () => {
   const fake = new FakeCluster();
   const [one, ...others] = fake.nodes;
   one!.openFails = connectError(one!, "auth");

@@ -74,7 +74,7 @@ const outcome = (
 ) => parseStagingOutput(stdout + stderr, commands, boundary, "node-01");
 
 for (const suite of suites)
-  test(`a real CIB of ${suite} reaches the node as it is`, async () => {
+  test(`a real CIB of ${suite} reaches the node unchanged`, async () => {
     const cib = fixture(suite, "cib-smtp.xml");
     const result = await stage(cib, []);
     assert.equal(read("old"), cib);
@@ -84,7 +84,7 @@ for (const suite of suites)
     assert.deepEqual(outcome(result, []), { diff: "<diff/>\n" });
   });
 
-test("a CIB full of what means something to a shell", async () => {
+test("a CIB with shell metacharacters reaches the node unchanged", async () => {
   const cib = `<cib a="$(touch '${folder}/pwned')\` id\`\\ \\\\ $HOME \${HOME} ' ! * ~ &quot; %s \\n">\nEOF\n'\n"\n$(exit 1)\n\\\n\ttab  \n</cib>\n`;
   await stage(cib, []);
   assert.equal(read("old"), cib);
@@ -104,7 +104,7 @@ test("a CIB of 1 MiB, in one line and in many", async () => {
   }
 });
 
-test("every argument reaches pcs as it is, and the file comes first", async () => {
+test("every argument reaches pcs unchanged, and the file comes first", async () => {
   const hostile = [
     "",
     "'",
@@ -138,7 +138,7 @@ test("every argument reaches pcs as it is, and the file comes first", async () =
   assert.deepEqual(calls[1], ["-f", file, "resource", "x"]);
 });
 
-test("any arguments", async () => {
+test("arbitrary arguments reach pcs unchanged", async () => {
   const word = fc
     .string({ unit: "grapheme", maxLength: 12 })
     .map((text) => Buffer.from(text.replace(/\0/g, "")).toString());
@@ -182,7 +182,7 @@ test("nothing is left on the node", async () => {
   assert.throws(() => readdirSync(read("work").trim()), { code: "ENOENT" });
 });
 
-test("nothing is left on the node after a refusal either, and what comes later is not run", async () => {
+test("a refusal leaves nothing on the node, and later commands do not run", async () => {
   stub(
     "pcs",
     `dirname "$2" >'${folder}/work'; echo "$3" >>'${folder}/ran'; [ "$3" = good ] || { echo "Error: no" >&2; exit 3; }`,
@@ -200,13 +200,13 @@ test("nothing is left on the node after a refusal either, and what comes later i
   assert.throws(() => readdirSync(read("work").trim()), { code: "ENOENT" });
 });
 
-test("the work is in a folder that only the user reads", async () => {
+test("only the user can read the working directory", async () => {
   stub("pcs", `stat -c %a "$(dirname "$2")" "$2" >'${folder}/modes'`);
   await stage("<cib/>", [["x"]]);
   assert.equal(read("modes"), "700\n600\n");
 });
 
-test("what a login shell prints at the end does not become part of the difference", async () => {
+test("output that a login shell prints at exit does not become part of the diff", async () => {
   const result = await stage("<cib/>", []);
   const noisy = {
     stdout: `Welcome!\n${result.stdout}`,
@@ -217,7 +217,7 @@ test("what a login shell prints at the end does not become part of the differenc
   assert.match(staged.diff, /^<diff\/>\n/);
 });
 
-test("no difference", async () => {
+test("crm_diff finds no difference", async () => {
   stub("crm_diff", "exit 0");
   assert.deepEqual(outcome(await stage("<cib/>", []), []), { diff: "" });
 });
@@ -233,7 +233,7 @@ test("crm_diff fails", async () => {
   );
 });
 
-test("a difference that was cut off is not shown: it may hold secrets", async () => {
+test("a truncated diff is not shown, because it may contain secrets", async () => {
   stub(
     "crm_diff",
     `echo '<diff><nvpair name="password" value="open sesame"/>'; exit 1`,
@@ -243,7 +243,7 @@ test("a difference that was cut off is not shown: it may hold secrets", async ()
   assert.doesNotMatch(staged.error.message, /open sesame/);
 });
 
-test("pcs is not there", async () => {
+test("pcs is not installed", async () => {
   const script = buildStagingScript(
     "<cib/>",
     [["resource", "x"]],
@@ -367,7 +367,7 @@ const calls = (): string[][] =>
     .split("\n")
     .map((line) => JSON.parse(line) as string[]);
 
-test("all commands run by one start of Python", needsPython, async () => {
+test("running all commands in one Python process", needsPython, async () => {
   const { lib } = pythonPcs();
   const commands = [
     ["one", "ü 'x' $(id)\n", ""],
@@ -392,7 +392,7 @@ test("all commands run by one start of Python", needsPython, async () => {
 });
 
 test(
-  "what does not work in one process is run again on a new copy, by ordinary calls, whose word counts",
+  "commands that fail in one process run again as separate calls on a new copy, whose result is used",
   needsPython,
   async () => {
     const { lib } = pythonPcs();
@@ -418,7 +418,7 @@ test(
 );
 
 test(
-  "a runner that is killed at a later staging keeps nobody waiting",
+  "a runner that is killed during a later staging does not block the caller",
   needsPython,
   async () => {
     const { lib } = pythonPcs();
@@ -462,28 +462,32 @@ test(
   },
 );
 
-test("nor are those of pcs's older commands", needsPython, async () => {
-  const { lib } = pythonPcs();
-  const commands = [
-    ["older", "<a/>"],
-    ["older", "<ü/>"],
-  ];
-  const cib = `<cib epoch="1"><configuration b="c">\n<b/></configuration><status/></cib>\n`;
-  await runScript(buildStagingScript(cib, commands, boundary), folder, {
-    PYTHONPATH: lib,
-  });
-  assert.equal(
-    read("new"),
-    `<cib epoch="1"><configuration><ü/></configuration><status/></cib>\n`,
-  );
-  assert.deepEqual(read("tools").trimEnd().split("\n"), [
-    "cibadmin -Q",
-    "cibadmin -Q",
-  ]);
-});
+test(
+  "those tools are not started for pcs's older commands either",
+  needsPython,
+  async () => {
+    const { lib } = pythonPcs();
+    const commands = [
+      ["older", "<a/>"],
+      ["older", "<ü/>"],
+    ];
+    const cib = `<cib epoch="1"><configuration b="c">\n<b/></configuration><status/></cib>\n`;
+    await runScript(buildStagingScript(cib, commands, boundary), folder, {
+      PYTHONPATH: lib,
+    });
+    assert.equal(
+      read("new"),
+      `<cib epoch="1"><configuration><ü/></configuration><status/></cib>\n`,
+    );
+    assert.deepEqual(read("tools").trimEnd().split("\n"), [
+      "cibadmin -Q",
+      "cibadmin -Q",
+    ]);
+  },
+);
 
 test(
-  "a replacement that is not one configuration for another is the tool's work",
+  "a replacement of anything but the whole configuration is left to the real tool",
   needsPython,
   async () => {
     const { lib } = pythonPcs();
@@ -503,7 +507,7 @@ test(
 );
 
 test(
-  "a difference to something else is not written: the ordinary calls are asked",
+  "a diff against another base is not written, and separate calls are used instead",
   needsPython,
   async () => {
     const { lib } = pythonPcs();
@@ -519,7 +523,7 @@ test(
   },
 );
 
-test("what crm_verify only warns of is no refusal, whatever its summary is", async () => {
+test("a crm_verify warning is not a refusal, whatever the summary says", async () => {
   const isRefused = async (summary: string, withErrors: string) => {
     stub(
       "crm_verify",
@@ -550,7 +554,7 @@ test("what crm_verify only warns of is no refusal, whatever its summary is", asy
 });
 
 test(
-  "a result that crm_verify refuses is made again by ordinary calls, whose word counts",
+  "a result that crm_verify rejects is staged again with separate calls, whose result is used",
   needsPython,
   async () => {
     const { lib } = pythonPcs();
@@ -572,7 +576,7 @@ test(
     assert.ok("error" in staged);
     assert.match(
       staged.error.message,
-      /^crm_verify on node-01 refuses the changed configuration \(exit code 78\):\n {4}error: no schema\n/,
+      /^crm_verify on node-01 rejected the changed configuration \(exit code 78\):\n {4}error: no schema\n/,
     );
     assert.deepEqual(read("verified").trimEnd().split("\n"), [
       "ahead.xml",
@@ -585,7 +589,7 @@ test(
   },
 );
 
-test("a pcs that is killed has not done its work", needsPython, async () => {
+test("a killed pcs does not count as a success", needsPython, async () => {
   const { lib } = pythonPcs();
   const commands = [["one"], ["dead"], ["three"]];
   const result = await runScript(
@@ -598,7 +602,7 @@ test("a pcs that is killed has not done its work", needsPython, async () => {
   assert.equal(staged.refusedCommand, 1);
 });
 
-test("a pcs whose insides are not where they were", needsPython, async () => {
+test("a pcs whose internal modules have moved", needsPython, async () => {
   const { python } = pythonPcs();
   writeFileSync(
     join(folder, "pcs"),
@@ -610,7 +614,7 @@ test("a pcs whose insides are not where they were", needsPython, async () => {
 });
 
 test(
-  "a difference that was cut off is made again by ordinary calls, whose word counts",
+  "a truncated diff is staged again with separate calls, whose result is used",
   needsPython,
   async () => {
     const { lib } = pythonPcs();
@@ -629,7 +633,7 @@ test(
   },
 );
 
-describe("what may be a secret stands in no argument", () => {
+describe("possible secrets appear in no command line argument", () => {
   const canary = "canary-of-an-option";
   const commands = [
     withSecrets(["resource", "create", "x", `passwd=${canary}`], [canary]),
@@ -683,7 +687,7 @@ def main(argv):
     assert.ok(kept.some((line) => line.startsWith("cibadmin --create")));
   };
 
-  test("where the runner serves", needsPython, async () => {
+  test("when the runner is used", needsPython, async () => {
     keepArguments();
     const env = checkingPcs();
     const script = buildStagingScript("<cib/>\n", commands, boundary);
@@ -692,7 +696,7 @@ def main(argv):
     assertWithout();
   });
 
-  test("where the runner does not know this pcs", needsPython, async () => {
+  test("when the runner does not support this pcs", needsPython, async () => {
     keepArguments();
     const env = checkingPcs();
     rmSync(join(folder, "lib", "pcs", "utils.py"));
@@ -703,7 +707,7 @@ def main(argv):
   });
 
   test(
-    "where a command is refused, and ordinary calls have the last word",
+    "when a command is refused and runs again as a separate call",
     needsPython,
     async () => {
       keepArguments();
@@ -719,7 +723,7 @@ def main(argv):
     },
   );
 
-  test("where pcs is no Python program: nothing is started, and the node is of no use", async () => {
+  test("when pcs is not a Python program, nothing is started and the node is not used", async () => {
     keepArguments();
     const { calls, ...result } = await stage("<cib/>", commands);
     assert.deepEqual(calls, []);
@@ -727,15 +731,15 @@ def main(argv):
     assert.ok("isUnable" in staged);
     assert.equal(
       staged.error.message,
-      `node-01: pcs there is started by something else than Python, and would take the options of "pcs resource create x ` +
-        `passwd=..." as arguments, where everybody on the node may read them. Put the distribution's own /usr/sbin/pcs ` +
-        `back in its place.\nNothing was changed in the cluster.`,
+      `node-01: pcs on this node is not run directly by Python, so it would receive the options of "pcs resource create x ` +
+        `passwd=..." as command line arguments, which every user on the node can read. Restore the distribution's ` +
+        `original /usr/sbin/pcs.\nNothing was changed in the cluster.`,
     );
   });
 });
 
 test(
-  "a runner's folder that somebody else has made is not written to",
+  "a runner directory that someone else created is not written to",
   needsPython,
   async () => {
     const { lib } = pythonPcs();

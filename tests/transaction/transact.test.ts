@@ -55,7 +55,7 @@ test("all commands of a plan arrive in one change", async () => {
   assert.equal(count(fake, "/bin/sh -s"), 1);
 });
 
-test("nothing to do stages nothing and pushes nothing", async () => {
+test("an empty plan stages nothing and pushes nothing", async () => {
   const fake = withResource();
   await transact(handle(fake), "change a", () => []);
   assert.equal(count(fake, "/bin/sh"), 0);
@@ -63,7 +63,7 @@ test("nothing to do stages nothing and pushes nothing", async () => {
   assert.equal(fake.version.epoch, 6);
 });
 
-test("while only the status moves, the same difference is offered again", async () => {
+test("pushes the same diff again if only the status has changed", async () => {
   const fake = withResource();
   let disturbances = 5;
   fake.beforePatch = () => {
@@ -83,7 +83,7 @@ test("while only the status moves, the same difference is offered again", async 
   assert.equal(count(fake, "--query"), 6);
 });
 
-test("who waits for a change is woken by the one that the cluster takes, and by no other", async () => {
+test("only an accepted change wakes those who wait for a change", async () => {
   const fake = withResource();
   const cluster = handle(fake);
   let [disturbances, isWoken] = [3, false];
@@ -108,7 +108,7 @@ test("who waits for a change is woken by the one that the cluster takes, and by 
   assert.ok(Date.now() - began >= 45);
 });
 
-test("a node that lost quorum while a change was on its way is not written to again", async () => {
+test("does not write again to a node that lost quorum during a change", async () => {
   const fake = withResource();
   fake.beforePatch = () => {
     fake.version.numUpdates += 1;
@@ -121,7 +121,7 @@ test("a node that lost quorum while a change was on its way is not written to ag
   assert.equal(fake.commits.length, 0);
 });
 
-test("while others change only what it is not about, the same difference is offered again", async () => {
+test("pushes the same diff again if others have changed only unrelated parts", async () => {
   const fake = withResource();
   let disturbances = 12;
   fake.beforePatch = () => {
@@ -133,7 +133,7 @@ test("while others change only what it is not about, the same difference is offe
   assert.equal(fake.commits.length, 1);
 });
 
-test("when the configuration moved, the change is planned anew, and both survive", async () => {
+test("plans again if the configuration has changed, and keeps both changes", async () => {
   const fake = withResource();
   let others = 2;
   fake.beforePatch = () => {
@@ -152,7 +152,7 @@ test("when the configuration moved, the change is planned anew, and both survive
   });
 });
 
-test("a higher admin_epoch is another configuration too", async () => {
+test("a higher admin_epoch counts as a configuration change", async () => {
   const fake = withResource();
   let once = true;
   fake.beforePatch = () => {
@@ -164,21 +164,21 @@ test("a higher admin_epoch is another configuration too", async () => {
   assert.deepEqual(fake.version, { adminEpoch: 1, epoch: 7, numUpdates: 0 });
 });
 
-test("others who never stop writing are a conflict, and nothing was changed", async () => {
+test("continuous writes by others cause a conflict, and nothing is changed", async () => {
   const fake = withResource();
   let writes = 0;
   fake.beforePatch = () => fake.edit(`resource meta a other=${(writes += 1)}`);
   await assert.rejects(transact(handle(fake), "create smtp_ip", setOnA("x")), {
     kind: "conflict",
     message:
-      `create smtp_ip: the cluster's configuration was changed by somebody else each of the 10 times that this change ` +
-      `was ready. Nothing was changed by it. See who writes ("pcs status", the cluster's log) and run it again.`,
+      `create smtp_ip: the cluster's configuration was changed by someone else during each of the 10 attempts to apply this change. ` +
+      `The change was not applied. Find out what else is changing the configuration ("pcs status", the cluster's log) and run this again.`,
   });
   assert.equal(writes, 10);
   assert.deepEqual(fake.commits, []);
 });
 
-test("a status that never rests does not hold the transaction for ever", async () => {
+test("a constantly changing status does not block the transaction forever", async () => {
   const fake = withResource();
   fake.beforePatch = () => (fake.version.numUpdates += 1);
   await assert.rejects(transact(handle(fake), "change a", setOnA("x")), {
@@ -195,7 +195,7 @@ const lost = () =>
     "192.0.2.11",
   );
 
-test("a push that was lost after it was done is not repeated", async () => {
+test("does not repeat a push whose connection was lost after it was applied", async () => {
   const fake = withResource();
   const [first] = fake.nodes;
   let once = true;
@@ -214,7 +214,7 @@ test("a push that was lost after it was done is not repeated", async () => {
   assert.deepEqual(before.cib.primitives.get("a")?.meta, {}, "as ever");
 });
 
-test("a push that was lost before it was done is done by the next", async () => {
+test("repeats a push whose connection was lost before it was applied", async () => {
   const fake = withResource();
   let once = true;
   onPatch(fake.nodes[0]!, () => {
@@ -228,7 +228,7 @@ test("a push that was lost before it was done is done by the next", async () => 
   assert.equal(fake.primitive("a")?.meta.x, "1");
 });
 
-test("a push that is lost again is told as it is", async () => {
+test("reports the error unchanged if a push is lost again", async () => {
   const fake = withResource();
   for (const node of fake.nodes)
     onPatch(node, () => {
@@ -246,7 +246,7 @@ for (const [code, why] of [
   [102, "Pacemaker went away under it"],
   [137, "it was killed"],
 ] as const)
-  test(`a push of which no word came, because ${why}, is looked at again`, async () => {
+  test(`checks the outcome of an unconfirmed push when ${why}`, async () => {
     const fake = withResource();
     const [first] = fake.nodes;
     let patches = 0;
@@ -260,7 +260,7 @@ for (const [code, why] of [
     assert.equal(fake.commits.length, 1);
   });
 
-test("a push that is lost with the whole cluster is not called a failure to connect", async () => {
+test("does not report a push that is lost with the whole cluster as a connection failure", async () => {
   const fake = withResource();
   const away = (node: FakeNode) =>
     new PacemakerError("connect", `${node.address}:22: away`, node.address);
@@ -280,14 +280,14 @@ test("a push that is lost with the whole cluster is not called a failure to conn
       assert.equal(error.kind, "unknown-outcome");
       assert.match(
         error.message,
-        /^the connection was lost\nIt could not be checked again: none of the cluster's 3 hosts can be used:\n/,
+        /^the connection was lost\nThe outcome could not be checked: none of the cluster's 3 hosts can be used:\n/,
       );
       return true;
     },
   );
 });
 
-test("where staging hangs on one member after the other, the last one does it", async () => {
+test("the last member stages the change if staging hangs on the others", async () => {
   const fake = withResource();
   for (const node of fake.nodes.slice(0, 2))
     node.answer = (argv) => {
@@ -303,7 +303,7 @@ test("where staging hangs on one member after the other, the last one does it", 
   );
 });
 
-test("a refusal by pcs is told with its words, and nothing was changed", async () => {
+test("reports a refusal with the output of pcs, and changes nothing", async () => {
   const fake = withResource();
   fake.refuses = {
     words: "group add",
@@ -329,7 +329,7 @@ test("a refusal by pcs is told with its words, and nothing was changed", async (
   assert.deepEqual(fake.commits, []);
 });
 
-test("a configuration that crm_verify refuses is not pushed", async () => {
+test("does not push a configuration that crm_verify rejects", async () => {
   const fake = withResource();
   fake.verify.new = {
     code: 78,
@@ -338,7 +338,7 @@ test("a configuration that crm_verify refuses is not pushed", async () => {
   await assert.rejects(transact(handle(fake), "change a", setOnA("x")), {
     kind: "cluster",
     message:
-      "crm_verify on node-01 refuses the changed configuration (exit code 78):\n" +
+      "crm_verify on node-01 rejected the changed configuration (exit code 78):\n" +
       "    Did not expect element foo there\n" +
       "    error: CIB did not pass schema validation\n" +
       "    Configuration invalid (with errors)\n" +
@@ -347,7 +347,7 @@ test("a configuration that crm_verify refuses is not pushed", async () => {
   assert.deepEqual(fake.commits, []);
 });
 
-test("a configuration that was refused before is the operator's to mend, and holds nothing up", async () => {
+test("errors that the configuration already had do not block a change", async () => {
   const fake = withResource();
   fake.verify = {
     old: { code: 78, text: "error: no STONITH resources\n" },
@@ -369,7 +369,7 @@ test("an error that the change adds is refused, although the old CIB had warning
     };
     await assert.rejects(transact(handle(fake), "change a", setOnA("x")), {
       message:
-        "crm_verify on node-01 refuses the changed configuration (exit code 78):\n" +
+        "crm_verify on node-01 rejected the changed configuration (exit code 78):\n" +
         "    error: a new one\nNothing was changed in the cluster.",
     });
     assert.deepEqual(fake.commits, []);
@@ -385,7 +385,7 @@ function isFull(node: FakeNode): void {
   node.answer = (argv) => (argv[0] === "/bin/sh" ? full : undefined);
 }
 
-test("where a node has no room to stage, another one does it", async () => {
+test("another node stages the change if one has no disk space", async () => {
   const fake = withResource();
   isFull(fake.nodes[0]!);
   isFull(fake.nodes[1]!);
@@ -396,7 +396,7 @@ test("where a node has no room to stage, another one does it", async () => {
   );
 });
 
-test("where no node has room to stage, each is named", async () => {
+test("names each node if none has disk space for staging", async () => {
   const fake = withResource();
   fake.nodes.forEach(isFull);
   const early = (node: string) =>
@@ -428,7 +428,7 @@ function prepared(
   };
 }
 
-test("what a change needs is done once, when it is staged and before it is made", async () => {
+test("prepares a change once, after staging and before the push", async () => {
   const fake = withResource();
   const log: string[] = [];
   let others = 1;
@@ -443,7 +443,7 @@ test("what a change needs is done once, when it is staged and before it is made"
   assert.deepEqual(log, ["run", "patch", "patch"]);
 });
 
-test("a push that could not be sent is made by another member, and nothing is taken back", async () => {
+test("another member pushes a change that could not be sent, and nothing is undone", async () => {
   const fake = withResource();
   const log: string[] = [];
   onPatch(fake.nodes[0]!, () => {
@@ -456,7 +456,7 @@ test("a push that could not be sent is made by another member, and nothing is ta
   assert.ok(!log.includes("undone"), log.join());
 });
 
-test("a push that arrives after the next look is this process's own all the same", async () => {
+test("recognizes its own push even if it arrives after the next read", async () => {
   const fake = withResource();
   const [first, second] = fake.nodes;
   let late: (() => Promise<unknown>) | undefined;
@@ -474,7 +474,7 @@ test("a push that arrives after the next look is this process's own all the same
   assert.deepEqual(before.cib.primitives.get("a")?.meta, {});
 });
 
-test("the only fencing device may go for a moment", async () => {
+test("allows the only fencing device to be removed temporarily", async () => {
   const words = [
     "error: Resource start-up disabled since no STONITH resources have been defined",
     "error: Either configure some or disable STONITH with the stonith-enabled option",
@@ -499,7 +499,7 @@ test("the only fencing device may go for a moment", async () => {
   }
 });
 
-test("nothing is done for a change that is refused, and nothing where there is nothing to change", async () => {
+test("does not prepare a refused or empty change", async () => {
   const fake = withResource();
   const log: string[] = [];
   const preparation = prepared(log);
@@ -512,7 +512,7 @@ test("nothing is done for a change that is refused, and nothing where there is n
   assert.deepEqual(log, []);
 });
 
-test("what was done for a change that is not made is taken back", async () => {
+test("undoes the preparation of a change that is not applied", async () => {
   const fake = withResource();
   onPatch(fake.nodes[0]!, () => failed(78, "invalid"));
   const log: string[] = [];
@@ -525,7 +525,7 @@ test("what was done for a change that is not made is taken back", async () => {
   assert.deepEqual(log, ["run", "undone"]);
 });
 
-test("what cannot be done is the change's failure, and not that of what travels beside it", async () => {
+test("a failed preparation fails only its own change, not the others in the batch", async () => {
   const fake = withResource();
   const log: string[] = [];
   const preparation = prepared(log, () => Promise.reject(new Error("stuck")));
@@ -536,7 +536,7 @@ test("what cannot be done is the change's failure, and not that of what travels 
   assert.deepEqual(fake.primitive("a")?.meta, { y: "1" });
 });
 
-test("what takes long to be done does not hold up the others", async () => {
+test("a slow preparation does not delay the other changes", async () => {
   const fake = withResource();
   let finish: (() => void) | undefined;
   const preparation = prepared(
@@ -552,7 +552,7 @@ test("what takes long to be done does not hold up the others", async () => {
   assert.equal(fake.primitive("a")?.meta.x, "1");
 });
 
-test("nothing is done for a member while another one of its group is refused", async () => {
+test("does not prepare a member while another member of its group is refused", async () => {
   const fake = withResource();
   const log: string[] = [];
   fake.refuses = { words: "y=1", code: 1, text: "no" };
@@ -566,7 +566,8 @@ test("nothing is done for a member while another one of its group is refused", a
     transact(handle(fake), "y", setOnA("y"), { group: "web" });
   const second = partner();
   await assert.rejects(second, /refused/);
-  const message = /^x: y, of the same group web, could not be made/;
+  const message =
+    /^x: y, another member of the group web, could not be created or updated/;
   await assert.rejects(first, { kind: "conflict", message });
   await assert.rejects(member(), { kind: "conflict", message });
   assert.deepEqual(log, []);
@@ -577,7 +578,7 @@ test("nothing is done for a member while another one of its group is refused", a
   assert.deepEqual(log, ["run"]);
 });
 
-test("a refusal of the patch is told with cibadmin's words", async () => {
+test("reports a refused patch with the output of cibadmin", async () => {
   const fake = withResource();
   onPatch(fake.nodes[0]!, () =>
     failed(4, "Call cib_apply_diff failed (-13): Permission denied\n"),
@@ -587,11 +588,11 @@ test("a refusal of the patch is told with cibadmin's words", async () => {
     message:
       "cibadmin --patch failed on node-01, 192.0.2.11:22 with exit code 4:\n" +
       "    Call cib_apply_diff failed (-13): Permission denied\n" +
-      "The ssh user may not use the cluster: put it into the group haclient, or let it use sudo.",
+      "The SSH user is not permitted to access the cluster: add it to the group haclient, or let it use sudo.",
   });
 });
 
-test("what the plan throws is passed on, and nothing was changed", async () => {
+test("passes on an error that the plan throws, and changes nothing", async () => {
   const fake = withResource();
   await assert.rejects(
     transact(handle(fake), "change a", () => {
@@ -602,7 +603,7 @@ test("what the plan throws is passed on, and nothing was changed", async () => {
   assert.equal(count(fake, "/bin/sh"), 0);
 });
 
-test("changes at the same time travel together, one transaction after another, and none is lost", async () => {
+test("batches concurrent changes into consecutive transactions, and loses none", async () => {
   const fake = withResource();
   const names = Array.from({ length: 12 }, (_, index) => `x${index}`);
   let open = 0;
@@ -620,7 +621,7 @@ test("changes at the same time travel together, one transaction after another, a
   assert.ok(fake.commits.length <= 2, `${fake.commits.length} transactions`);
 });
 
-test("of changes that travel together, only the one that pcs refuses fails, with its own words", async () => {
+test("only the change that pcs refuses fails in a batch, with its own error", async () => {
   const fake = withResource();
   fake.refuses = { words: "x1=1", code: 1, text: "Error: not x1" };
   const results = await Promise.allSettled(
@@ -639,7 +640,7 @@ test("of changes that travel together, only the one that pcs refuses fails, with
   assert.deepEqual(Object.keys(fake.primitive("a")!.meta).sort(), ["x0", "x2"]);
 });
 
-test("what is refused only for what travels beside it is planned again after it", async () => {
+test("plans a change again if it is refused only because of another change in the batch", async () => {
   const fake = withResource();
   fake.refuses = { words: "b=1", code: 1, text: "Error: not beside x" };
   const unlessX: Plan = (observation) =>
@@ -658,7 +659,7 @@ test("what is refused only for what travels beside it is planned again after it"
   ]);
 });
 
-test("of changes that crm_verify refuses together, those that it takes alone are made", async () => {
+test("if crm_verify rejects a batch, applies the changes that it accepts individually", async () => {
   const fake = withResource();
   fake.nodes[0]!.answer = (argv, options) => {
     if (argv[0] === "/bin/sh")
@@ -678,11 +679,11 @@ test("of changes that crm_verify refuses together, those that it takes alone are
   );
   assert.match(
     String((results[1] as PromiseRejectedResult).reason),
-    /crm_verify on node-01 refuses the changed configuration \(exit code 78\):\n {4}error: x1\n/,
+    /crm_verify on node-01 rejected the changed configuration \(exit code 78\):\n {4}error: x1\n/,
   );
 });
 
-test("of changes that travel together, each that has nothing to do is answered", async () => {
+test("resolves each empty change in a batch", async () => {
   const fake = withResource();
   const [before, after] = await Promise.all([
     transact(handle(fake), "one", () => []),
@@ -693,7 +694,7 @@ test("of changes that travel together, each that has nothing to do is answered",
   assert.deepEqual(fake.commits, [["resource meta a x=1"]]);
 });
 
-test("one that fails does not hold up the next", async () => {
+test("a failed transaction does not block the next one", async () => {
   const fake = withResource();
   const results = await Promise.allSettled([
     transact(handle(fake), "one", () => {
@@ -708,11 +709,11 @@ test("one that fails does not hold up the next", async () => {
   assert.equal(fake.primitive("a")?.meta.x, "1");
 });
 
-test("what is ready waits a moment for what is announced, and both travel together", async () => {
+test("a ready change waits briefly for an announced one, and both are batched", async () => {
   const fake = withResource();
   const announcement = reserveBatchSlot(handle(fake));
   const first = transact(handle(fake), "x", setOnA("x"));
-  // Until the wait begins, while what stages is started.
+  // Wait until the first transaction starts its staging runner, which is when it begins to wait.
   while (count(fake, "/bin/sh -s") === 0) await sleep(1);
   const second = transact(handle(fake), "y", setOnA("y"), { announcement });
   await Promise.all([first, second]);
@@ -721,7 +722,7 @@ test("what is ready waits a moment for what is announced, and both travel togeth
   ]);
 });
 
-test("what is announced and does not come holds nothing up for long, and nothing a second time", async () => {
+test("an announced change that never arrives delays others only briefly, and only once", async () => {
   const fake = withResource();
   const announcement = reserveBatchSlot(handle(fake));
   await transact(handle(fake), "x", setOnA("x"));
@@ -732,14 +733,14 @@ test("what is announced and does not come holds nothing up for long, and nothing
   assert.deepEqual(fake.primitive("a")?.meta, { x: "1", y: "1", z: "1" });
 });
 
-test("what was announced and was given up is not waited for", async () => {
+test("does not wait for an announced change that was cancelled", async () => {
   const fake = withResource();
   reserveBatchSlot(handle(fake)).end();
   await transact(handle(fake), "x", setOnA("x"));
   assert.equal(count(fake, "/bin/sh -s"), 1);
 });
 
-test("where nothing can be started ahead of time, the transaction works as ever", async () => {
+test("the transaction still works if no runner can be started in advance", async () => {
   const fake = withResource();
   const announcement = reserveBatchSlot(handle(fake));
   let refused = 0;

@@ -56,16 +56,16 @@ const wait = {
 
 const handle = (fake: FakeCluster) => sessionFor(fake.connection, fake.open);
 
-// At the same time, because most of each is waiting.
+// These tests run concurrently, because they spend most of their time waiting.
 describe("waiting", { concurrency: true }, () => {
-  test("what is so already is seen at the first look", async () => {
+  test("returns after the first poll if the state is already reached", async () => {
     const fake = withResource();
     fake.edit("resource meta a target-role=");
     assert.equal(await waitFor(handle(fake), wait), "node-01");
     assert.equal(fake.log.filter((line) => line.includes("crm_mon")).length, 2);
   });
 
-  test("what comes later is seen when it comes", async () => {
+  test("returns when the state is reached later", async () => {
     const fake = withResource();
     setTimeout(() => fake.edit("resource meta a target-role="), 300);
     const started = Date.now();
@@ -73,11 +73,11 @@ describe("waiting", { concurrency: true }, () => {
     assert.ok(Date.now() - started >= 250);
   });
 
-  test("a look that was held up does not hold up the next one", async () => {
+  test("a slow poll does not delay the next one", async () => {
     const fake = withResource();
     let looks = 0;
     fake.nodes[0]!.answer = async (argv) => {
-      // The first look chooses the host.
+      // The first status query selects the host.
       if (argv[0] === "/usr/sbin/crm_mon" && (looks += 1) === 2) {
         await new Promise((resolve) => setTimeout(resolve, 2500));
         fake.edit("resource meta a target-role=Stopped");
@@ -90,7 +90,7 @@ describe("waiting", { concurrency: true }, () => {
     assert.ok(Date.now() - started < 8000, `${Date.now() - started} ms`);
   });
 
-  test("a monitor under way is no reason to give up what runs, and a start is", async () => {
+  test("a pending monitor does not fail the wait for a running resource, but a pending start does", async () => {
     const reached = (status: ClusterStatus) =>
       findCommonStartedNode(status, ["a"]);
     const running = handle(withPending("Monitoring"));
@@ -101,7 +101,7 @@ describe("waiting", { concurrency: true }, () => {
     );
   });
 
-  test("what failed to start before a change of settings is not waited for", async () => {
+  test("does not wait for a resource that failed to start before a change of settings", async () => {
     const fake = withResource();
     fake.startFails.add("a");
     fake.edit("resource meta a target-role=");
@@ -113,7 +113,7 @@ describe("waiting", { concurrency: true }, () => {
     assert.ok(fake.log.length - began < 10);
   });
 
-  test("a resource that a change takes down is no success of that change", async () => {
+  test("fails if a change stops a running resource", async () => {
     const fake = withResource();
     fake.edit("resource meta a target-role=");
     const cluster = handle(fake);
@@ -137,14 +137,14 @@ describe("waiting", { concurrency: true }, () => {
       };
     await assert.rejects(
       waitForScheduledActions(cluster, "rule", status),
-      /^PacemakerError: rule is in place, but a ran before, and has failed to start since:\n- a /,
+      /^PacemakerError: rule was applied, but a, which was running before the change, now fails to start:\n- a /,
     );
     // Nothing has changed since.
     const { status: now } = await observe(cluster);
     await waitForScheduledActions(cluster, "rule", now);
   });
 
-  test("a clone of which an instance has failed since is not whole, but where fewer are wanted than there are nodes", async () => {
+  test("fails for a clone with a newly failed instance, unless it needs fewer instances than there are nodes", async () => {
     const fake = new FakeCluster();
     fake.edit("resource create c ocf:heartbeat:Dummy", "resource clone c");
     const cluster = handle(fake);
@@ -165,9 +165,9 @@ describe("waiting", { concurrency: true }, () => {
     const rest = ["node-01", "node-02"];
     await assert.rejects(
       waitForClone(cluster, "c-clone", before),
-      /c-clone runs on node-01, node-02, and has failed to start on node-03:/,
+      /c-clone runs on node-01, node-02, but failed to start on node-03:/,
     );
-    // What had failed before the change is not its affair.
+    // A failure from before the change is not attributed to the change.
     const { status: now } = await observe(cluster);
     assert.deepEqual((await waitForClone(cluster, "c-clone", now)).nodes, rest);
     fake.edit("resource meta c-clone clone-max=2");
@@ -176,7 +176,7 @@ describe("waiting", { concurrency: true }, () => {
     assert.deepEqual(found.nodes, rest);
   });
 
-  test("a first look that goes on for minutes is no time-out of what runs", async () => {
+  test("does not time out for a running resource whose first monitor stays pending for minutes", async () => {
     const fake = withPending("Monitoring");
     fake.idle = false;
     const reached = (status: ClusterStatus) =>
@@ -185,7 +185,7 @@ describe("waiting", { concurrency: true }, () => {
     assert.equal(await waitFor(handle(fake), short), "node-01");
   });
 
-  test("what ping has not told yet is waited for", async () => {
+  test("waits for a ping attribute that is not set yet", async () => {
     const fake = withResource();
     fake.edit(
       "resource meta a target-role=",
@@ -204,7 +204,7 @@ describe("waiting", { concurrency: true }, () => {
     assert.equal(started?.node, "node-01");
   });
 
-  test("the bound ends the wait", async () => {
+  test("ends at the timeout", async () => {
     const fake = withResource();
     fake.idle = false;
     await assert.rejects(
@@ -212,12 +212,12 @@ describe("waiting", { concurrency: true }, () => {
       {
         kind: "timeout",
         message:
-          "waited for a to start, but it did not within 0.3 s:\n- a is Stopped\nFix the cause and run this again.",
+          "waited for a to start, but timed out after 0.3 s:\n- a is Stopped\nFix the cause and run this again.",
       },
     );
   });
 
-  test("a longer one is told to a person, with how things stand", async (t) => {
+  test("a long wait prints progress with the current state", async (t) => {
     const fake = withResource();
     fake.idle = false;
     const told: string[] = [];
@@ -230,19 +230,19 @@ describe("waiting", { concurrency: true }, () => {
     ]);
   });
 
-  test("a cluster that has nothing left to do ends it, long before the bound", async () => {
+  test("ends long before the timeout if the cluster is idle", async () => {
     const fake = withResource();
     const started = Date.now();
     await assert.rejects(waitFor(handle(fake), wait), {
       kind: "cluster",
       message:
         "waited for a to start, but the cluster has stopped trying:\n- a is Stopped\n" +
-        "Fix the cause and run this again; failures on record are cleaned up then.",
+        "Fix the cause and run this again; the next run cleans up the recorded failures.",
     });
     assert.ok(Date.now() - started < 10_000);
   });
 
-  test("what the cluster is blocked from doing is not left to do", async () => {
+  test("does not count blocked actions as pending", async () => {
     const fake = withResource();
     fake.planned = `<rsc_action action="start" resource="a" blocked="true"/>`;
     await assert.rejects(waitFor(handle(fake), wait), { kind: "cluster" });
@@ -259,7 +259,7 @@ describe("waiting", { concurrency: true }, () => {
     );
   });
 
-  test("what is being stopped is not taken for what comes of the change, though nothing is planned any more", async () => {
+  test("does not count a stopping resource as the result of the change, even if nothing is scheduled", async () => {
     const fake = withResource();
     fake.edit("resource meta a target-role=");
     // Pacemaker plans nothing while a stop is under way. It began after crm_mon had said "Started".
@@ -281,7 +281,7 @@ describe("waiting", { concurrency: true }, () => {
     assert.equal(looks, 3, "also where nothing is to be reached");
   });
 
-  test("what is planned is asked of the designated controller's configuration", async () => {
+  test("reads the scheduled actions from the designated controller's CIB", async () => {
     const fake = withResource();
     fake.edit("resource meta a target-role=");
     fake.dc = "node-03";
@@ -304,7 +304,7 @@ describe("waiting", { concurrency: true }, () => {
     );
   });
 
-  test("a moment without a designated controller does not end it", async () => {
+  test("continues while there is briefly no designated controller", async () => {
     const fake = withResource();
     setTimeout(() => (fake.dc = undefined), 300);
     setTimeout(() => (fake.dc = "node-02"), 1300);
@@ -312,7 +312,7 @@ describe("waiting", { concurrency: true }, () => {
     assert.equal(await waitFor(handle(fake), wait), "node-01");
   });
 
-  test("a designated controller that is lost meanwhile does not end it: the next one is asked", async () => {
+  test("queries the next designated controller if the current one is lost", async () => {
     const fake = withResource();
     fake.dc = "node-03";
     let isLost = false;
@@ -331,7 +331,7 @@ describe("waiting", { concurrency: true }, () => {
     assert.equal(await waitFor(handle(fake), settled), "node-01");
   });
 
-  test("what is decided ends it at once", async () => {
+  test("ends at once if the state can no longer be reached", async () => {
     const fake = withResource();
     const started = Date.now();
     await assert.rejects(
@@ -346,7 +346,7 @@ describe("waiting", { concurrency: true }, () => {
     assert.ok(Date.now() - started < 1000);
   });
 
-  test("a cluster that cannot be reached is an error, not an outcome", async () => {
+  test("fails if the cluster cannot be reached", async () => {
     const fake = withResource();
     for (const node of fake.nodes)
       node.openFails = new PacemakerError("connect", `${node.address} is down`);
@@ -354,9 +354,9 @@ describe("waiting", { concurrency: true }, () => {
   });
 });
 
-// The others wait at the same time, and by the same clock.
+// This test runs separately, because the concurrent tests use the same clock.
 test(
-  "a clock that is set back holds up no look",
+  "setting the clock back does not delay a poll",
   { timeout: 10_000 },
   async (t) => {
     const cluster = handle(withResource());
@@ -369,9 +369,9 @@ test(
   },
 );
 
-// One after the other: all fakes have the same hosts, and what ends a wait at one has the others looked at anew.
-describe("what was observed", () => {
-  test("of all that runs already, one look and one simulation tell, as long as nothing was changed", async () => {
+// These tests run in sequence: all fakes have the same hosts, so a finished wait invalidates the others' observations.
+describe("shared observations", () => {
+  test("one status query and one simulation serve all running resources while nothing has changed", async () => {
     const fake = new FakeCluster();
     const ids = ["a", "b", "c"];
     for (const id of ids)
@@ -395,7 +395,7 @@ describe("what was observed", () => {
       );
   });
 
-  test("what runs, and is about to be restarted, is waited for though nothing was changed", async () => {
+  test("waits for a running resource that is about to restart, even if nothing was changed", async () => {
     const fake = withResource();
     fake.edit("resource meta a target-role=");
     fake.planned = '<rsc_action action="restart" resource="a"/>';
@@ -404,7 +404,7 @@ describe("what was observed", () => {
     assert.equal(fake.planned, "");
   });
 
-  test("what is changed by one connection is seen by another one to the same cluster", async () => {
+  test("a change through one connection is visible through another one to the same cluster", async () => {
     const fake = withResource();
     const other = sessionFor({ ...fake.connection, user: "other" }, fake.open);
     await observeShared(other);
@@ -413,7 +413,7 @@ describe("what was observed", () => {
     assert.equal(cib.primitives.get("a")?.meta.priority, "1");
   });
 
-  test("a read that takes long serves those who come meanwhile", async () => {
+  test("a slow read also serves the callers that arrive during it", async () => {
     const fake = withResource();
     const cluster = handle(fake);
     let meanwhile: Promise<unknown> | undefined;
@@ -429,7 +429,7 @@ describe("what was observed", () => {
   });
 });
 
-test("a plan that an idle controller never runs does not fail what has been reached", async () => {
+test("a scheduled action that an idle controller never runs does not fail a state that is reached", async () => {
   const fake = withResource();
   fake.edit("resource meta a target-role=");
   fake.planned = `<rsc_action action="move" resource="a" source="node-01" dest="node-02"/>`;
