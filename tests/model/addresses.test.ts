@@ -27,20 +27,23 @@ describe("an address that another resource manages", () => {
     const both = holder("theirs", "192.0.2.80") + holder("mine", "192.0.2.81");
     assert.throws(
       look(both, "192.0.2.80"),
-      /already\. Choose another address.*give one of them a free address first/,
+      /already manages the address 192\.0\.2\.80\. Choose another address.*give one of them a free address first/,
     );
   });
 
   test("is detected in any notation, with any agent, and in a group or a clone", () => {
     assert.throws(
       look(holder("a", "2001:DB8:0::25"), "2001:db8::25"),
-      /a holds/,
+      /a already manages/,
     );
     assert.throws(look(holder("a", "192.0.2.80", "IPaddr"), "192.0.2.80"));
     const grouped = `<group id="g">${holder("a", "192.0.2.80")}</group>`;
     assert.throws(look(grouped, "192.0.2.80"));
     const cloned = `<clone id="c">${holder("a", "192.0.2.80")}</clone>`;
-    assert.throws(look(cloned, "192.0.2.80"), /It is in the clone c: leave/);
+    assert.throws(
+      look(cloned, "192.0.2.80"),
+      /It is in the clone c: let that clone manage the address/,
+    );
   });
 
   test("is not reported for the resource's own address, a different address, or one that is only used", () => {
@@ -63,8 +66,8 @@ test("a link-local address conflicts only on the same interface, and a loopback 
   const refused = (ip: string, nic: string) => () =>
     assertAddressNotInUse(held(ip), "mine", ip, nic);
   refused("fe80::1", "eth2")();
-  assert.throws(refused("fe80::1", "eth1"), /a holds/);
-  assert.throws(refused("192.0.2.80", "eth2"), /a holds/);
+  assert.throws(refused("fe80::1", "eth1"), /a already manages/);
+  assert.throws(refused("192.0.2.80", "eth2"), /a already manages/);
   refused("192.0.2.80", "lo")();
 });
 

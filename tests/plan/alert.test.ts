@@ -73,8 +73,7 @@ describe("an alert", () => {
     assert.throws(
       () => commands({ recipients }),
       ({ message }: Error) =>
-        /it has no recipient 1 of the program/.test(message) &&
-        !message.includes("canary"),
+        /it has no recipient #1/.test(message) && !message.includes("canary"),
     );
     for (const command of commands({ recipients }, {}))
       assert.doesNotMatch(formatCommand(command), /canary/);

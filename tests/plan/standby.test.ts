@@ -176,7 +176,7 @@ describe("switching between cold and hot standby", () => {
         wider,
         hot,
       ),
-      /s-clone is disabled/,
+      /s-clone was disabled/,
     );
   });
 
@@ -292,7 +292,7 @@ describe("what cannot run in hot standby is refused", () => {
         `<primitive id="theirs" class="systemd" type="x"/></group>`,
       ),
       ["ip", "s"],
-      /the group g holds theirs as well/,
+      /the group g also contains theirs/,
     ],
     [
       "someone else's clone",

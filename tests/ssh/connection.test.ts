@@ -62,7 +62,7 @@ test("reports each error at its property", () => {
   const hosts = ["a"];
   const table: [unknown, string[]][] = [
     [{}, ["hosts: Invalid input: expected array, received undefined"]],
-    [{ hosts: [] }, ["hosts: must be at least one address"]],
+    [{ hosts: [] }, ["hosts: must contain at least one address"]],
     [{ hosts: ["a", "b", "A"] }, ['hosts.2: "A" is listed twice']],
     [{ hosts: [""] }, [`hosts.0: ${wanted}`]],
     [{ hosts: ["192.0.2.256"] }, [`hosts.0: ${wanted}`]],
@@ -109,7 +109,7 @@ test("reports each error at its property", () => {
     ],
     [
       { hosts, hostKeys: { a: [] } },
-      ["hostKeys.a: must be at least one key line or fingerprint"],
+      ["hostKeys.a: must contain at least one key line or fingerprint"],
     ],
     [{ hosts, hostKeys: { a: 1 } }, [`hostKeys.a: ${text}`]],
     [{ hosts, hostKeys: { a: { host: 5 } } }, [`hostKeys.a: ${text}`]],
