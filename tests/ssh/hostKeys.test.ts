@@ -123,7 +123,7 @@ test("reports an invalid command line without contacting any host", async () => 
       [],
       "a command is missing: status, explain, graph, preview, lint, adopt, queues, drill or host-keys",
     ],
-    [["host-key", "a"], 'there is no command "host-key"'],
+    [["host-key", "a"], 'unknown command "host-key"'],
     [["host-keys"], "host-keys needs at least one HOST"],
     [
       ["host-keys", "root@a"],

@@ -157,7 +157,7 @@ describe("refusals", () => {
         "line 2 contains a different ssh-ed25519 key. Nothing was sent. Either the node was reinstalled, or something else " +
         "answers at this address. First compare it on the node's own console: " +
         `\`ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub\` must print ${ed25519.fingerprint}. Then replace that line ` +
-        `by\n  192.0.2.11 ${ed25519.public}\nor pin the key in the connection:\n  ` +
+        `with\n  192.0.2.11 ${ed25519.public}\nor pin the key in the connection:\n  ` +
         `hostKeys: { "192.0.2.11": "${ed25519.fingerprint}" }`,
     );
   });
