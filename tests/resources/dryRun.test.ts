@@ -297,7 +297,7 @@ test("a resource type of a newer version is refused, also if it is unchanged", a
     const { results } = await dryRun(sessionFor(connection), operations);
     assert.deepEqual(
       results.map(({ outcome, why }) => [outcome, why]),
-      [["refused", `${step.urn}: there is no kind "bundle"`]],
+      [["refused", `${step.urn}: unknown resource type "bundle"`]],
     );
   }
 });

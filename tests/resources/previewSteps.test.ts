@@ -20,8 +20,8 @@ const state = (
 const read = (steps: unknown[], diagnostics: unknown = []) =>
   parsePulumiPreview(JSON.stringify({ steps, diagnostics, changeSummary: {} }));
 
-suite("what Pulumi says it will do", () => {
-  test("concerns resources of this package, each with what comes before it", () => {
+suite("parsing a Pulumi preview", () => {
+  test("returns this package's resources, each with its dependencies", () => {
     const { operations } = read([
       { op: "create", urn: "urn:pulumi:test::project::pulumi:pulumi:Stack::s" },
       {
@@ -76,7 +76,7 @@ suite("what Pulumi says it will do", () => {
     ]);
   });
 
-  test("a deletion comes after those of what depends on it, and a replacement knows its own", () => {
+  test("orders a deletion after those of its dependents, and links the steps of a replacement", () => {
     const { operations } = read([
       {
         op: "delete",
@@ -110,7 +110,7 @@ suite("what Pulumi says it will do", () => {
     );
   });
 
-  test("a program in another language has the same resources under other types, and its components are nothing in the cluster", () => {
+  test("recognizes the resource types of programs in other languages, and ignores their components", () => {
     const steps = ["FloatingIp", "SmtpStack"].map((name) => {
       const type = `pacemaker:index:${name}`;
       const urn = `urn:pulumi:test::project::${type}::a`;
@@ -122,7 +122,7 @@ suite("what Pulumi says it will do", () => {
     );
   });
 
-  test("what is kept on a deletion stays in the cluster", () => {
+  test("does not delete a retained resource", () => {
     const of = (name: string, retainOnDelete: boolean) => ({
       op: "delete",
       urn: urn("FloatingIp", name),
@@ -135,7 +135,7 @@ suite("what Pulumi says it will do", () => {
     );
   });
 
-  test("a replacement that is one step is two", () => {
+  test("splits a single replace step into two operations", () => {
     const states = {
       oldState: state("Primitive", "a", { inputs: { agent: "old" } }),
       newState: state("Primitive", "a", { inputs: { agent: "new" } }),
@@ -162,7 +162,7 @@ suite("what Pulumi says it will do", () => {
     );
   });
 
-  test("what stays the same comes from the stack's state where the preview leaves it out", () => {
+  test("takes unchanged resources from the stack's state if the preview omits them", () => {
     const root = "urn:pulumi:test::project::pulumi:pulumi:Stack::project-test";
     const old = (name: string, more: Record<string, unknown> = {}) =>
       state("Primitive", name, { inputs: { resourceId: name }, ...more });
@@ -228,11 +228,11 @@ suite("what Pulumi says it will do", () => {
     for (const useless of [[], elsewhere])
       assert.throws(
         () => parsePulumiPreview(text, useless),
-        /it lacks the resources that stay the same: run this beside/,
+        /it does not list the unchanged resources: run this command in the plan's Pulumi project/,
       );
   });
 
-  test("errors that ended it are found, and any other text is none of it", () => {
+  test("returns the preview's errors, and rejects input in another format", () => {
     assert.deepEqual(
       read(
         [],
@@ -247,11 +247,11 @@ suite("what Pulumi says it will do", () => {
     assert.throws(() => parsePulumiPreview("nothing"), SyntaxError);
     assert.throws(
       () => parsePulumiPreview(`{"steps": 3}`),
-      /it is not what "pulumi preview --json" prints/,
+      /it is not in the format of "pulumi preview --json"/,
     );
   });
 
-  test("what has another name by an alias is no second resource", () => {
+  test("does not count a resource that an alias renames twice", () => {
     const root = "urn:pulumi:test::project::pulumi:pulumi:Stack::project-test";
     const [before, now] = ["old", "new"].map((name) =>
       state("Primitive", name, { inputs: { resourceId: "a" } }),
