@@ -98,7 +98,7 @@ describe("FloatingIp refuses", () => {
     ],
     [
       { options: { cidr_netmask: 24 } },
-      `options.cidr_netmask cannot be set here: use the dedicated input instead, cidrNetmask`,
+      `options.cidr_netmask cannot be set here: use the input cidrNetmask instead`,
     ],
     [{ options: { "a b": "c" } }, `options.a b ${nameWords}`],
     [

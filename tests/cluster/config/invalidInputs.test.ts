@@ -42,7 +42,7 @@ const invalidPrograms: Record<string, InvalidProgram> = {
       nic: /"eth0 eth1".* such as "eth0"/,
       monitorInterval: /"soon".* such as "30s"/,
       netmask: /not an input/,
-      "options.cidr_netmask": /use the dedicated input instead/,
+      "options.cidr_netmask": /use the input cidrNetmask instead/,
     },
   },
   SystemdResource: {

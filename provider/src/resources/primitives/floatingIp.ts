@@ -55,7 +55,7 @@ const schema = inputsOf<FloatingIpArgs>()({
   nic: networkInterface.optional(),
   options: attributes({
     ip: hasOwnInput,
-    cidr_netmask: `${hasOwnInput}, cidrNetmask`,
+    cidr_netmask: "use the input cidrNetmask instead",
     nic: hasOwnInput,
   }).optional(),
   ...maxDisruptionSchema,
