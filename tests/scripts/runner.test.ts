@@ -37,6 +37,14 @@ suite("the selection of test files", () => {
     });
   });
 
+  test("has every test on the file-backed cluster, after the standard list", () => {
+    const config = "tests/cluster/config/tag.test.ts";
+    assert.deepEqual(select([config, ...files], [], false).cluster, [
+      ...STANDARD_CLUSTER_TESTS,
+      config,
+    ]);
+  });
+
   test("can be narrowed to a group, or to parts of paths", () => {
     assert.deepEqual(select(files, ["fast"], false), { fast, cluster: [] });
     assert.deepEqual(select(files, ["cluster"], false).fast, []);
