@@ -161,14 +161,21 @@ export async function chaos(
   }
 }
 
-/** Commands of the CLI by what a round calls them. */
+/**
+ * A fault can last until the command ends. The command then waits for a start and for a stop as long as the provider
+ * allows, 300 s each, before it fails. Only a command that takes longer than that counts as hanging.
+ */
+const secondsUnderFaults = 2 * 300 + 120;
+
+/** Runs the command of the Pulumi CLI that a round calls `verb`. */
 const run = (
   project: Project,
   verb: Verb,
   onStart: (pid: number) => void,
 ): Promise<Outcome> => {
-  if (verb === "refreshed up") return project.up(["--refresh"], { onStart });
-  return project[verb]([], { onStart });
+  const settings = { onStart, timeoutSeconds: secondsUnderFaults };
+  if (verb === "refreshed up") return project.up(["--refresh"], settings);
+  return project[verb]([], settings);
 };
 
 /**
