@@ -86,7 +86,7 @@ async function main(): Promise<number> {
       const [before, now] = [`${name}, before`, `${name}, now`];
       console.log(
         `${name}: ${shown(figures.median(before)!)} s at ${commit}, ${shown(figures.median(now)!)} s now, ` +
-          `ratio ${shown(figures.ratio([now], [before])!)} (medians of ${rounds} rounds)`,
+          `median of the ${rounds} rounds' ratios ${shown(figures.ratio([now], [before])!)}`,
       );
     }
     return 0;
