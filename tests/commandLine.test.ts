@@ -23,7 +23,7 @@ const names = (...words: string[]): boolean =>
     urn,
   );
 
-test("a replacement that the command line names", () => {
+test("--replace and --target-replace match a resource by its URN or by a wildcard", () => {
   for (const flag of ["--replace", "--target-replace"]) {
     assert.equal(names(flag, urn), true);
     assert.equal(names(`${flag}=${urn}`), true);
@@ -33,7 +33,7 @@ test("a replacement that the command line names", () => {
   }
 });
 
-test("and what it does not name", () => {
+test("no replacement is requested by --target, by a pattern that does not match or by an empty --replace", () => {
   assert.equal(names(), false);
   assert.equal(names("--target", urn), false);
   assert.equal(names("--replace", `${urn}6`), false);
@@ -43,7 +43,7 @@ test("and what it does not name", () => {
   assert.equal(names("--replace="), false);
 });
 
-test("of a resource whose name is not known yet, its type decides", () => {
+test("--replace matches by resource type or wildcard if the URN is not known yet", () => {
   const ofType = (type: string, ...words: string[]): boolean =>
     requestsReplacement(["pulumi", "up", ...words], type, undefined);
   assert.equal(ofType("floatingIp", "--replace", urn), true);
@@ -52,7 +52,7 @@ test("of a resource whose name is not known yet, its type decides", () => {
   assert.equal(ofType("floatingIp", "--target", urn), false);
 });
 
-test("runs that leave out the group of a member", () => {
+test("detects when --target or --exclude leaves a member's group out of the run", () => {
   const isLeftOut = (...words: string[]) =>
     targetsIncludeGroup(["pulumi", "up", ...words], "smtp-stack", urn) ===
     false;
@@ -105,7 +105,7 @@ test("a clone's resource is known to stay only if no target can be that resource
   assert.equal(stays("--exclude-protected"), false);
 });
 
-test("runs that are about a part of the resources", () => {
+test("--target, --exclude and --exclude-protected count as targeting options", () => {
   const isPart = (...words: string[]) =>
     hasTargetingOptions(["pulumi", "destroy", ...words]);
   assert.equal(isPart("--yes"), false);
@@ -114,7 +114,7 @@ test("runs that are about a part of the resources", () => {
   assert.equal(isPart("--exclude-protected"), true);
 });
 
-test("the environment chooses among the resources too, and so does a value right behind its letter", () => {
+test("targeting options are also read from PULUMI_OPTION_* variables and from short forms such as -tURN and -yt", () => {
   const isPart = (env: NodeJS.ProcessEnv, ...words: string[]): boolean =>
     hasTargetingOptions(
       withEnvironmentOptions(env, ["pulumi", "preview", ...words]),
@@ -132,19 +132,19 @@ test("the environment chooses among the resources too, and so does a value right
   assert.deepEqual(withEnvironmentOptions(env, ["up", "-tc"]), ["up", "-tc"]);
 });
 
-test("a preview is not taken for the update after it, in Node.js or in Python", () => {
+test("a run may be a preview if the language host passes --dry-run (Node.js) or --dry_run (Python)", () => {
   assert.equal(mayBePreview(["node", "--engine", "e", "--dry-run"]), true);
   assert.equal(mayBePreview(["python", "--dry_run", "true"]), true);
   assert.equal(mayBePreview(["node", "--engine", "e"]), false);
 });
 
-test("an update shows a preview first, unless it is told not to", () => {
+test("an update runs a preview first, unless --skip-preview or -f is given", () => {
   assert.equal(isUpdateWithPreview(["up", "--yes"]), true);
   assert.equal(isUpdateWithPreview(["up", "--skip-preview"]), false);
   assert.equal(isUpdateWithPreview(["update", "-yf"]), false);
 });
 
-test("a stack may be called as a command", () => {
+test("a stack name such as up or pre is not mistaken for a command", () => {
   assert.equal(isUpdateWithPreview(["refresh", "--stack", "up"]), false);
   assert.equal(isPreviewCommand(["up", "--yes", "--stack", "pre"]), false);
   assert.equal(
@@ -153,7 +153,7 @@ test("a stack may be called as a command", () => {
   );
 });
 
-test("what is left as it is: what others are named for, or what is excluded by its name", () => {
+test("a resource may be left out of a run if no target matches it, or if it may be excluded by name or as a dependent", () => {
   const isLeft = (...words: string[]): boolean =>
     mayExcludeResource(["pulumi", "destroy", ...words], "db");
   const urn = "urn:pulumi:s::p::pulumi-nodejs:dynamic/pacemaker";

@@ -42,7 +42,7 @@ test("adopt declares the monitor of each role", () => {
   );
 });
 
-test("adopt declares a monitor that the agent advises if the resource's monitors are not exactly the agent's", () => {
+test("adopt declares a monitor with the agent's default values only if the resource's monitors differ from the agent's defaults", () => {
   const advised = { role: "Promoted", interval: "10s", timeout: "20s" };
   assert.deepEqual(inputsOf("tuned").operations, {
     monitor: [advised, { role: "Unpromoted", interval: "31s", timeout: "20s" }],

@@ -1,4 +1,4 @@
-/** Configurations in all the shapes that Pacemaker allows: nothing of one is forgotten, and whatever stands in it, the text is a program. */
+/** Property test of adopt on random configurations from soak/properties/shapes.ts. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
@@ -17,12 +17,12 @@ const empty = fixture("bookworm", "cib-smtp.xml").replace(
   "<resources/>",
 );
 
-/** What of the configuration has an id that a person knows. */
+/** The ids of the CIB objects that adopt must either declare or list as undeclared. */
 function idsIn(cib: Cib): string[] {
   const known = ["template", "bundle", "tag", "alert", "acl_role"];
   return [
     ...[...cib.primitives.values()]
-      // A bundle stands for what it holds.
+      // A primitive in a bundle is covered by the bundle's id.
       .filter(({ parent }) => parent?.kind !== "bundle")
       .map(({ id }) => id),
     ...cib.groups.keys(),
@@ -34,13 +34,13 @@ function idsIn(cib: Cib): string[] {
   ];
 }
 
-/** The sets of resources that hold only while their rule does: none is declared. */
+/** The ids of the resources' attribute sets that have a rule. adopt does not declare them, but must mention them. */
 const ruledIn = (cib: Cib): string[] =>
   [...descendants(child(configurationOf(cib), "resources")!)]
     .filter((element) => child(element, "rule"))
     .map(({ attributes }) => attributes.id!);
 
-test("every object is declared, or named with the reason why not", () => {
+test("adopt declares each CIB object or lists it as undeclared, exactly once, and prints a program without syntax errors", () => {
   const pieces = fc.record(shapes, { requiredKeys: [] });
   fc.assert(
     fc.property(pieces, (chosen) => {

@@ -8,7 +8,7 @@ import { dummy } from "./primitives";
 const disabled = (id: string) =>
   `<meta_attributes id="${id}-m"><nvpair id="${id}-t" name="target-role" value="Stopped"/></meta_attributes>`;
 
-test("what an operator has disabled is not waited for, nor what comes after it, or is in it", () => {
+test("a primitive counts as disabled by an operator if it, an earlier group member, its group or its clone has target-role=Stopped", () => {
   const cib = parseCib(
     cibWith(
       `<group id="g">${dummy("a")}${dummy("b", { meta: { "target-role": "Stopped" } })}${dummy("c")}</group>` +

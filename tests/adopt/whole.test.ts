@@ -1,4 +1,4 @@
-/** The program for a whole cluster: fixtures/whole/cib.xml, as pcs has made it on Debian 12, and fixtures/whole/index.ts. */
+/** adopt on fixtures/whole/cib.xml, which pcs created on Debian 12. The expected program is fixtures/whole/index.ts. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -26,7 +26,7 @@ const connection = {
   proxy: { hosts: ["jump.example.org"], user: "jump" },
 };
 
-describe("the program for a whole cluster", () => {
+describe("the program that adopt generates for a whole cluster", () => {
   let all: AdoptedProgram;
   before(() => {
     const agents = parseXml(read("agents.xml")).children.map(
@@ -36,19 +36,19 @@ describe("the program for a whole cluster", () => {
     all = adoptCib(parseCib(read("cib.xml")), new Map(agents));
   });
 
-  test("is what a person would write, and holds no secret", () => {
+  test("matches the fixture and contains no secret", () => {
     const text = printProgram(all.sections, all.undeclared, (secrets) =>
       programHeader(connection, secrets, ({ hosts }) =>
         Object.fromEntries(hosts.map((host) => [host, `SHA256:${host}`])),
       ),
     );
-    // Where it is meant to be another one, put it there.
+    // If the output has changed on purpose, update fixtures/whole/index.ts.
     assert.equal(text, read("index.ts"));
     assert.match(read("cib.xml"), /canary-of-a-device/);
     assert.doesNotMatch(text, /canary/);
   });
 
-  test("compiles, as one does whose agents have options that no type knows", () => {
+  test("compiles, as does a program with agent options that have no TypeScript type", () => {
     const options = {
       ...{
         strict: true,
@@ -92,7 +92,7 @@ describe("the program for a whole cluster", () => {
     assert.deepEqual(mistakes, []);
   });
 
-  test("declares just what the cluster holds", async () => {
+  test("registers exactly the adopted resources, with their inputs, when it runs", async () => {
     const { registered } = await runExample(
       "../tests/adopt/fixtures/whole",
       "whole",
@@ -115,7 +115,7 @@ describe("the program for a whole cluster", () => {
   });
 });
 
-/** Without what is undefined. */
+/** Drops the properties whose value is undefined. */
 const plain = (value: object) => JSON.parse(JSON.stringify(value)) as object;
 
 const sorted = (all: unknown[][]) =>

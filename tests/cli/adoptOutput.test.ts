@@ -22,7 +22,7 @@ function folderFor(t: TestContext): string {
   return folder.path;
 }
 
-/** A server that is no ssh server, and the options that name it as the only node. */
+/** Starts a TCP server that does not speak SSH, and returns the options that make it the only node. */
 async function brokenNode(t: TestContext, banner?: string) {
   const identity = join(folderFor(t), "key");
   fs.writeFileSync(identity, makeKey().private);
@@ -51,7 +51,7 @@ const assertThrows = (program: string, cause: string) =>
   });
 
 describe("adopt --out", () => {
-  test("refuses a file that it could not write before it contacts a node", async (t) => {
+  test("refuses an unusable output path before it contacts a node", async (t) => {
     const node = await brokenNode(t, "");
     const folder = folderFor(t);
     const [file, link] = [join(folder, "index.ts"), join(folder, "link.ts")];
@@ -116,7 +116,7 @@ describe("adopt --out", () => {
 });
 
 describe("a failed adopt prints a program that throws", () => {
-  test("after wrong arguments, without quoting them", async () => {
+  test("after invalid arguments, without including them in the program", async () => {
     const text = '"); secret(); /* `${1}`\n';
     const { code, stdout, stderr } = await start([
       ...["--host", "127.0.0.1", "adopt", "--identity", text],
@@ -182,7 +182,7 @@ describe("a failed adopt prints a program that throws", () => {
     assert.doesNotMatch(stdout, /throw/);
   });
 
-  test("and no other command does", async () => {
+  test("but another command that fails prints nothing to stdout", async () => {
     const { code, stdout } = await start(["status", "adopt"]).ended;
     assert.deepEqual({ code, stdout }, { code: 2, stdout: "" });
   });

@@ -7,7 +7,7 @@ import { runOnGenerated } from "../../bench/size/run";
 import { run } from "../../provider/src/commands/run";
 import { createPool } from "../../provider/src/ssh/pool";
 
-/** Counts the elements that the array methods which take a function visit from now on. */
+/** Patches array methods such as `filter` and `map` to count the calls of their callbacks. */
 function countVisits(t: TestContext): () => number {
   let visits = 0;
   const methods = [
@@ -45,7 +45,7 @@ for (const [position, command] of [
   "graph",
   "adopt",
 ].entries())
-  test(`${command} of three times the primitives visits less than four times the elements`, async (t) => {
+  test(`${command} visits fewer than four times as many array elements for three times as many primitives`, async (t) => {
     const visits = countVisits(t);
     const visitsFor = async (size: number) => {
       const before = visits();
@@ -66,7 +66,7 @@ for (const [position, command] of [
     assert.ok(large < 4 * small, `${small} and ${large} visits`);
   });
 
-test("adopt simulates the cleanup of all failed resources together", async () => {
+test("adopt simulates the cleanup of failed resources with the same number of scripts for 20 and 60 primitives", async () => {
   const simulationsFor = async (size: number) => {
     const hosts = [1, 2, 3].map((node) => `cleanup-${size}-${node}.invalid`);
     const open = generatedNodes(generateCluster(size), hosts);

@@ -43,7 +43,7 @@ const jumpKeyFile = file("jump key", jumpKey.private);
 const wrongKeyFile = file("wrong", wrongKey.private);
 const lockedKeyFile = file("locked", lockedKey.private);
 
-/** The last lines keep ssh away from the keys and known hosts of whoever runs the tests. */
+/** Writes an ssh config. Its `Host *` block keeps ssh from using the current user's keys and known hosts. */
 const config = (text: string): string =>
   file(
     "config",
@@ -67,7 +67,7 @@ async function cli(...args: string[]) {
   return { code, stdout, stderr };
 }
 
-describe("the optional FILE", () => {
+describe("the optional FILE argument of --ssh-config", () => {
   async function parsed(takesWords: boolean, ...args: string[]) {
     let found: unknown;
     await defineCommand({
@@ -80,7 +80,7 @@ describe("the optional FILE", () => {
     return found;
   }
 
-  test("is told from a resource, a host and another option", async (t) => {
+  test("is distinguished from a resource name, a command name and another option", async (t) => {
     const path = config("");
     const cwd = process.cwd();
     process.chdir(folder.path);
@@ -114,7 +114,7 @@ describe("the optional FILE", () => {
     assert.equal(commandName(["--ssh-config", path, "adopt"]), "adopt");
   });
 
-  test("must be a file", async () => {
+  test("must be an existing file", async () => {
     for (const path of ["./missing", folder.path, ""])
       await assert.rejects(parsed(true, "--ssh-config", path), {
         message: `--ssh-config: there is no file "${path}"`,
@@ -123,7 +123,7 @@ describe("the optional FILE", () => {
   });
 });
 
-describe("resolving", () => {
+describe("resolving hosts with --ssh-config", () => {
   const nodes = `
     Host a
       HostName 127.0.0.1
@@ -134,7 +134,7 @@ describe("resolving", () => {
       Port 2222
       IdentityFile ${keyFile}`;
 
-  test("gives the host names, user, port and key, and the options take precedence", async () => {
+  test("reads the host names, user, port and key, and lets command-line options override the config", async () => {
     const values = { host: ["a", "b"], "ssh-config": config(nodes) };
     const hosts = ["127.0.0.1", "127.0.0.2"];
     assert.deepEqual(await findConnection(createCli(pool), values), {
@@ -217,7 +217,7 @@ describe("resolving", () => {
       assert.equal(code, 2);
     });
 
-  test("says why there is no key for all nodes", async () => {
+  test("reports why no identity file can be used for all nodes", async () => {
     for (const [a, b, message] of [
       [keyFile, wrongKeyFile, /a, b have no IdentityFile in common/],
       [keyFile, lockedKeyFile, /no key for b\. .*locked has a passphrase/],
@@ -236,7 +236,7 @@ describe("resolving", () => {
     }
   });
 
-  test("refuses a host that ssh would take for an option", async () => {
+  test("refuses a host name that ssh would parse as an option", async () => {
     await assert.rejects(
       findConnection(createCli(pool), {
         host: ["-V"],
@@ -246,7 +246,7 @@ describe("resolving", () => {
     );
   });
 
-  test("needs ssh", async (t) => {
+  test("fails if ssh is not on the PATH", async (t) => {
     const { PATH } = process.env;
     t.after(() => (process.env.PATH = PATH));
     process.env.PATH = folder.path;
@@ -259,7 +259,7 @@ describe("resolving", () => {
     );
   });
 
-  test("is an option of each command, and needs --host", async () => {
+  test("requires --host in each command", async () => {
     for (const name of "status explain graph preview lint adopt queues drill".split(
       " ",
     )) {
@@ -270,7 +270,7 @@ describe("resolving", () => {
   });
 });
 
-describe("connecting", () => {
+describe("connecting with --ssh-config", () => {
   let node: Sshd;
   let bastion: Sshd;
   before(async () => {
@@ -333,7 +333,7 @@ describe("connecting", () => {
     await assertLogsIn(connection);
   });
 
-  test("selects a key with a passphrase among those of the agent", async (t) => {
+  test("uses the ssh agent's copy of an identity file that has a passphrase", async (t) => {
     const opened = file("opened", lockedKey.private);
     execFileSync("ssh-keygen", [
       "-p",
@@ -361,7 +361,7 @@ describe("connecting", () => {
     assert.match(head, /ssh agent at ".*agent", set SSH_AUTH_SOCK/);
   });
 
-  test("does not keep a key file if only a key of the agent is accepted", async (t) => {
+  test("sets no privateKey if the node accepts only a key from the ssh agent", async (t) => {
     const socket = await agentWith(t, key.private);
     const connection = await findConnection(
       createCli(pool),
@@ -371,7 +371,7 @@ describe("connecting", () => {
     await assertLogsIn(connection);
   });
 
-  test("refuses an unknown or revoked host key, whatever StrictHostKeyChecking says", async () => {
+  test("refuses an unknown or revoked host key, even with StrictHostKeyChecking=no", async () => {
     const line = `mail-node ${node.hostKey.public}\n`;
     for (const [text, message] of [
       ["", /the host key is unknown/],
@@ -415,7 +415,7 @@ describe("connecting", () => {
     assert.ok(head.includes(`ssh -n -T -F ${values["ssh-config"]} mail `));
   });
 
-  test("host-keys asks through the jump host, and needs no key for the node", async () => {
+  test("host-keys connects through the jump host, and needs no private key for the node", async () => {
     const logins = () => bastion.log().split("Accepted publickey").length;
     const before = logins();
     const path = valuesFor("ProxyJump bastion")["ssh-config"];

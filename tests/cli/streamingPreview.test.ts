@@ -9,7 +9,7 @@ import { parsePulumiPreview } from "../../provider/src/commands/preview/steps";
 import { ensurePulumi, offlineEnv, pathWith } from "../../scripts/cli";
 import { commandArgv } from "./process";
 
-test("preview reads the output of Pulumi with the variable set, and refuses a saved stream by name", async (t) => {
+test("preview parses Pulumi's output when streaming JSON is enabled, and rejects a saved event stream with a specific error", async (t) => {
   const cwd = mkdtempSync(join(tmpdir(), "pacemaker-streaming-"));
   t.after(() => rmSync(cwd, { recursive: true }));
   const { bin } = await ensurePulumi(() => undefined);

@@ -15,7 +15,7 @@ import { remoteCommands } from "./life/commands";
 import { noWaitTimedOut, recordConnectionAttempts } from "./life/waits";
 
 onLab("bookworm", "a cluster with nodes down", (lab) => {
-  test("works with the first host down, and refuses without quorum", async (t) => {
+  test("up succeeds with the first host down, and refresh, destroy and up fail without quorum", async (t) => {
     const [first = "", second = "", third = ""] = lab().nodes.map(
       ({ name }) => name,
     );

@@ -1,11 +1,14 @@
-/** By itself: the tests of a file are one run of a program, and a limit counts for all that it declares. */
+/**
+ * This test has its own file because all tests in a file share one program run, and the manifest contains the
+ * `maxDisruption` of every resource in that run.
+ */
 import { endProgram, startProgram } from "./mocks";
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SmtpStack } from "pulumi-pacemaker";
 import { ManifestDecoder } from "../../provider/src/manifest/codec";
 
-test("the limit of a stack is that of all its parts, and each is told those of the others", async () => {
+test("SmtpStack passes maxDisruption to each child resource, and each child's manifest has the limits of the address, service and group", async () => {
   const { connection, named } = startProgram({ preview: true });
   new SmtpStack("mail", {
     ...{ connection, ip: "192.0.2.25", cidrNetmask: 24 },
@@ -16,7 +19,7 @@ test("the limit of a stack is that of all its parts, and each is told those of t
   for (const name of [...limited, "mail_postfix"]) {
     const { inputs } = named(name);
     assert.equal(inputs.maxDisruption, "reload", name);
-    // That of files is judged with them alone.
+    // The limit of mail_postfix is not in the manifest: a resource that manages files enforces its own limit.
     assert.deepEqual(
       new ManifestDecoder().decode(inputs.__manifest).limits,
       Object.fromEntries(limited.map((one) => [one, "reload"])),

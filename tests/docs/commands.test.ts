@@ -9,7 +9,7 @@ import type { Heard, Recorded } from "../pcs/versions";
 const page = readFileSync(join(__dirname, "../../docs/commands.md"), "utf8");
 const [rowsText = "", versionsText = ""] = page.split("\n## Versions of pcs\n");
 
-/** The rows of the tables in a text, without their heads. */
+/** Returns the rows of the Markdown tables in a text, without the header rows. */
 function tableRows(text: string): string[][] {
   return text
     .split("\n")
@@ -28,7 +28,7 @@ function tableRows(text: string): string[][] {
 const spans = (text = ""): string[] =>
   [...text.matchAll(/`([^`]+)`/g)].map(([, span]) => span!);
 
-/** The functions that make commands, of which it is noted which ones the rows have used. */
+/** Wraps the command builders to record which of them tests/pcs/said.ts calls. */
 const load = createRequire(__filename);
 const path = load.resolve("../../provider/src/pcs/commands");
 const used = new Set<string>();
@@ -59,12 +59,12 @@ describe("docs/commands.md", () => {
     tableRows(rowsText).map(([what = "", ...cells]) => [what, cells]),
   );
 
-  test("has a row for all that the plans say, and no other", () => {
+  test("has a row for each change in tests/pcs/said.ts, and no other rows", () => {
     assert.deepEqual([...rows.keys()].sort(), Object.keys(said).sort());
   });
 
   for (const [what, { commands }] of Object.entries(said))
-    test(`${what}: in the words that are used, and why by XML`, () => {
+    test(`${what}: the row lists the commands used, and gives a reason only if one is cibadmin`, () => {
       const [words, why = ""] = rows.get(what) ?? [];
       const forms = new Set(commands.map(formOf));
       assert.deepEqual(spans(words).sort(), [...forms].sort());
@@ -72,8 +72,8 @@ describe("docs/commands.md", () => {
       assert.equal(why !== "", isXml);
     });
 
-  test("each function that makes a command is used by a row", () => {
-    // These change no configuration.
+  test("covers every command builder in at least one row", () => {
+    // These functions do not build commands that change the configuration.
     const others = ["formatCommand", "withSecrets"];
     const missing = makers.filter(
       ([name, value]) =>
@@ -89,7 +89,7 @@ describe("docs/commands.md", () => {
   });
 });
 
-describe("what versions of pcs make of it", () => {
+describe("the recorded results of each pcs version", () => {
   const { versions, rows } = recorded();
   const all = Object.keys(versions).sort((one, other) =>
     one.localeCompare(other, "en", { numeric: true }),
@@ -99,7 +99,7 @@ describe("what versions of pcs make of it", () => {
       heard.map((one) => ({ ...one, command })),
     );
 
-  /** XML is Pacemaker's to understand, whatever pcs stands beside it: one pcs for each version of Pacemaker will do. */
+  /** cibadmin does not depend on pcs, so one recording for each Pacemaker version is enough for its commands. */
   const heardByAll = (command: string, by: readonly string[]): boolean => {
     const pacemakers = new Set(by.map((pcs) => versions[pcs]));
     return command.startsWith("cibadmin")
@@ -107,7 +107,7 @@ describe("what versions of pcs make of it", () => {
       : all.every((one) => by.includes(one));
   };
 
-  test("is recorded of each command as it is said now, by each version", () => {
+  test("cover every current command on every version", () => {
     for (const [what, { commands }] of Object.entries(asked)) {
       assert.deepEqual(
         rows[what]?.map(({ command }) => command),
@@ -122,13 +122,13 @@ describe("what versions of pcs make of it", () => {
     assert.deepEqual(Object.keys(rows).sort(), Object.keys(asked).sort());
   });
 
-  test("each takes each", () => {
+  test("show that every version accepts every command that the provider uses", () => {
     for (const what of Object.keys(said))
       for (const { command, code, by, says } of heardIn(what))
         assert.equal(code, 0, `${by.join()}: ${command}: ${says.join(" ")}`);
   });
 
-  test("each changes the configuration where a change is to be made", () => {
+  test("show that each row's commands change the configuration on every version", () => {
     for (const what of Object.keys(said)) {
       const heard = all.filter((version) =>
         heardIn(what).some(({ by }) => by.includes(version)),
@@ -138,7 +138,7 @@ describe("what versions of pcs make of it", () => {
           .filter(({ by }) => by.includes(version))
           .flatMap((one) => one.changes),
       );
-      // Of these, start.xml holds nothing.
+      // start.xml has none of the marks that this row removes.
       if (!["our marks go"].includes(what))
         for (const one of changes) assert.notDeepEqual(one, [], what);
     }
@@ -147,14 +147,14 @@ describe("what versions of pcs make of it", () => {
   const section = (head: string): string[][] =>
     tableRows(versionsText.split(head)[1]?.split("\n### ")[0] ?? "");
 
-  test("the page says which versions were run", () => {
+  test("match the versions that docs/commands.md lists", () => {
     assert.deepEqual(
       section("### What was run").map(([pcs, pacemaker]) => [pcs, pacemaker]),
       all.map((version) => [version, versions[version]!]),
     );
   });
 
-  test("the page says where they differ, and nowhere else", () => {
+  test("differ between versions for exactly the commands that docs/commands.md lists", () => {
     const differing = Object.keys(said).flatMap((what) =>
       said[what]!.commands.filter((_, index) => {
         const { heard } = rows[what]![index]!;
@@ -170,7 +170,7 @@ describe("what versions of pcs make of it", () => {
     );
   });
 
-  test("the page says what is not said, and who refuses it", () => {
+  test("match the table in docs/commands.md of unused commands and the versions that refuse them", () => {
     const by = (what: string, takes: boolean): string =>
       heardIn(what)
         .filter(({ code }) => (code === 0) === takes)

@@ -40,7 +40,7 @@ function sampleOfShapes(): string {
   return furnished(empty, pieces);
 }
 
-/** Adopts what the cluster has, and returns the CIB as it is after `destroy` and after the next `up`. */
+/** Adopts the cluster's configuration, and returns the CIB after `destroy` and after the next `up`. */
 async function roundTrip(t: TestContext, lab: Lab) {
   const project = await newProject(t, lab);
   const { stderr } = await oursIn(project, [

@@ -31,7 +31,7 @@ for (const suite of suitesOr("bookworm"))
         .map(([id]) => id)
         .sort();
 
-    test("a resource that leaves the program stays stopped, and one that loses its constraint starts", async (t) => {
+    test("a resource removed from the program is deleted without starting, and one whose constraint is removed starts", async (t) => {
       const project = await makeProject(t, lab(), {
         program: ticketSet("a", "b", "c"),
       });
@@ -50,7 +50,7 @@ for (const suite of suitesOr("bookworm"))
       succeeded(await project.destroy());
     });
 
-    test("a constraint is removed if its resource is targeted out, retained or not declared", async (t) => {
+    test("destroy removes a constraint whose resource is not targeted, is retained or is not declared", async (t) => {
       await pcs("resource", "create", "theirs", "ocf:pacemaker:Dummy");
       const ticket = (resource: string, id: string) =>
         constraint("Ticket", id, `ticket: "siteA", resource: ${resource}`);
@@ -75,7 +75,7 @@ for (const suite of suitesOr("bookworm"))
         await pcs("resource", "delete", id);
     });
 
-    test("after a destroy that fails, the constraints still hold and the next up ends the holds", async (t) => {
+    test("after a failed destroy, the resource does not start or move, and the next up leaves only the declared constraints", async (t) => {
       const program = (avoids: string) => dummy("web", avoids);
       const project = await makeProject(t, lab(), {
         program: program(`avoids: ["node-01", "node-02"]`),

@@ -1,4 +1,4 @@
-/** Constraints hold while their resources are deleted. Pacemaker's log is the evidence. */
+/** Checks in Pacemaker's log that constraints stay in effect while their resources are deleted. */
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -58,7 +58,7 @@ for (const suite of suitesOr("bookworm"))
   onLab(suite, "constraints during deletes", (lab) => {
     const watchStarts = () => Operations.watch(lab(), ["start", "promote"]);
 
-    test("a destroy starts, moves and promotes nothing, as its preview says", async (t) => {
+    test("destroy does not start, move or promote any resource, and stops the resources that its preview predicts", async (t) => {
       const project = await makeProject(t, lab(), { program: restricted });
       const { output } = succeeded(await project.up());
       assert.match(

@@ -1,4 +1,4 @@
-/** Units that start a service beside the cluster, as the real systemd reports them. */
+/** Detection of systemd units that start a service outside of Pacemaker's control, with the real systemd. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
@@ -14,7 +14,7 @@ import { runInLab } from "../harness/pulumi";
 import { ours } from "../postfix/command";
 import { makeUnit } from "./programs";
 
-/** By the name of a unit: its setting, and what a message says of it. */
+/** By unit name: the systemd setting that starts the service, and the phrase that the warning has for it. */
 const starters = {
   "s-upholds": ["Upholds", "again whenever Pacemaker stops it"],
   [String.raw`s-on\x2dfailure`]: ["OnFailure", "whenever it fails"],
@@ -23,7 +23,7 @@ const starters = {
 
 for (const suite of suitesOr("bookworm"))
   onLab(suite, "unit starters", (lab) => {
-    test("preview and lint name each unit that starts the service", async (t) => {
+    test("preview and lint name each systemd unit that starts the service", async (t) => {
       const all = { ...starters, "s-binds": ["BindsTo"] };
       const names = Object.keys(all).map((name) => `'${name}'`);
       t.after(() =>

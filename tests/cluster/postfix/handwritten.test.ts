@@ -1,4 +1,4 @@
-/** main.cf and master.cf as people write them, on the nodes and in the program. */
+/** Handwritten main.cf and master.cf syntax, both in the files on the nodes and in the program's inputs. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Lab } from "../../../lab";
@@ -25,7 +25,7 @@ const everywhere = (lab: Lab, text: string) =>
 const files = (lab: Lab) =>
   onEveryNode(lab, "cat /etc/postfix/main.cf /etc/postfix/master.cf");
 
-/** Puts text, in the syntax of printf, before the first line of main.cf. */
+/** Returns a shell command that inserts text, given as a printf format, at the start of main.cf. */
 const prepend = (text: string) =>
   `{ printf '${text}'; cat main.cf; } >/run/main.cf; cat /run/main.cf >main.cf`;
 
@@ -47,19 +47,22 @@ test("hot standby is refused if a parameter expands to the floating address (boo
   const sends = `the service out in master.cf sends from ${ip} (smtp_bind_address)`;
   const bound = `the service $vip:25 in master.cf is bound to ${ip}`;
 
-  await t.test("in the program", async () => {
-    failedWith(
-      await preview({
-        main: { vip: ip, source: "${vip}" },
-        master: { "$vip:25/inet": "n - y - - smtpd", "out/unix": sender },
-      }),
-      "smtp: postfix: Postfix cannot run as a hot standby",
-      bound,
-      sends,
-    );
-  });
+  await t.test(
+    "with the service and the value declared in the program",
+    async () => {
+      failedWith(
+        await preview({
+          main: { vip: ip, source: "${vip}" },
+          master: { "$vip:25/inet": "n - y - - smtpd", "out/unix": sender },
+        }),
+        "smtp: postfix: Postfix cannot run as a hot standby",
+        bound,
+        sends,
+      );
+    },
+  );
 
-  await t.test("on a node", async (t) => {
+  await t.test("with the service and the value on one node", async (t) => {
     t.after(() => onEveryNode(lab, restore));
     await sh(
       lab,
@@ -138,40 +141,49 @@ test("declared settings take effect in handwritten files, and drift is repaired 
   const limit = () => onEveryNode(lab, "postconf -h message_size_limit");
   succeeded(await project.up());
 
-  await t.test("a first setting that Postfix ignores is set", async () => {
-    assert.deepEqual(await limit(), everywhere(lab, "2048000\n"));
-  });
-
-  await t.test("a service has its continuation lines", async () => {
-    assert.deepEqual(
-      await onEveryNode(lab, "postconf -P submission/inet"),
-      everywhere(
-        lab,
-        "submission/inet/smtpd_client_restrictions = permit_mynetworks, reject\n" +
-          "submission/inet/syslog_name = postfix/submission\n",
-      ),
-    );
-    const before = await files(lab);
-    nothingChanged(await project.up(["--refresh", "--expect-no-changes"]));
-    assert.deepEqual(await files(lab), before);
-  });
-
-  await t.test("a setting that somebody has indented is drift", async () => {
-    await sh(
-      lab,
-      "node-02",
-      `postconf -X message_size_limit; ${prepend(`\\t${setting}`)}`,
-    );
-    assert.match(
-      succeeded(await project.refresh()).output,
-      /mail: is not as declared on node-02: \/etc\/postfix\/main\.cf/,
-    );
-    succeeded(await project.up());
-    assert.deepEqual(await limit(), everywhere(lab, "2048000\n"));
-  });
+  await t.test(
+    "a parameter takes effect although main.cf starts with indentation or a byte order mark",
+    async () => {
+      assert.deepEqual(await limit(), everywhere(lab, "2048000\n"));
+    },
+  );
 
   await t.test(
-    "a second service and a read-only parameter are refused",
+    "the options on a service's continuation lines take effect, and the next up changes nothing",
+    async () => {
+      assert.deepEqual(
+        await onEveryNode(lab, "postconf -P submission/inet"),
+        everywhere(
+          lab,
+          "submission/inet/smtpd_client_restrictions = permit_mynetworks, reject\n" +
+            "submission/inet/syslog_name = postfix/submission\n",
+        ),
+      );
+      const before = await files(lab);
+      nothingChanged(await project.up(["--refresh", "--expect-no-changes"]));
+      assert.deepEqual(await files(lab), before);
+    },
+  );
+
+  await t.test(
+    "refresh reports an indented parameter as drift, and up repairs it",
+    async () => {
+      await sh(
+        lab,
+        "node-02",
+        `postconf -X message_size_limit; ${prepend(`\\t${setting}`)}`,
+      );
+      assert.match(
+        succeeded(await project.refresh()).output,
+        /mail: is not as declared on node-02: \/etc\/postfix\/main\.cf/,
+      );
+      succeeded(await project.up());
+      assert.deepEqual(await limit(), everywhere(lab, "2048000\n"));
+    },
+  );
+
+  await t.test(
+    "preview refuses a master.cf entry that contains a second service, and a read-only parameter",
     async () => {
       const injected = "n - y - - smtpd\n2525 inet n - y - - smtpd";
       project.writeProgram(

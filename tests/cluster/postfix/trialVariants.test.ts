@@ -1,4 +1,4 @@
-/** The trial with many configurations: the real handlers and the real Postfix of one node, without Pulumi and SSH. */
+/** Runs the Postfix trial on many configurations, with the real handlers and Postfix but without Pulumi and SSH. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -299,14 +299,14 @@ const passed: [string, object, RegExp?][] = [
 ];
 
 for (const suite of suitesOr("trixie"))
-  describe(`the trial of a configuration (${suite})`, () => {
+  describe(`the trial of a Postfix configuration (${suite})`, () => {
     let lab: Lab;
     let count = 0;
     let warnings: string[] = [];
     const shell = (script: string) =>
       onNode(lab, "node-01", "/bin/sh", "-ec", script);
 
-    /** @param prefix a command through which the node runs ours */
+    /** @param prefix a wrapper command for each command that the provider runs on the node */
     function inputsOf(postfix: object, prefix: string[] = []) {
       const connection = {
         hosts: [`${suite}-${++count}.invalid`],
@@ -364,7 +364,7 @@ for (const suite of suitesOr("trixie"))
         else assert.deepEqual(warnings, []);
       });
 
-    test("hides the words of a secret file in a quoted log line", async () => {
+    test("redacts the content of a secret file in a quoted log line", async () => {
       const reason = await refusalOf({
         main: access("texthash:/etc/postfix/list"),
         maps: {
@@ -375,7 +375,7 @@ for (const suite of suitesOr("trixie"))
       assert.doesNotMatch(reason, /canary/);
     });
 
-    test("writes nothing outside of its folder, and leaves nothing", async () => {
+    test("writes no file outside of its temporary folder, and leaves no folder or process behind", async () => {
       await shell("mkdir -p /srv/queue; touch /run/mark");
       const main = {
         queue_directory: "/srv/queue",
@@ -401,8 +401,8 @@ for (const suite of suitesOr("trixie"))
       assert.equal(await leftovers(), "");
     });
 
-    test("leaves no process when the command on the node is ended", async () => {
-      // smtpd waits for ever to open a FIFO.
+    test("leaves no folder or process behind when its command on the node is killed", async () => {
+      // smtpd blocks while it opens the FIFO, which keeps the trial running.
       await shell("rm -f /srv/fifo; mkfifo /srv/fifo");
       const checked = refusalOf({ main: access("texthash:/srv/fifo") });
       await eventually(
@@ -449,7 +449,7 @@ for (const suite of suitesOr("trixie"))
       assert.equal(await shell("cat /etc/postfix/main.cf"), files);
     });
 
-    test("keeps a change of policy, and warns of a new service that does not work yet", async () => {
+    test("applies a restriction that defers all recipients, and warns of a new service that does not work yet", async () => {
       await postfixConfiguration.create(
         inputsOf({
           main: { smtpd_recipient_restrictions: "defer" },

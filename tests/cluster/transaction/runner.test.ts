@@ -39,7 +39,7 @@ const waiting =
   `<meta_attributes id="waiting-meta"><nvpair id="waiting-role" name="target-role" value="Stopped"/>` +
   `<nvpair id="waiting-mark" name="pulumi-staged" value="five"/></meta_attributes>`;
 
-/** The lab's own CIB with resources in it, as somebody else may have made them. */
+/** Returns the lab's CIB with resources, constraints and tags that the provider did not create. */
 async function furnished(lab: Lab): Promise<string> {
   const empty = await cibText(lab);
   const cib = empty
@@ -51,7 +51,7 @@ async function furnished(lab: Lab): Promise<string> {
     )
     .replace(
       "<constraints/>",
-      // What pcs would call its own parts of new_ip: it has to find other names.
+      // These constraints take ids that pcs would generate for nvpairs and operations, so pcs must choose others.
       `<constraints><rsc_location id="new_ip-instance_attributes-ip" rsc="a" node="node-01" score="1"/>` +
         `<rsc_location id="new_ip-monitor-interval-30s" rsc="b" node="node-01" score="1"/>` +
         `<rsc_location id="a-stop-interval-0s" rsc="c" node="node-01" score="1"/>` +
@@ -74,7 +74,7 @@ const ip = (id: string, address: string) => ({
   meta: {},
 });
 
-/** What means something to a shell, to XML, to Python or to a terminal. Control characters never come this far. */
+/** Values that are special to a shell, XML, Python or a terminal. Input validation rejects control characters. */
 const hostile = {
   "x-quotes": `it's "quoted" \`id\` $(id) \${HOME}`,
   "x-xml": `<nvpair a="b"/> & &amp; ]]> <!-- -->`,
@@ -86,7 +86,7 @@ const hostile = {
   "x-long": "x".repeat(5000),
 };
 
-/** Batches in which no command hides what another one did. */
+/** Batches in which no command overwrites the effect of another. */
 const batches: Record<string, PcsCommand[]> = {
   "what makes and changes": [
     createPrimitive(ip("new_ip", "192.0.2.25")),
@@ -133,7 +133,7 @@ const batches: Record<string, PcsCommand[]> = {
     deleteResource("a"),
     deleteResource("alone"),
     deleteUnreferencedPrimitive("waiting"),
-    // Of one that has none as well.
+    // This must also succeed for a resource that has no failure records.
     ...clearFailureRecords("f"),
   ],
   "hostile values": [
@@ -150,7 +150,7 @@ const batches: Record<string, PcsCommand[]> = {
   ],
 };
 
-/** Of those that are alike, pcs makes the first, and each that cannot be like it. */
+/** Similar create commands. pcs runs the first of each kind, and any that cannot use the first as a template. */
 const alike = {
   commands: [
     ...["x1", "x2.b", "x3", "new_ip", "x4"].map((id, index) =>
@@ -164,18 +164,18 @@ const alike = {
     ...releaseHeldStoppedCommands(["x1", "alone"]),
     addToGroup("g2", ["x2.b", "x4"]),
     ...releaseHeldStoppedCommands(["x2.b", "x4", "waiting"]),
-    // Its member leaves another group.
+    // `a` moves here from another group.
     addToGroup("g3", ["x3", "a"]),
     addToGroup("g4", ["new_ip"]),
     createPrimitive(ip("last", "192.0.2.40")),
     setMeta("last", { "resource-stickiness": "1" }),
     createPrimitive(ip("very-last", "192.0.2.41")),
   ] as PcsCommand[],
-  /** The first address, new_ip, two groups, "last" and what it is given. */
+  /** pcs runs for the first address, new_ip, two groups, "last" and its meta attribute. */
   calls: 6,
 };
 
-/** The same of changes: `a` to `f` differ in their ids alone. */
+/** Similar update commands. The primitives `a` to `f` differ only in their ids. */
 const changedAlike = {
   commands: [
     ...["a", "b", "c"].flatMap((id, index) => [
@@ -186,18 +186,18 @@ const changedAlike = {
         ...heldStoppedMeta(`of-${id}`),
       }),
     ]),
-    // Each keeps the values that it is not given.
+    // Each primitive must keep its own values for the options that the command does not set.
     ...["a", "b", "c"].map((id) => setOptions(id, { nic: "" })),
-    // These have other parts than those, and the last one has no group.
+    // These now have different child elements than `a` to `c`, and `alone` is not in a group.
     ...["d", "e", "alone"].map((id) =>
       setOperation(id, "monitor", { interval: "45s" }),
     ),
-    // The id that the first one's new operation would have is taken, and so is the last one's.
+    // The default ids of the new stop operations of `a` and `c` are taken.
     ...["a", "b", "c"].map((id) =>
       setOperation(id, "stop", { interval: "0s", timeout: "62s" }),
     ),
   ],
-  /** Four for `a`, one each for `d` and `alone`, and all three stops. */
+  /** pcs runs four times for `a`, once each for `d` and `alone`, and for all three stop operations. */
   calls: 9,
 };
 
@@ -211,7 +211,7 @@ const refused: Record<string, PcsCommand> = {
 for (const suite of suitesOr("trixie"))
   onLab(suite, "pcs commands in one process", (lab) => {
     for (const [what, commands] of Object.entries(batches))
-      test(`${what}: the same configuration as by ordinary calls`, async (t) => {
+      test(`${what}: the runner produces the same CIB diff as separate pcs processes`, async (t) => {
         const cib = await furnished(lab());
         const at = Date.now();
         const runner = await stageOn(lab(), cib, commands, "python");
@@ -227,7 +227,7 @@ for (const suite of suitesOr("trixie"))
         assert.equal(differenceOf(runner), differenceOf(ordinary));
       });
 
-    test("of several that are alike pcs makes the first, and the others are what it would have made", async () => {
+    test("similar create commands reuse the first result as a template, and produce the same CIB diff as pcs", async () => {
       const cib = await furnished(lab());
       const { commands, calls } = alike;
       const runner = await stageOn(lab(), cib, commands, "python");
@@ -236,7 +236,7 @@ for (const suite of suitesOr("trixie"))
       assert.equal(differenceOf(runner), differenceOf(ordinary));
     });
 
-    test("of several changes that are alike pcs makes the first, and the others are what it would have made", async () => {
+    test("similar update commands reuse the first result as a template, and produce the same CIB diff as pcs", async () => {
       const cib = await furnished(lab());
       const { commands, calls } = changedAlike;
       const runner = await stageOn(lab(), cib, commands, "python");
@@ -245,7 +245,7 @@ for (const suite of suitesOr("trixie"))
       assert.deepEqual(runner.calls, Array(calls).fill("forked"));
     });
 
-    test("an address that is changed to another one's is refused in pcs's words, however many changes are like it", async () => {
+    test("an update to a duplicate IP address is refused, even after similar update commands", async () => {
       const cib = await furnished(lab());
       const commands = [
         setOptions("a", { ip: "192.0.2.31" }),
@@ -257,7 +257,7 @@ for (const suite of suitesOr("trixie"))
       assert.equal(staged.refusedCommand, 2);
     });
 
-    test("what pcs has to call otherwise is no example", async () => {
+    test("a primitive is not used as a template if pcs had to choose other ids for its child elements", async () => {
       const cib = await furnished(lab());
       const commands = ["new_ip", "x1", "x2"].map((id, index) =>
         createPrimitive(ip(id, `192.0.2.${30 + index}`)),
@@ -268,7 +268,7 @@ for (const suite of suitesOr("trixie"))
       assert.equal(differenceOf(runner), differenceOf(ordinary));
     });
 
-    test("an address that is to be unique is refused in pcs's words, however many are like it", async () => {
+    test("a new primitive with a duplicate IP address is refused, even after similar create commands", async () => {
       const cib = await furnished(lab());
       const commands = [
         createPrimitive(ip("x1", "192.0.2.31")),
@@ -280,7 +280,7 @@ for (const suite of suitesOr("trixie"))
       assert.equal(staged.refusedCommand, 2);
     });
 
-    test("what nothing names is deleted as pcs deletes it", async () => {
+    test("deleting an unreferenced primitive produces the same CIB diff as pcs resource delete", async () => {
       const cib = await furnished(lab());
       for (const id of ["waiting", "service"]) {
         const [ours, byPcs] = [
@@ -299,7 +299,7 @@ for (const suite of suitesOr("trixie"))
       }
     });
 
-    test("the runner serves one staging after the other, is replaced when it was killed, and goes by itself", async () => {
+    test("the runner is reused between stagings, is replaced after it is killed, and removes its folder when idle", async () => {
       const cib = await furnished(lab());
       const node = lab().nodes[0]!.name;
       const home = "/tmp/pacemaker-of-a-test";
@@ -321,7 +321,7 @@ for (const suite of suitesOr("trixie"))
       assert.equal(await sh(`stat -c %a ${home}`), "700\n");
       await sh(`kill -KILL ${first.trim()} $(pgrep -P ${first.trim()})`);
       assert.notEqual(await stage("third"), first);
-      // Gone under its hands, it is replaced in this very staging.
+      // Kill only the child process. The next staging must replace the runner and still succeed.
       await sh(`kill -KILL $(pgrep -P "$(cat ${home}/pid)")`);
       await stage("fourth");
       await eventually("the runner to go", async () =>
@@ -331,7 +331,7 @@ for (const suite of suitesOr("trixie"))
       );
     });
 
-    test("what pcs refuses is refused in its own words, and nothing comes of the rest", async () => {
+    test("a command that pcs refuses fails the batch with the same error as in a separate pcs process", async () => {
       const cib = await furnished(lab());
       const good = setMeta("a", { good: "1" });
       for (const [what, command] of Object.entries(refused)) {
@@ -341,7 +341,7 @@ for (const suite of suitesOr("trixie"))
         assert.deepEqual(staged, ordinary.staged, what);
         assert.ok("refusedCommand" in staged, what);
         assert.equal(staged.refusedCommand, 1, what);
-        // The verdict is that of an ordinary call.
+        // The error must come from a separate pcs process, not from the runner.
         assert.equal(calls.at(-1), "ordinary", what);
       }
     });

@@ -33,11 +33,11 @@ const standby = (text: string): string =>
     `$1><instance_attributes id="away"><nvpair id="away-standby" name="standby" value="on"/></instance_attributes></node>`,
   );
 
-/** Each begins where the one before has ended. */
+/** Each change is applied to the CIB that results from the previous one. */
 const changes: readonly {
   readonly what: string;
   readonly change: (text: string) => string;
-  /** Whether crm_simulate has to act it out, which takes long. */
+  /** Whether transition.py leaves the transition to the slower `crm_simulate --simulate`. */
   readonly isLeft?: true;
 }[] = [
   {
@@ -98,7 +98,7 @@ const changes: readonly {
 
 for (const suite of suitesOr("trixie"))
   onLab(suite, "what the cluster plans", (lab) => {
-    test("is written down as crm_simulate does when it acts it out", async () => {
+    test("the scheduler script records the same actions, resource status and operation history as when crm_simulate executes the transition", async () => {
       let text = withoutFencing(await cibText(lab()));
       for (const { what, change, isLeft = false } of changes) {
         const changed = change(text);
@@ -116,12 +116,12 @@ for (const suite of suitesOr("trixie"))
         assert.deepEqual(ours.history, theirs.history, what);
         assert.equal(ours.isOurs, !isLeft, what);
         assert.equal(theirs.isOurs, false, what);
-        // What is left to crm_simulate keeps nothing of ours, so that the next one can be told apart.
+        // Continue from crm_simulate's CIB. It has no entries from transition.py, so `isOurs` reflects one change only.
         text = theirs.text;
       }
     });
 
-    test("follows in the script that stages it as if the difference were made by itself", async () => {
+    test("the simulation gives the same result when appended to the staging script as when run separately on the staged diff", async () => {
       const whole = withoutFencing(await cibText(lab()));
       const create = ["resource", "create"];
       const agent = "ocf:pacemaker:Dummy";
@@ -168,7 +168,7 @@ for (const suite of suitesOr("trixie"))
           [...create, "b", agent, ...rests],
         ]),
       );
-      // With what is to stay stopped, there is no more to do than without.
+      // Creating only stopped resources causes no action, so the simulation is skipped.
       assert.equal(
         await isSimulated([
           [...create, "a", agent, ...rests],
@@ -213,7 +213,7 @@ function seenIn(printed: string) {
   };
 }
 
-/** What each node did last with each resource, and with which parameters: looks that found nothing are left out. */
+/** Each node's non-recurring operations with their parameter digests, except probes that returned "not running". */
 function historyIn(cib: string): string[] {
   return [...descendants(parseXml(cib))]
     .filter(({ name }) => name === "node_state")

@@ -10,7 +10,7 @@ import { sessionFor } from "../../support/deployment";
 const rounds = 10;
 
 onLab("bookworm", "writers at the same time", (lab) => {
-  test("what each was told is what has happened, and the cluster is content", async (t) => {
+  test("the result reported to each writer matches the CIB, and crm_verify passes", async (t) => {
     const seed = Date.now() % 1_000_000;
     t.diagnostic(`seed ${seed}`);
     const random = randomOf(seed);
@@ -27,7 +27,7 @@ onLab("bookworm", "writers at the same time", (lab) => {
     await onNode(lab(), lab().nodes[0]!.name, "crm_verify", "--live-check");
   });
 
-  test("the status alone may move as it likes: no change is planned anew", async () => {
+  test("when only the status section changes, the patch is retried without planning the change again", async () => {
     const [first, second] = lab().nodes;
     await onNode(
       lab(),
@@ -40,7 +40,8 @@ onLab("bookworm", "writers at the same time", (lab) => {
       Number((await cib(lab())).attributes.num_updates);
     let planned: number | undefined;
     let offers = 0;
-    // Not by ssh: the test runs outside the lab's network. Before a change is first offered, the status has moved on.
+    // The test runs outside the lab's network, so it cannot use SSH. The first push of each patch waits until the
+    // status section has changed.
     const cluster = sessionFor(
       { hosts: [first!.address], user: "root" },
       async (_connection, address) => ({

@@ -46,7 +46,7 @@ function options(element: XmlElement, into: Map<string, string>): void {
 }
 
 onTransportLab("hostile values through a real pcs", (lab) => {
-  /** What a copy of the CIB holds of each value after staging; those that are refused are left out. */
+  /** Stages each value on a copy of the CIB, and returns the stored values by index, except those that pcs refuses. */
   async function stored(
     values: readonly string[],
   ): Promise<Map<string, string>> {
@@ -89,13 +89,13 @@ onTransportLab("hostile values through a real pcs", (lab) => {
     }
   }
 
-  /** Whether a resource's inputs let a value through. */
+  /** Whether input validation accepts the value. */
   const isInput = (value: string): boolean =>
     metaAttributes.safeParse({ fake: value }).success;
 
-  test("are stored as they are or refused, and never run", async () => {
+  test("are stored unchanged or rejected by input validation, and are never executed", async () => {
     const before = await configuration(lab());
-    // What Pacemaker stores as something else gets no further than the inputs.
+    // Input validation rejects the values that Pacemaker would corrupt.
     const corrupted = /\p{Cc}|[^\p{ASCII}].*[&<>]|[&<>].*[^\p{ASCII}]/u;
     const kept = hostile.filter((value) => !corrupted.test(value));
     assert.deepEqual(hostile.filter(isInput), kept);
@@ -119,7 +119,7 @@ onTransportLab("hostile values through a real pcs", (lab) => {
     assert.equal(await configuration(lab()), before);
   });
 
-  test("with a letter beyond ASCII before one that XML escapes are stored whole, or refused", async () => {
+  test("with a non-ASCII character before an ampersand are stored unchanged or rejected by input validation", async () => {
     const value = "é & e";
     const found = await stored([value]);
     assert.ok(!isInput(value) || found.get("0") === value, found.get("0"));

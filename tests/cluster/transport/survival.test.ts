@@ -23,7 +23,7 @@ import { onTransportLab, open, shut } from "./lab";
 const program = `new pacemaker.FloatingIp("plain", { connection, ip, cidrNetmask });`;
 
 onTransportLab("a first host that fails", (lab) => {
-  test("at any stage: the next one does the work", async (t) => {
+  test("another host is used when the first one fails at any stage, from connecting to running a command", async (t) => {
     const table = join(__dirname, "table.ts");
     const { stdout } = await promisify(execFile)(
       process.execPath,
@@ -40,18 +40,18 @@ onTransportLab("a first host that fails", (lab) => {
       t.diagnostic(`${stage}, ${fault}: ${next.seconds.toFixed(1)} s`);
       if (fault.startsWith("its sshd is killed")) continue;
       const [first, second] = lab().nodes.map(({ name }) => name);
-      // The second one may be waiting for the first one still, and the third one is asked beside it.
+      // The second node may still be waiting for the first, so the third, which is queried in parallel, may answer.
       if (fault.startsWith("its cable")) {
         assert.notEqual(next.node, first);
         continue;
       }
       assert.equal(next.node, second, fault);
-      // The next host is asked when the first one refuses, or while it is still silent, but never only after a timeout.
+      // The next host is tried when the first one fails or is slow to answer, without waiting for a timeout.
       assert.doesNotMatch(next.askedAfter ?? "", /within [\d.]+ s/, fault);
     }
   });
 
-  test("by losing quorum, alive: nothing is asked of it but who it is", async (t) => {
+  test("up runs no cibadmin or staging script on a first host that is reachable but has lost quorum", async (t) => {
     const [first, second] = lab().nodes.map(({ name }) => name);
     await shut(lab(), first!, `!= ${lab().clientAddress}`);
     await eventually("the loss of quorum", async () => {
@@ -68,7 +68,7 @@ onTransportLab("a first host that fails", (lab) => {
     assert.doesNotMatch(up.output, /192\.0\.2\.11:22 [^\n]*(cibadmin|sh -s)/);
     await open(lab(), first!);
     await waitOnline(lab());
-    // The patch of the others is the one that counts.
+    // After it rejoins, the first node must have the configuration of the quorate partition.
     assert.equal(
       await configuration(lab(), first!),
       await configuration(lab(), second!),
@@ -76,7 +76,7 @@ onTransportLab("a first host that fails", (lab) => {
     succeeded(await project.destroy());
   });
 
-  test("by holding another copy of the configuration: the designated controller's counts", async (t) => {
+  test("up and destroy change the designated controller's CIB when the first host has a different CIB version", async (t) => {
     const controller = await eventually("a designated controller", () =>
       designatedController(lab()),
     );
@@ -87,7 +87,7 @@ onTransportLab("a first host that fails", (lab) => {
     const connection = labConnection(lab());
     connection.hosts.sort((a) => (a === address ? -1 : 1));
     const project = await makeProject(t, lab(), { program, connection });
-    // As after a partition has healed: it is ahead of the others, and they do not know what it knows.
+    // Update only this node's CIB, so that its version is ahead of the others, as after a partition has healed.
     await onNode(
       lab(),
       stale,
@@ -115,14 +115,14 @@ onTransportLab("a first host that fails", (lab) => {
     assert.equal(await configuration(lab(), controller), before);
   });
 
-  test("while a change is prepared on it: the next host does it", async (t) => {
+  test("another host applies the change when the first one is disconnected during staging", async (t) => {
     const [first, second] = lab().nodes.map(({ name }) => name);
     const before = await configuration(lab());
     const project = await makeProject(t, lab(), {
       program,
       env: { PACEMAKER_DEBUG: "1" },
     });
-    // Long enough to be met.
+    // Delay crm_diff, so that the node is still staging when it is disconnected.
     const slow = `sleep 9; exec /usr/sbin/crm_diff.real "$@"`;
     await onNode(
       lab(),
@@ -149,7 +149,7 @@ onTransportLab("a first host that fails", (lab) => {
     t.diagnostic(`up with the host lost: ${up.seconds.toFixed(1)} s`);
     succeeded(up);
     await cut;
-    // The first one's staging came to no end.
+    // Staging must have completed on another host, and not on the first.
     const [lost, ...others] = lab().hosts;
     const staged = (host: string) =>
       new RegExp(`pacemaker: ${host}:22 [\\d.]+ s, exit 0: /bin/sh -s`);
@@ -167,7 +167,7 @@ onTransportLab("a first host that fails", (lab) => {
     assert.equal(await configuration(lab(), first!), before);
   });
 
-  test("host-keys prints what a stack's configuration takes", async (t) => {
+  test("host-keys prints commands that store working host keys in the stack configuration", async (t) => {
     const project = await makeProject(t, lab(), {
       program: `new pacemaker.FloatingIp("plain", { ip, cidrNetmask });`,
     });
