@@ -1,4 +1,7 @@
-/** What a provider's process learns of its run, started as Pulumi starts it: the processes between have the names that they have there. */
+/**
+ * Tests how a provider process detects the engine address and the Pulumi command. Each test starts a chain of processes
+ * with the same names as in a real Pulumi run.
+ */
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -17,7 +20,7 @@ function written(name: string, text: string): string {
   return path;
 }
 
-/** Starts the next one of a chain of processes, each with the name and the words that it is given. */
+/** A script that starts the next process in CHAIN, with the name and arguments given there. */
 const starter = written(
   "starter.js",
   `const [[argv0, ...words], ...rest] = JSON.parse(process.env.CHAIN);
@@ -27,8 +30,10 @@ require("node:child_process").execFileSync(process.execPath, rest.length > 0 ? [
 );
 
 /**
- * @param between the processes from the CLI on, as their command lines show them
- * @param script what the provider's process runs, and the words that it is given
+ * Starts a provider process and returns what it detects about the Pulumi run.
+ *
+ * @param between the command lines of its ancestor processes, starting with the Pulumi CLI
+ * @param script the script that the provider process runs, and its arguments
  */
 function learnt(
   between: string[][],
@@ -84,7 +89,7 @@ const ways: Record<string, [between: string[][], script: string[]]> = {
 };
 
 for (const [way, [between, script]] of Object.entries(ways))
-  test(`the engine and the command of the run are found: ${way}`, () => {
+  test(`detects the engine address and a targeted preview: ${way}`, () => {
     assert.deepEqual(
       learnt([[...preview, "-t", "**::db"], ...between], script),
       {
@@ -95,7 +100,7 @@ for (const [way, [between, script]] of Object.entries(ways))
     );
   });
 
-test("the CLI is found under another name", () => {
+test("detects a Pulumi CLI whose executable has a version suffix", () => {
   assert.deepEqual(learnt([["/opt/pulumi-3.259", "preview"]], dynamic), {
     address,
     isPreview: true,
@@ -103,7 +108,7 @@ test("the CLI is found under another name", () => {
   });
 });
 
-test("a run whose command line is not found may leave resources out", () => {
+test("does not assume that all resources are checked if the CLI's command line is not found", () => {
   assert.deepEqual(learnt([preview, ["sandbox"]], dynamic), {
     address,
     isPreview: false,
@@ -111,14 +116,14 @@ test("a run whose command line is not found may leave resources out", () => {
   });
 });
 
-test("any other process learns nothing", () => {
+test("a process that is not a provider detects neither an engine address nor a preview", () => {
   assert.deepEqual(learnt([preview], ["index.js", address]), {
     isPreview: false,
     asksAboutAll: true,
   });
 });
 
-test("with its legacy diff, Pulumi does not ask about all resources", () => {
+test("does not assume that all resources are checked if PULUMI_ENABLE_LEGACY_DIFF is true", () => {
   for (const value of ["true", ""])
     assert.deepEqual(
       learnt([preview], dynamic, { PULUMI_ENABLE_LEGACY_DIFF: value }),
@@ -129,7 +134,7 @@ test("with its legacy diff, Pulumi does not ask about all resources", () => {
 const hasPs = spawnSync("ps", ["-p", String(process.pid)]).status === 0;
 
 test(
-  "ps says of a process what /proc does, where there is none",
+  "ps, the fallback for /proc, returns the parent pid and the command of a process",
   { skip: !hasPs && "there is no such ps" },
   () => {
     const pid = String(process.pid);

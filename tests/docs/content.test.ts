@@ -9,7 +9,7 @@ const pagesWith = (pattern: RegExp): string[] =>
 describe("README.md", () => {
   const lines = read("README.md").trimEnd().split("\n");
 
-  test("is short", () => {
+  test("has at most 150 lines", () => {
     assert.ok(lines.length <= 150, `it has ${lines.length} lines`);
   });
 
@@ -41,7 +41,7 @@ describe("the documentation", () => {
     assert.deepEqual(pagesWith(/^ {4,}npx pulumi-pacemaker adopt .*>/m), []);
   });
 
-  test("shows each command of the command line, and no other", async () => {
+  test("shows exactly the commands that --help lists", async () => {
     let help = "";
     await run(["--help"], { out: (text) => (help += text), err: assert.fail });
     const commands = [

@@ -7,11 +7,11 @@ const root = join(__dirname, "../..");
 const read = (path: string): string => readFileSync(join(root, path), "utf8");
 const page = read("docs/postfix.md");
 
-/** Programs that somebody on call would run. */
+/** Matches the command lines that an operator would run. */
 const programs =
   /^(npx|npm|pulumi|pcs|crm_\w+|nft|systemctl|postsuper|postqueue|postmap|postconf|postfix) /;
 
-/** Every command of the page: in a block of its own, or in a sentence. */
+/** Returns the commands in the page's code blocks and inline code. */
 function commands(): string[] {
   const text = page.replace(/^```[^]*?^```$/gm, "");
   const blocks = [...text.matchAll(/^ {4}(\S.*)$/gm)].map(([, line]) => line!);
@@ -39,12 +39,12 @@ const instances = "tests/cluster/postfix/instances.test.ts";
 const onCall = "tests/cluster/commands/onCall.test.ts";
 const operator = "tests/cluster/config/operatorChanges.test.ts";
 
-/** Those tests take the lines from the page itself. */
+/** These strings identify tests that read their commands from the page. */
 const byThePage = 'linesBelow("### A killed master on Debian 12")';
 const toMakeOne = 'linesBelow("### To make one")';
 const asThePageHasIt = "linesBelow(heading)";
 
-/** Where each of them is run, and the words by which it is found there. */
+/** For each command, the test file that runs it and the strings that this file must contain. */
 const runs: Record<string, readonly [file: string, ...words: string[]]> = {
   "npx pulumi-pacemaker explain": [onCall, `ours(lab(), ["explain"])`],
   "npx pulumi-pacemaker status": [onCall, `oursIn(project, ["status"])`],
@@ -141,7 +141,7 @@ const runs: Record<string, readonly [file: string, ...words: string[]]> = {
 };
 
 describe("docs/postfix.md", () => {
-  test("each command in it is run by a test", () => {
+  test("each command is mapped to a test that runs it", () => {
     assert.deepEqual(
       commands(),
       Object.keys(runs).sort(),
@@ -150,7 +150,7 @@ describe("docs/postfix.md", () => {
   });
 
   for (const [command, [file, ...words]] of Object.entries(runs))
-    test(`${command}: ${file}`, () => {
+    test(`${command} is covered by ${file}`, () => {
       const text = read(file);
       for (const word of words)
         assert.ok(text.includes(word), `${file} does not hold ${word}`);

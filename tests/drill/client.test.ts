@@ -4,7 +4,7 @@ import test from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { startDrillClient } from "../../provider/src/commands/drill/client";
 
-/** Sends one message to a mail service that says this once it has all of it, and "221" to QUIT as Postfix does. */
+/** Sends one message to an SMTP server that replies `verdict` to the message data, and 221 to QUIT like Postfix. */
 async function send(t: test.TestContext, verdict: string) {
   const server = createServer((socket) => {
     let isMessage = false;
@@ -33,7 +33,7 @@ async function send(t: test.TestContext, verdict: string) {
   return client.mails;
 }
 
-test("what a drill's message came to is what was said of it, and not the farewell", async (t) => {
+test("the outcome of a drill message comes from the reply to its data, not from the reply to QUIT", async (t) => {
   const messageId = "<run-0@drill.invalid>";
   assert.deepEqual(await send(t, "250 2.0.0 Ok: queued as 4XyZ"), [
     { messageId, outcome: "accepted", queueId: "4XyZ" },
@@ -43,7 +43,7 @@ test("what a drill's message came to is what was said of it, and not the farewel
   ]);
 });
 
-test("a service that hangs fails the attempts and the held session, and none of their connections stays open", async (t) => {
+test("when the service hangs, probes and the held session fail, and the client closes its earlier connections", async (t) => {
   const sockets: Socket[] = [];
   let isHung = false;
   // Like a stopped process, it never closes its side of a connection.

@@ -10,7 +10,7 @@ import {
   revertFaultCommand,
 } from "../../provider/src/commands/drill/fault";
 
-/** A folder with tools that stand in for a node's. */
+/** Creates a directory of shell scripts that stand in for a node's tools. */
 function newTools(
   t: test.TestContext,
   tools: Readonly<Record<string, string>>,
@@ -22,7 +22,7 @@ function newTools(
   return bin;
 }
 
-/** The units that are started on a node whose corosync knows these settings. */
+/** Returns the systemctl calls that revert stop-node when corosync-cmapctl prints `settings`. */
 function started(t: test.TestContext, settings: string): string[] {
   const bin = newTools(t, {
     systemctl: `echo "$*"`,
@@ -37,7 +37,7 @@ function started(t: test.TestContext, settings: string): string[] {
   return stdout.trim().split("\n");
 }
 
-test("a stopped node gets its quorum device back, where it had one", (t) => {
+test("reverting stop-node starts corosync-qdevice only if a quorum device is configured", (t) => {
   const [corosync, device, pacemaker] = [
     "start corosync.service",
     "start corosync-qdevice.service",
@@ -51,7 +51,7 @@ test("a stopped node gets its quorum device back, where it had one", (t) => {
   ]);
 });
 
-test("of a killed service, the node forgets the failure by itself, and those of no other member", () => {
+test("reverting a kill cleans up a group member with --force, so that the other members keep their failures", () => {
   const place = { node: "node-01", service: "web", isMember: true };
   assert.equal(
     revertFaultCommand("kill", place),
@@ -59,7 +59,7 @@ test("of a killed service, the node forgets the failure by itself, and those of 
   );
 });
 
-test("a hang is taken back by SIGCONT, and its ban and failure go even if the unit has been stopped", (t) => {
+test("reverting a hang sends SIGCONT, and clears the ban and the failure even if the unit has been stopped", (t) => {
   const bin = newTools(t, {
     systemctl: `echo "systemctl $*"; exit 1`,
     attrd_updater: `echo "attrd_updater $*"`,
@@ -86,11 +86,11 @@ test("a hang is taken back by SIGCONT, and its ban and failure go even if the un
   ]);
 });
 
-test("no fault outlives its drill, whenever the script that makes it gets its turn", (t) => {
+test("no fault outlives its drill, even if the inject script runs during or after the end script", (t) => {
   const bin = newTools(t, {
     systemctl: "exit 0",
     crm_attribute: `echo "$*" >>"$(dirname "$0")/log"`,
-    // Long enough for the other script to come between, if it could.
+    // The delay is long enough for the end script to run in between if the lock did not prevent it.
     "systemd-run": `touch "$(dirname "$0")/watched"; sleep 0.5`,
   });
   const place = { node: "node-01" };
@@ -104,7 +104,7 @@ test("no fault outlives its drill, whenever the script that makes it gets its tu
       join(bin, name),
       text.replaceAll("/run/", `${bin}/`).replaceAll("/usr/sbin", bin),
     );
-  /** What was done to the node's standby until then. */
+  /** Runs the shell code, and returns all changes to the node's standby attribute so far. */
   const after = (text: string): string[] => {
     spawnSync("/bin/sh", ["-c", text], { cwd: bin, timeout: 20_000 });
     const lines = readFileSync(join(bin, "log"), "utf8").trim().split("\n");

@@ -1,4 +1,4 @@
-/** What an error shows of a command's output when files are secret. */
+/** Tests how the content of secret files is redacted from the output of a failed command. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, realpathSync, rmSync } from "node:fs";
@@ -37,7 +37,7 @@ const printing = (text: string) => [
   text,
 ];
 
-test("our own message stays whole, and the same words of a tool are hidden", () => {
+test("the provider's own message is not redacted, but the same text from a tool is", () => {
   const line = "write root admin@example.org\n";
   assert.equal(
     shown("root admin@example.org\n", printing(line + ownWords + line + line)),
@@ -46,7 +46,7 @@ test("our own message stays whole, and the same words of a tool are hidden", () 
   assert.equal(shown("found\n", ["/no/tool"]), "/no/tool: not found");
 });
 
-test("a secret is hidden also in another case, and where it is cut off", () => {
+test("a secret is redacted even if its letter case differs or it is truncated", () => {
   assert.equal(
     shown(
       "Canary-Key secret\n",

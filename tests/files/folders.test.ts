@@ -1,4 +1,4 @@
-/** `folders` and `removeOnDelete` of SynchronizedFiles, as the node's script does them. */
+/** Tests how the node script implements the `folders` and `removeOnDelete` inputs of SynchronizedFiles. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import {
@@ -56,7 +56,7 @@ test("a missing folder that is not declared is still refused", (t) => {
   }
 });
 
-test("a delete spares other files and their folder, and activates only if it deleted a file", (t) => {
+test("a delete keeps unmanaged files and their folder, and runs the activate commands only if it deleted a file", (t) => {
   const { root, run, listing } = setUp(t);
   for (const step of ["stage", "commit", "finish"]) run({ do: step });
   writeFileSync(join(root, "a/other"), "");

@@ -1,4 +1,4 @@
-/** What runs on the nodes, by the Python of this machine, in folders of its own. */
+/** Runs the node script for file rollouts with the local Python, in temporary folders. */
 import test from "node:test";
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
@@ -56,7 +56,7 @@ const wanted = (path: string, content: string, mode = "0600") => ({
   ...{ path, content, mode, owner, group },
 });
 
-test("a file is staged beside the old one, takes its place, and leaves nothing behind", (t) => {
+test("stage writes a file next to the old one, commit replaces the old one, and finish removes temporary files", (t) => {
   const folder = newFolder(t);
   const path = join(folder, "a.conf");
   writeFileSync(path, "old\n");
@@ -80,7 +80,7 @@ test("a file is staged beside the old one, takes its place, and leaves nothing b
   );
 });
 
-test("nobody else gets into the copy for a check while it is made", (t) => {
+test("the temporary folder for a check has mode 0700 while files are copied into it", (t) => {
   const folder = newFolder(t);
   writeFileSync(join(folder, "a"), "a\n");
   const spy = `import os, shutil, sys
@@ -107,7 +107,7 @@ shutil.copytree = seen
   assert.equal(stderr, "700");
 });
 
-test("with SELinux, a file keeps its type", (t) => {
+test("a replaced file keeps its SELinux label", (t) => {
   const path = join(newFolder(t), "aliases");
   writeFileSync(path, "old\n");
   const label = (words: string) =>
@@ -117,7 +117,7 @@ test("with SELinux, a file keeps its type", (t) => {
   const type = "system_u:object_r:etc_aliases_t:s0";
   const set = `os.setxattr(sys.argv[1], "security.selinux", b"${type}")`;
   const get = `print(os.getxattr(sys.argv[1], "security.selinux").decode(), end="")`;
-  // Not every file system, and not every user, has such labels.
+  // Some file systems do not support SELinux labels, and some users may not set them.
   if (label(`${set}\n${get}`) !== type) return t.diagnostic("no labels here");
   run({ do: "stage", files: [wanted(path, "new\n")], paths: [path] });
   run({ do: "commit", paths: [path] });
@@ -125,7 +125,7 @@ test("with SELinux, a file keeps its type", (t) => {
   assert.equal(label(get), type);
 });
 
-test("what was there comes back, also where there was nothing, and after a rollout that was broken off", (t) => {
+test("revert restores the original file and removes a new one, even after an interrupted rollout", (t) => {
   const folder = newFolder(t);
   const [old, none] = [join(folder, "old"), join(folder, "none")];
   writeFileSync(old, "first\n", { mode: 0o640 });
@@ -136,7 +136,7 @@ test("what was there comes back, also where there was nothing, and after a rollo
       files: paths.map((path) => wanted(path, content)),
       paths,
     });
-    // Nobody ends it: the next one begins on what it left.
+    // The finish step is omitted, so the next rollout starts from an interrupted one.
     run({ do: "commit", paths });
     assert.equal(readFileSync(none, "utf8"), content);
   }
@@ -148,7 +148,7 @@ test("what was there comes back, also where there was nothing, and after a rollo
   assert.deepEqual(readdirSync(folder), ["old"]);
 });
 
-test("a link, a folder, and what lacks its folder are problems, and nothing is written", (t) => {
+test("reports a symlink, a folder at the path, a missing parent folder and an unknown owner, and writes nothing", (t) => {
   const folder = newFolder(t);
   const theirs = join(folder, "theirs");
   mkdirSync(theirs);
@@ -178,7 +178,7 @@ test("a link, a folder, and what lacks its folder are problems, and nothing is w
   assert.deepEqual(readdirSync(folder).sort(), ["link", "theirs", "way"]);
 });
 
-test("a check sees the whole folder as it will be, and what it quotes of a secret stays there", (t) => {
+test("a check sees the new file together with the rest of its folder, and secrets in its output are redacted", (t) => {
   const folder = newFolder(t);
   const path = join(folder, "a.conf");
   writeFileSync(join(folder, "b.conf"), "beside\n");
@@ -197,7 +197,7 @@ test("a check sees the whole folder as it will be, and what it quotes of a secre
   assert.equal(existsSync(path), false);
 });
 
-test("what is built is staged with its file, and a trial leaves nothing", (t) => {
+test("a generated file is staged and committed with its source, and a trial run leaves no files", (t) => {
   const folder = newFolder(t);
   const [path, makes] = [join(folder, "map"), join(folder, "map.db")];
   const request = {
@@ -221,7 +221,7 @@ test("what is built is staged with its file, and a trial leaves nothing", (t) =>
   assert.deepEqual(readdirSync(folder), ["map", "map.db"]);
 });
 
-test("a report is as the command said it, also where a secret file has the same word", (t) => {
+test("the output of a report command is not redacted, even if a secret file contains the same word", (t) => {
   const path = join(newFolder(t), "clients");
   const { reports } = run({
     ...{ do: "stage", isTrial: true },
@@ -231,7 +231,7 @@ test("a report is as the command said it, also where a secret file has the same 
   assert.equal(reports![0]!.words, "192.0.2.25\n");
 });
 
-test("a file that has changed since the look is not replaced, nor is any other", (t) => {
+test("commit reports a file that changed after it was inspected, and revert leaves the other writer's content", (t) => {
   const folder = newFolder(t);
   const [one, other] = [join(folder, "one"), join(folder, "other")];
   const paths = [one, other];
@@ -249,7 +249,7 @@ test("a file that has changed since the look is not replaced, nor is any other",
   assert.deepEqual(readdirSync(folder), ["one", "other"]);
 });
 
-test("a byte that is no UTF-8 stays as it is", (t) => {
+test("bytes that are not valid UTF-8 are preserved when a file is read, edited and written", (t) => {
   const path = join(newFolder(t), "main.cf");
   const before = Buffer.from("# gr\xfc\xdfe \x85\nbiff = yes\n", "latin1");
   const euro = Buffer.from("# \u20ac \u{1f4e8}\n");
@@ -268,14 +268,14 @@ test("a byte that is no UTF-8 stays as it is", (t) => {
   assert.equal(contentDigest(file.content), look().sha256);
 });
 
-test("an owner and a group that are declared by their numbers are those of the file", (t) => {
+test("an owner and a group declared as numeric ids match the observed file", (t) => {
   const path = join(newFolder(t), "a.conf");
   writeFileSync(path, "text\n", { mode: 0o600 });
   const seen = run({ do: "look", paths: [path] }).files![path];
   assert.deepEqual(fileDifferences(wanted(path, "text\n"), seen), []);
 });
 
-test("what only its folder hides is hidden while it is checked", (t) => {
+test("a world-readable file in a private folder is also in a private folder during a check", (t) => {
   const folder = join(newFolder(t), "private");
   mkdirSync(folder, { mode: 0o700 });
   const path = join(folder, "site.pem");
@@ -288,7 +288,7 @@ test("what only its folder hides is hidden while it is checked", (t) => {
   assert.equal(failed?.[0]?.words, "700\n");
 });
 
-test("a command that leaves something running has ended all the same", () => {
+test("an activate command that leaves a background process running does not time out", () => {
   const { failed } = run({
     ...{ do: "commit", activateSeconds: 3 },
     activate: [["/bin/sh", "-c", "sleep 8 & exit 0"]],

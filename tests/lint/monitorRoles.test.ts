@@ -17,7 +17,7 @@ function findings(role: string, isPromotable: boolean) {
 
 const add = "pcs resource op add db monitor interval=29s";
 
-test("a promotable clone with only a Promoted monitor lacks one for its other instances", () => {
+test("no-monitor reports a promotable clone that has only a Promoted monitor", () => {
   assert.deepEqual(findings("Promoted", true), [
     [
       "Pacemaker does not notice when an unpromoted instance fails: only the promoted instance is monitored.",
@@ -26,7 +26,7 @@ test("a promotable clone with only a Promoted monitor lacks one for its other in
   ]);
 });
 
-test("a monitor for a role that the running resource never has does not count", () => {
+test("no-monitor reports a plain primitive whose only monitor is for the Promoted or Stopped role", () => {
   for (const role of ["Promoted", "Stopped"])
     assert.deepEqual(findings(role, false), [
       [

@@ -28,8 +28,8 @@ const subjects = findInspectionTargets(
 
 const look = (answers: JobResults) => parseNodeSnapshot(subjects, answers);
 
-describe("what lint asks the nodes", () => {
-  test("is about what the cluster runs", () => {
+describe("lint's inspection of the nodes", () => {
+  test("covers the units, addresses, agents and Postfix instances of the cluster's resources", () => {
     assert.deepEqual(subjects, {
       units: ["postfix.service", "postfix@-.service", "postfix@mx.service"],
       addresses: ["192.0.2.25", "2001:db8::25"],
@@ -48,7 +48,7 @@ describe("what lint asks the nodes", () => {
     });
   });
 
-  test("what a node does not say is not known", () => {
+  test("records no facts for a missing or failed query", () => {
     assert.deepEqual(look({}), {
       ...{ units: [], addresses: [], routed: new Set(), answering: new Set() },
       ...{ versions: new Map(), postfix: new Map() },
@@ -60,7 +60,7 @@ describe("what lint asks the nodes", () => {
     );
   });
 
-  test("reads units, with how long they may take to stop", () => {
+  test("reads units and their stop timeouts", () => {
     const [unit] = look({
       units: said(
         `${unitFixture("bookworm", "postfix").trim()}\nTimeoutStopUSec=1min 30s\n`,
@@ -73,7 +73,7 @@ describe("what lint asks the nodes", () => {
     assert.ok(Number.isNaN(parseSystemdTimeSpan("")));
   });
 
-  test("reads addresses, and the routes that are no address's own", () => {
+  test("reads addresses and direct routes, and ignores the kernel's routes for the node's own addresses", () => {
     const { addresses, routed, answering } = look({
       addresses: said(fixture("bookworm", "ip-address.txt")),
       "route 192.0.2.25": said(
@@ -87,7 +87,7 @@ describe("what lint asks the nodes", () => {
     assert.deepEqual([...answering], []);
   });
 
-  test("takes what a router has announced for a network of the node", () => {
+  test("counts a route from a router advertisement as a direct route", () => {
     const { routed } = look({
       "route 192.0.2.25": said("[]"),
       "route 2001:db8::25": said(
@@ -97,7 +97,7 @@ describe("what lint asks the nodes", () => {
     assert.deepEqual([...routed], ["2001:db8::25"]);
   });
 
-  test("takes a way by several gateways, or by one of the other family, for no network of the node", () => {
+  test("does not count a multipath route, or one with a gateway of the other address family, as a direct route", () => {
     const { routed } = look({
       "route 192.0.2.25": said(
         `[{"dst":"default","protocol":"static","nexthops":[{"gateway":"192.0.2.1","dev":"eth0"},{"gateway":"192.0.2.2","dev":"eth0"}]}]`,
@@ -109,7 +109,7 @@ describe("what lint asks the nodes", () => {
     assert.deepEqual([...routed], []);
   });
 
-  test("tells a file that is not there from one that nobody could read", () => {
+  test("distinguishes a missing file from an unreadable one", () => {
     const { versions } = look({
       pacemaker: said("Pacemaker 2.1.5-7\nWritten by others\n"),
       agents: said(
@@ -130,7 +130,7 @@ describe("what lint asks the nodes", () => {
     );
   });
 
-  test("of a unit's files, neither their paths count nor what Pacemaker adds while it runs it", () => {
+  test("hashes a unit's files without their paths and without Pacemaker's runtime drop-in", () => {
     const file = "[Service]\nExecStart=/bin/true\n";
     const [one, other] = [
       `# /lib/systemd/system/postfix.service\n${file}`,

@@ -18,13 +18,13 @@ const only = (name: string, given: Given) =>
     ),
   );
 
-describe("what lint finds", () => {
-  test("has a case for each rule, and no other", () => {
+describe("lint rules", () => {
+  test("the test cases cover exactly the existing rules", () => {
     assert.deepEqual(Object.keys(cases).sort(), Object.keys(lintRules).sort());
   });
 
   for (const [name, { has, hasNot }] of Object.entries(cases)) {
-    test(`${name}: is found, with what ends it`, () => {
+    test(`${name} reports the object, a reason and a fix`, () => {
       for (const [object, command, given] of has) {
         const found = only(name, given);
         assert.deepEqual(
@@ -39,16 +39,16 @@ describe("what lint finds", () => {
       }
     });
 
-    test(`${name}: is not found where it is not so`, () => {
+    test(`${name} reports nothing for clusters without the problem`, () => {
       for (const given of hasNot) assert.deepEqual(only(name, given), []);
     });
   }
 
-  test("a healthy cluster has none", () => {
+  test("a healthy cluster has no findings", () => {
     assert.deepEqual(runLintRules(evidence({})), []);
   });
 
-  test("a missing health check is no finding, and a health check causes none", () => {
+  test("a stack causes no findings, with or without a health check", () => {
     const [[, , unchecked]] = cases["no-health-check"]!.has as [
       [string, undefined, Given],
     ];
@@ -63,12 +63,12 @@ describe("what lint finds", () => {
 describe("docs/lint.md", () => {
   const page = readFileSync(join(__dirname, "../../docs/lint.md"), "utf8");
 
-  test("has a part for each name, in the code's order, and no other", () => {
+  test("has exactly one section per rule, in the same order as the code", () => {
     const parts = [...page.matchAll(/^### (.+)$/gm)].map(([, name]) => name);
     assert.deepEqual(parts, Object.keys(lintRules));
   });
 
-  test("says of each what it is, why, and how to end it", () => {
+  test("gives a description and a fix for each rule", () => {
     for (const part of page.split(/^### /m).slice(1))
       assert.match(part, /\n\n.+\n[^]*\*\*To end it:\*\* .+/, part);
   });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { parseAgentValidation } from "../../provider/src/model/agent";
 
-/** As Pacemaker 2.1.5 and 3.0.0 print it for IPaddr2. */
+/** Returns the output of `crm_resource --validate` as Pacemaker 2.1.5 and 3.0.0 print it for IPaddr2. */
 const printed = (code: number, reason: string, stderr: string): string =>
   `<pacemaker-result api-version="2.25" request="crm_resource --validate">
   <resource-agent-action action="validate" class="ocf" type="IPaddr2" provider="heartbeat">
@@ -13,7 +13,7 @@ const printed = (code: number, reason: string, stderr: string): string =>
   <status code="${code}" message="-"/>
 </pacemaker-result>`;
 
-test("options that an agent takes", () => {
+test("exit code 0 of the agent means that the options are valid", () => {
   assert.deepEqual(parseAgentValidation(printed(0, "", "")), {
     isValid: true,
     reason: "",
@@ -21,7 +21,7 @@ test("options that an agent takes", () => {
   });
 });
 
-test("an agent's sentence, without the date and what IPaddr2 calls its own function", () => {
+test("the reason is the agent's error message, without the timestamp and IPaddr2's '[findif] failed'", () => {
   const text = printed(
     6,
     ' reason="[findif] failed"',
@@ -34,7 +34,7 @@ test("an agent's sentence, without the date and what IPaddr2 calls its own funct
   });
 });
 
-test("a reason that stands in the status and in what was printed is told once", () => {
+test("a reason that appears both in the agent status and on stderr is reported once", () => {
   const text = printed(
     6,
     ' reason="Invalid OCF_RESKEY_arp_count [abc]"',
@@ -46,7 +46,7 @@ test("a reason that stands in the status and in what was printed is told once", 
   );
 });
 
-test("an agent that is not installed, or lacks a program", () => {
+test("an agent that is not installed, or lacks a required program, is reported as missing", () => {
   const unknown =
     '<pacemaker-result><status code="64" message="Incorrect usage"><errors>' +
     "<error>crm_resource: ocf:heartbeat:NoSuch is not a known resource</error></errors></status></pacemaker-result>";
@@ -54,7 +54,7 @@ test("an agent that is not installed, or lacks a program", () => {
   assert.equal(parseAgentValidation(printed(5, "", ""))?.isMissing, true);
 });
 
-test("what is no agent's verdict tells nothing", () => {
+test("output without a validation result is parsed as undefined", () => {
   assert.equal(parseAgentValidation(""), undefined);
   assert.equal(parseAgentValidation("crm_resource: unknown option"), undefined);
   assert.equal(

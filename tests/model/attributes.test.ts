@@ -27,8 +27,8 @@ const cibOf = (resources: string): Cib => parseCib(cibWith(resources));
 const metaOf = (resources: string, id = "a") =>
   cibOf(resources).primitives.get(id)!.meta;
 
-describe("what holds", () => {
-  test("of equal sets the last, of others the one with the higher score", () => {
+describe("reading the effective configuration of a primitive", () => {
+  test("the attribute set with the highest score wins, and the last one if scores are equal", () => {
     const sets = [
       set("one", { x: "1" }),
       set("two", { x: "2" }),
@@ -45,7 +45,7 @@ describe("what holds", () => {
     );
   });
 
-  test("what a primitive says goes before its template, and the agent is the template's", () => {
+  test("a primitive inherits its template's agent, and overrides its meta attributes and operations", () => {
     const cib = cibOf(`
       <template id="t" class="systemd" type="demo">${set("t-m", { x: "1", y: "1" })}
         <operations><op id="t-mon" name="monitor" interval="PT30S"/><op id="t-start" name="start" interval="0" timeout="50"/></operations>
@@ -63,7 +63,7 @@ describe("what holds", () => {
     assert.ok(cib.hasTemplates);
   });
 
-  test("a template is what it is, whatever names it", () => {
+  test("a template is still resolved when a tag refers to its id", () => {
     const named = cibWith(
       `<template id="t" class="systemd" type="demo"/><primitive id="a" template="t"/>`,
     ).replace(
@@ -73,7 +73,7 @@ describe("what holds", () => {
     assert.equal(parseCib(named).primitives.get("a")!.agent, "systemd:demo");
   });
 
-  test("an own monitor takes the template's place, whatever their intervals", () => {
+  test("a primitive's monitor replaces the template's monitor for the same role, even if the intervals differ", () => {
     const monitor = (id: string, interval: string, more = "") =>
       `<operations><op id="${id}" name="monitor" interval="${interval}"${more}/></operations>`;
     const operations = (more: string) =>
@@ -87,7 +87,7 @@ describe("what holds", () => {
     assert.deepEqual(operations(` role="Promoted"`), ["a-mon", "t-mon"]);
   });
 
-  test("what a member shares is no matter of its group's, which leaves it when it goes", () => {
+  test("a referenced element inside a group member is a shared part of the member, not of the group", () => {
     const cib = cibOf(
       `<group id="g"><primitive id="m" ${dummy}><operations id="m-ops"/></primitive></group>` +
         `<primitive id="b" ${dummy}><operations id-ref="m-ops"/></primitive>`,
@@ -98,7 +98,7 @@ describe("what holds", () => {
     ]);
   });
 
-  test("a reference means what it refers to: sets, pairs, lists of operations", () => {
+  test("id-ref is resolved for attribute sets, nvpairs and operations", () => {
     const cib = cibOf(`
       <primitive id="b" ${dummy}>${set("b-m", { x: "1" })}
         <operations id="b-ops"><op id="b-mon" name="monitor" interval="7s"/></operations></primitive>
@@ -115,7 +115,7 @@ describe("what holds", () => {
     ]);
   });
 
-  test("a rule's set is not read, wherever it stands", () => {
+  test("an attribute set with a rule is ignored, regardless of its position", () => {
     const ruled = set("r", { "target-role": "Stopped" }, "", night);
     const plain = set("p", { x: "1" });
     for (const sets of [ruled + plain, plain + ruled])
@@ -125,7 +125,7 @@ describe("what holds", () => {
       );
   });
 
-  test("what holds a primitive is known, through its group too", () => {
+  test("a primitive's parent is the enclosing clone or bundle, even if the primitive is in a group", () => {
     const cib = cibOf(`
       <clone id="c1"><primitive id="a" ${dummy}/></clone>
       <clone id="c2"><group id="g"><primitive id="b" ${dummy}/></group></clone>
@@ -144,7 +144,7 @@ describe("what holds", () => {
   });
 });
 
-describe("writing", () => {
+describe("writing attributes", () => {
   const stop = (sets: string): string => {
     const cib = cibOf(`<primitive id="a" ${dummy}>${sets}</primitive>`);
     return holdStoppedCommands(cib, "a")
@@ -156,13 +156,13 @@ describe("writing", () => {
     `<nvpair id="a-pulumi-target-role" name="target-role" value="Stopped"/>` +
     `<nvpair id="a-pulumi-pulumi-staged" name="pulumi-staged" value="a"/></meta_attributes></primitive>`;
 
-  test("marks join plain values, in pcs's words", () => {
+  test("staging marks are set with pcs if the primitive has no meta attributes or one plain set", () => {
     const words = "resource meta a target-role=Stopped pulumi-staged=a";
     assert.equal(stop(""), words);
     assert.equal(stop(set("p", { x: "1" })), words);
   });
 
-  test("marks have a set of their own beside a rule's, a shared one, and an operator's role", () => {
+  test("staging marks get their own set if there is a set with a rule, a shared set or an operator's target-role", () => {
     const ruled = set("r", { "target-role": "Stopped" }, "", night);
     assert.equal(stop(ruled), marks);
     assert.equal(stop(ruled + set("p", { x: "1" })), marks);
@@ -175,7 +175,7 @@ describe("writing", () => {
     assert.equal(holdStoppedCommands(shared, "a")[0]!.join(" "), marks);
   });
 
-  test("a value goes into the set of its own that counts, else into a new one that does", () => {
+  test("a value is written to the set with the highest precedence, or to a new set if that one is shared", () => {
     const write = (sets: string, more = "") => {
       const cib = cibOf(
         `<primitive id="a" ${dummy}>${sets}</primitive>${more}`,
@@ -208,7 +208,7 @@ describe("writing", () => {
     );
   });
 
-  test("what pcs makes is plain", () => {
+  test("a primitive in the form that pcs creates can be edited with pcs", () => {
     const cib = cibOf(
       `<primitive id="a" ${dummy}>${set("a-meta_attributes", { x: "1" })}</primitive>`,
     );

@@ -12,7 +12,7 @@ import {
 import { isDisabled, hasStagedMark } from "../../provider/src/model/staging";
 import { cibWith, fixture, suites } from "./fixtures";
 
-/** What a resource is written down as, its meaning aside. */
+/** Asserts that the parsed resource has a `source` field, and returns the resource without it. */
 function withoutSource<Found extends { source?: unknown } | undefined>(
   found: Found,
 ) {
@@ -22,11 +22,11 @@ function withoutSource<Found extends { source?: unknown } | undefined>(
 }
 
 for (const suite of suites)
-  describe(`a CIB of ${suite}`, () => {
+  describe(`parsing a CIB from ${suite}`, () => {
     const cib = parseCib(fixture(suite, "cib-smtp.xml"));
     const timeout = suite === "bookworm" ? "100" : "100s";
 
-    test("version and nodes", () => {
+    test("reads the version and the nodes", () => {
       assert.deepEqual(
         cib.version,
         suite === "bookworm"
@@ -36,7 +36,7 @@ for (const suite of suites)
       assert.deepEqual(cib.nodes, ["node-01", "node-02", "node-03"]);
     });
 
-    test("the text, but for the status", () => {
+    test("keeps the XML text with an empty status section", () => {
       const [configuration, status] = fixture(suite, "cib-smtp.xml").split(
         "<status>",
       );
@@ -44,7 +44,7 @@ for (const suite of suites)
       assert.equal(cib.text, `${configuration}<status/>\n</cib>\n`);
     });
 
-    test("the primitives that people make with pcs", () => {
+    test("reads primitives created with pcs", () => {
       assert.deepEqual([...cib.primitives.values()].map(withoutSource), [
         {
           kind: "primitive",
@@ -107,7 +107,7 @@ for (const suite of suites)
       ]);
     });
 
-    test("the group", () => {
+    test("reads a group and its members", () => {
       assert.deepEqual([...cib.groups.values()].map(withoutSource), [
         {
           kind: "group",
@@ -118,7 +118,7 @@ for (const suite of suites)
       ]);
     });
 
-    test("every id of the configuration, and none of the status", () => {
+    test("indexes the ids in the configuration, but not those in the status section", () => {
       assert.equal(cib.ids.get("smtp-stack"), "group");
       assert.equal(cib.ids.get("smtp_ip-instance_attributes-ip"), "nvpair");
       assert.equal(
@@ -136,7 +136,7 @@ for (const suite of suites)
       assert.equal(cib.ids.has("status-1"), false);
     });
 
-    test("a staged primitive", () => {
+    test("reads a staged primitive as staged, not as disabled", () => {
       const staged = parseCib(fixture(suite, "cib-staged.xml")).primitives.get(
         "smtp_ip",
       )!;
@@ -150,7 +150,7 @@ for (const suite of suites)
       assert.equal(isDisabled(staged), false);
     });
 
-    test("a clone's primitive is no group's member", () => {
+    test("does not treat a cloned primitive as a group member", () => {
       const { primitives, groups } = parseCib(fixture(suite, "cib-clone.xml"));
       assert.deepEqual(
         [...primitives.values()].map(({ id, agent, group }) => [
@@ -167,7 +167,7 @@ for (const suite of suites)
     });
   });
 
-test("a primitive is alone that no group and no clone holds", () => {
+test("isAlone is true only for a primitive outside any group or clone", () => {
   const { primitives } = parseCib(
     cibWith(
       `<primitive id="a" class="systemd" type="x"/>` +
@@ -182,7 +182,7 @@ test("a primitive is alone that no group and no clone holds", () => {
   );
 });
 
-test("whatever names a primitive counts, wherever it stands", () => {
+test("mayBeReferenced finds references in constraints, tags and ACLs", () => {
   const cib = parseCib(
     cibWith(
       ["a", "ab", "b", "c", "d"]
@@ -211,7 +211,7 @@ test("a cloned group keeps its members", () => {
   assert.equal(primitives.get("a")?.group, "g");
 });
 
-test("of several sets the last that names an attribute wins, and one with a rule does not count", () => {
+test("the last set that defines an attribute wins, and a set with a rule is ignored", () => {
   const { primitives, groups } = parseCib(
     cibWith(`
       <group id="g">
@@ -254,7 +254,7 @@ test("an operation without an interval has the interval 0", () => {
   ]);
 });
 
-test("target-role in any case is an operator's, unless the mark stands beside it", () => {
+test("target-role=Stopped in any letter case means disabled, unless the pulumi-staged mark is set", () => {
   const table: [Record<string, string>, disabled: boolean, staged: boolean][] =
     [
       [{}, false, false],
@@ -270,7 +270,7 @@ test("target-role in any case is an operator's, unless the mark stands beside it
   }
 });
 
-test("the header alone", () => {
+test("parseCibHeader reads the version and the quorum from the <cib> element alone", () => {
   const header = `<cib crm_feature_set="3.16.1" epoch="17" num_updates="3" admin_epoch="1" have-quorum="1" dc-uuid="3"/>\n`;
   assert.deepEqual(parseCibHeader(header), {
     version: { adminEpoch: 1, epoch: 17, numUpdates: 3 },
@@ -281,12 +281,12 @@ test("the header alone", () => {
   assert.throws(() => parseCibHeader("<other/>"), /expected a <cib>/);
 });
 
-test("a CIB that is cut off in its status is refused", () => {
+test("a CIB that is truncated in its status section is refused", () => {
   const whole = fixture("bookworm", "cib-smtp.xml");
   assert.throws(() => parseCib(whole.slice(0, whole.indexOf("</status>"))));
 });
 
-test("what is no CIB is refused", () => {
+test("XML that is not a complete CIB is refused", () => {
   assert.throws(() => parseCib("<pacemaker-result/>"), {
     message:
       "expected a <cib> with a <configuration>, found <pacemaker-result>",
@@ -300,7 +300,7 @@ test("what is no CIB is refused", () => {
   );
 });
 
-test("the order of versions, and how they are written", () => {
+test("CIB versions are compared numerically by field, and formatted with dots", () => {
   const version = (adminEpoch: number, epoch: number, numUpdates: number) => ({
     adminEpoch,
     epoch,
@@ -313,7 +313,7 @@ test("the order of versions, and how they are written", () => {
   assert.equal(formatVersion(version(0, 12, 3)), "0.12.3");
 });
 
-test("a section that a difference makes is one that it is about", () => {
+test("sectionsRelevantToDiff includes a section that the diff creates", () => {
   const diff = `<diff format="2"><change operation="create" path="/cib/configuration" position="4"><alerts><alert id="a" path="/a"/></alerts></change></diff>`;
   const about = (more: string) =>
     sectionsRelevantToDiff(

@@ -11,7 +11,7 @@ import { cibWith } from "./fixtures";
 const set = (id: string, role: string, more = "") =>
   `<meta_attributes id="${id}"${more}><nvpair id="${id}-r" name="target-role" value="${role}"/></meta_attributes>`;
 
-describe("who says what counts", () => {
+describe("precedence of attribute sets", () => {
   const cases: [what: string, sets: string, role: string][] = [
     ["one set", set("a-1", "Stopped"), "Stopped"],
     [
@@ -26,7 +26,7 @@ describe("who says what counts", () => {
     ],
   ];
   for (const [what, sets, role] of cases)
-    test(`${what}, by the explanation as by the model`, () => {
+    test(`resolveMeta and parseCib take target-role from the same set: ${what}`, () => {
       const text = cibWith(
         `<primitive id="a" class="ocf" provider="pacemaker" type="Dummy">${sets}</primitive>`,
       );
@@ -40,7 +40,7 @@ describe("who says what counts", () => {
       );
     });
 
-  test("what stands behind the first set, which is all that pcs knows, is ended there", () => {
+  test("an attribute outside the first set is removed with cibadmin, because pcs edits only the first set", () => {
     const text = cibWith(
       `<primitive id="a" class="ocf" provider="pacemaker" type="Dummy">${set("a-1", "Started") + set("a-2", "Stopped")}</primitive>`,
     );
@@ -53,7 +53,7 @@ describe("who says what counts", () => {
     );
   });
 
-  test("what a rule says is ended in its own set", () => {
+  test("an attribute from a set with a rule is removed from that set", () => {
     const ruled = set("night", "Stopped", ` score="10"`).replace(
       "><",
       `><rule id="r" score="0"><date_expression id="d" operation="gt" start="1970-01-01"/></rule><`,
@@ -71,7 +71,7 @@ describe("who says what counts", () => {
     );
   });
 
-  test("the cluster's own set of properties goes before all others", () => {
+  test("cib-bootstrap-options takes precedence over other cluster property sets", () => {
     const more = `<cluster_property_set id="other"><nvpair id="o1" name="stonith-enabled" value="true"/><nvpair id="o2" name="placement-strategy" value="balanced"/></cluster_property_set></crm_config>`;
     const text = cibWith("").replace("</crm_config>", more);
     const { properties } = parsePlacement(text);

@@ -17,7 +17,7 @@ const primitive = (id: string, agent: string, options = ""): string => {
   );
 };
 
-/** What manages a unit of that name, in words. */
+/** Returns the id and the kind of each resource that manages the unit, except the resource "own". */
 function managersOf(unit: string, resources: string): string[] {
   return listUnitManagers(parseCib(cibWith(resources)), "own")
     .filter((manager) => managesAnyUnit(manager, new Set([unit])))
@@ -32,7 +32,7 @@ for (const [agent, unit] of [
   ["systemd:postfix@-", "postfix@-.service"],
   ["systemd:org.example.demo", "org.example.demo.service"],
 ] as const)
-  test(`${agent} manages ${unit}, wherever it stands`, () => {
+  test(`${agent} manages ${unit} as a standalone, grouped or cloned primitive`, () => {
     for (const wrap of [
       (text: string) => text,
       (text: string) => `<group id="g">${text}</group>`,
@@ -49,7 +49,7 @@ for (const [agent, unit] of [
     assert.deepEqual(managersOf(unit, primitive("own", agent)), []);
   });
 
-test("agents that run a daemon which is a unit too", () => {
+test("an OCF agent that runs the same daemon as a unit is a certain or possible manager of that unit", () => {
   for (const [agent, unit, kind] of [
     ["ocf:heartbeat:postfix", "postfix.service", "daemon"],
     ["ocf:heartbeat:postfix", "postfix@-.service", "daemon"],
@@ -72,7 +72,7 @@ test("agents that run a daemon which is a unit too", () => {
     assert.deepEqual(managersOf("nginx.service", primitive("a", agent)), []);
 });
 
-test("a Postfix with a configuration of its own is another one", () => {
+test("the postfix agent with a non-default config_dir is only a possible manager of the default instance", () => {
   const other = (folder: string) =>
     primitive(
       "other",
@@ -87,7 +87,7 @@ test("a Postfix with a configuration of its own is another one", () => {
   ]);
 });
 
-test("a template gives the agent, and in a container are other units", () => {
+test("a primitive manages a unit through its template's agent, but not from inside a bundle", () => {
   const template = `<template id="t" class="systemd" type="demo"/><primitive id="other" template="t"/>`;
   assert.deepEqual(managersOf("demo.service", template), ["other unit"]);
   const bundle = `<bundle id="b"><docker image="i"/>${primitive("other", "systemd:demo")}</bundle>`;

@@ -41,13 +41,13 @@ for (const [inner, verdict, text] of [
     "date-spec hours=9-16",
   ],
 ] as const)
-  test(`the rule "${text}"`, () => {
+  test(`evaluates and formats the rule "${text}"`, () => {
     const rule = parseXml(`<rule>${inner}</rule>`);
     assert.equal(evaluateRule(rule, { node, now }), verdict);
     assert.equal(formatRule(rule), text);
   });
 
-test("a time without a zone is the node's own, which nobody here knows", () => {
+test("a date without a time zone gives an unknown result if the node's time zone could change the result", () => {
   const verdict = (end: string, at: string) =>
     evaluateRule(
       parseXml(`<rule><date_expression operation="lt" end="${end}"/></rule>`),
@@ -59,7 +59,7 @@ test("a time without a zone is the node's own, which nobody here knows", () => {
   assert.equal(verdict("2026-12-19T23:00:00", "2026-12-25T00:00:00Z"), false);
 });
 
-test("what is not known decides only where nothing else does", () => {
+test("an and/or rule with an unknown expression is unknown only if the other expression does not decide it", () => {
   const isDc = expression("#is_dc", "eq", "true");
   const [yes, no] = [
     expression("#uname", "defined"),

@@ -5,7 +5,7 @@ import { validateRuleValues } from "../../provider/src/model/ruleMistakes";
 import { formatRule } from "../../provider/src/model/ruleText";
 import { invalidRules, misreadDates, validRules } from "./ruleCases";
 
-describe("the values in a rule", () => {
+describe("validateRuleValues", () => {
   for (const rule of validRules)
     test(`accepts ${rule}`, () =>
       assert.deepEqual(validateRuleValues(rule), []));

@@ -7,7 +7,7 @@ import {
   formatRedactedPairs,
 } from "../../provider/src/model/secrets";
 
-test("options that hold a secret, by their name", () => {
+test("isSecretOption recognizes secret options by name", () => {
   for (const name of [
     ...["passwd", "apikey", "api_token", "hexadecimal_kg", "erlang_cookie"],
     ...["auth_key", "api-key", "credentials"],
@@ -23,7 +23,7 @@ test("options that hold a secret, by their name", () => {
     assert.ok(!isSecretOption(name), name);
 });
 
-test("values that hold one among others", () => {
+test("containsSecret finds credentials embedded in a value, and ignores similar harmless values", () => {
   for (const value of [
     "username=mail,password=canary",
     "-e SECRET_KEY=canary -e MYSQL_PWD=canary",
@@ -78,7 +78,7 @@ test("values that hold one among others", () => {
     assert.ok(!containsSecret(value), value);
 });
 
-test("a comment has the names of all, and no secret", () => {
+test("formatRedactedPairs shows every option name and redacts secret values", () => {
   assert.equal(
     formatRedactedPairs({
       level: "20",
@@ -89,7 +89,7 @@ test("a comment has the names of all, and no secret", () => {
   );
 });
 
-test("the program of an alert is no secret, whatever it is called", () => {
+test("an alert path that contains 'webhook' is not a secret, but a webhook URL is", () => {
   const path = "/var/lib/pacemaker/alerts/webhook.sh";
   assert.ok(!isSecretInput("path", path, undefined));
   assert.ok(

@@ -8,8 +8,8 @@ import { hasOperationInProgress } from "../../provider/src/model/status";
 import { fixture, suites } from "./fixtures";
 
 for (const suite of suites)
-  describe(`crm_simulate of ${suite}`, () => {
-    test("a start", () => {
+  describe(`parsing crm_simulate output from ${suite}`, () => {
+    test("reads start actions", () => {
       assert.deepEqual(parseSimulatedActions(fixture(suite, "sim-start.xml")), [
         {
           resource: "smtp_ip",
@@ -26,7 +26,7 @@ for (const suite of suites)
       ]);
     });
 
-    test("a stop", () => {
+    test("reads a stop action and its reason", () => {
       assert.deepEqual(parseSimulatedActions(fixture(suite, "sim-stop.xml")), [
         {
           resource: "smtp_service",
@@ -38,7 +38,7 @@ for (const suite of suites)
       ]);
     });
 
-    test("what a node still remembers of a resource that is gone", () => {
+    test("reads the actions that delete a removed resource's history on each node", () => {
       const actions = parseSimulatedActions(fixture(suite, "sim-forget.xml"));
       assert.deepEqual(
         actions.map(({ action, resource, node }) => [action, resource, node]),
@@ -48,7 +48,7 @@ for (const suite of suites)
       );
     });
 
-    test("nothing", () => {
+    test("returns no actions for an empty transition", () => {
       assert.deepEqual(
         parseSimulatedActions(fixture(suite, "sim-nothing.xml")),
         [],
@@ -56,7 +56,7 @@ for (const suite of suites)
     });
   });
 
-test("a clone while one of its instances is stopped: that stop is no action any more", () => {
+test("a clone instance that is stopping is an operation in progress, not a scheduled action", () => {
   const text = fixture("trixie", "sim-under-way.xml");
   const { actions, resources } = parseSchedulerSnapshot(text);
   assert.deepEqual(
@@ -71,7 +71,7 @@ test("a clone while one of its instances is stopped: that stop is no action any 
   assert.ok(!hasOperationInProgress(resources.get("d")));
 });
 
-test("a move, and an action that is blocked", () => {
+test("reads a move and a blocked action", () => {
   assert.deepEqual(
     parseSimulatedActions(
       `<pacemaker-result><actions>
@@ -92,7 +92,7 @@ test("a move, and an action that is blocked", () => {
   );
 });
 
-test("text that is no XML is refused", () => {
+test("output that is not XML is refused", () => {
   assert.throws(
     () => parseSimulatedActions("crm_simulate: could not connect"),
     Error,

@@ -12,7 +12,7 @@ const web = { id: "web", unit: "nginx" };
 const made = `<primitive id="web" class="systemd" type="nginx"/>`;
 const address = `<primitive id="ip" class="ocf" provider="heartbeat" type="IPaddr2"/>`;
 
-test("a service that is not there yet stands alone, in a new group, or last in its group", () => {
+test("a new hypothetical service is added standalone, in a new group, or at the end of its existing group", () => {
   assert.equal(suppose(cib(address), web), cib(`${address}${made}`));
   assert.equal(
     suppose(cib(address), { ...web, group: "g" }),
@@ -22,14 +22,14 @@ test("a service that is not there yet stands alone, in a new group, or last in i
     suppose(cib(`<group id="g">${address}</group>`), { ...web, group: "g" }),
     cib(`<group id="g">${address}${made}</group>`),
   );
-  // An id that something else has is no group's.
+  // No group is created if another object already has its id.
   assert.equal(
     suppose(cib(address), { ...web, group: "ip" }),
     cib(`${address}${made}`),
   );
 });
 
-test("one that is there has the unit, and waits no longer; what an operator has disabled stays so", () => {
+test("an existing service gets the new unit and loses its staging marks, and a disabled member stays disabled", () => {
   const pair = (name: string, value: string) =>
     `<nvpair name="${name}" value="${value}"/>`;
   const role = pair("target-role", "Stopped");
@@ -48,7 +48,7 @@ test("one that is there has the unit, and waits no longer; what an operator has 
   );
 });
 
-test("failures of what would start with it are forgotten, and no others", () => {
+test("only the failures of members of the hypothetical service's group are removed from the status", () => {
   const status = (names: string[], kept: string[]) =>
     `<status><node_state id="1"><transient_attributes id="1">` +
     names.map((name) => `<nvpair name="${name}" value="1"/>`).join("") +

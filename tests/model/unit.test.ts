@@ -12,7 +12,7 @@ import {
 } from "../../provider/src/model/unit";
 import { suites, unitFixture } from "./fixtures";
 
-test("names with a backslash are quoted in lists", () => {
+test("a quoted unit name with a backslash is unquoted when a list is parsed", () => {
   const text = String.raw`RequiredBy="srv-web\\x2ddata.mount" b.service`;
   assert.deepEqual(parseUnit("x", text).stops, [
     String.raw`srv-web\x2ddata.mount`,
@@ -88,7 +88,7 @@ test("Debian 13's postfix is a real unit", () => {
 
 for (const suite of suites)
   describe(suite, () => {
-    test("a unit that does not exist", () => {
+    test("a unit that does not exist is parsed as not-found", () => {
       const unit = parseUnit("nosuch", unitFixture(suite, "nosuch"));
       assert.deepEqual(unit, {
         name: "nosuch",
@@ -108,14 +108,14 @@ for (const suite of suites)
       });
     });
 
-    test("systemctl answers all that is asked", () => {
+    test("the recorded systemctl output has every requested property", () => {
       const text = unitFixture(suite, "ssh");
       for (const property of unitProperties)
         assert.match(text, new RegExp(`^${property}=`, "m"));
     });
   });
 
-test("states", () => {
+test("ActiveState determines isActive, and UnitFileState determines isEnabled", () => {
   const unit = (lines: string) => parseUnit("x", lines);
   for (const state of [
     "active",
@@ -139,7 +139,7 @@ test("states", () => {
     assert.equal(unit(`UnitFileState=${state}`).isEnabled, enabled, state);
 });
 
-test("a script for SysV's init, and what triggers a unit", () => {
+test("a generated unit is read as a SysV init script, and TriggeredBy as a list of units", () => {
   const unit = parseUnit(
     "x",
     "UnitFileState=generated\nTriggeredBy=x.socket x.timer\n",
@@ -148,21 +148,21 @@ test("a script for SysV's init, and what triggers a unit", () => {
   assert.deepEqual(unit.triggeredBy, ["x.socket", "x.timer"]);
 });
 
-test("a name that says what kind of unit it is", () => {
+test("hasUnitSuffix recognizes names that end in a unit type", () => {
   for (const name of ["a.service", "a.b.socket", "a@-.timer", "a-b.mount"])
     assert.equal(hasUnitSuffix(name), true, name);
   for (const name of ["a", "a.b", "postfix@-", ".service"])
     assert.equal(hasUnitSuffix(name), false, name);
 });
 
-test("a value that holds a = is read whole", () => {
+test("a property value that contains = is read in full", () => {
   assert.deepEqual(parseUnit("x", "Wants=a=b.service c.service\n").starts, [
     "a=b.service",
     "c.service",
   ]);
 });
 
-test("which of several units are active", () => {
+test("parseActiveUnits returns the active and activating units", () => {
   assert.deepEqual(
     parseActiveUnits(
       "Id=a.service\nActiveState=active\n\nId=b.service\nActiveState=inactive\n\nId=c.service\nActiveState=activating\n",
@@ -171,7 +171,7 @@ test("which of several units are active", () => {
   );
 });
 
-test("what is enabled and disabled with a unit", () => {
+test("parseInstallSection reads Also, Alias and UpheldBy, and applies a reset in a drop-in", () => {
   assert.deepEqual(
     parseInstallSection(
       [
@@ -195,7 +195,7 @@ test("what is enabled and disabled with a unit", () => {
   );
 });
 
-test("the instances behind a wrapper: one, several or none", () => {
+test("wrappedInstances returns only the service instances of the wrapper's own template", () => {
   const wrapper = (wants: string) =>
     wrappedInstances(
       parseUnit("pg", `Type=oneshot\nRemainAfterExit=yes\nWants=${wants}\n`),
@@ -220,7 +220,7 @@ test("an alias is read as the unit that it names", () => {
   assert.deepEqual(unit.names, ["maria.service", "mysqldemo.service"]);
 });
 
-test("what is stopped with a unit, by whatever property", () => {
+test("stops lists the units from every property that propagates a stop, without duplicates", () => {
   const text =
     "RequiredBy=a.service b.service\nRequisiteOf=c.service\nBoundBy=d.service\nConsistsOf=a.service\nPropagatesStopTo=e.mount\n";
   assert.deepEqual(parseUnit("x", text).stops, [
@@ -228,7 +228,7 @@ test("what is stopped with a unit, by whatever property", () => {
   ]);
 });
 
-test("the real names of several units", () => {
+test("parseUnitIds returns each unit's primary name, or undefined if the unit is not found", () => {
   const text =
     "Id=maria.service\nLoadState=loaded\n\nId=nosuch.service\nLoadState=not-found\n\nLoadState=masked\nId=off.service\n";
   assert.deepEqual(parseUnitIds(text), [
@@ -239,7 +239,7 @@ test("the real names of several units", () => {
   assert.deepEqual(parseUnitIds(""), []);
 });
 
-test("an alias that systemd does not know now is found in the unit files", () => {
+test("findUnitWithAlias resolves an alias from the Alias lines of unit files", () => {
   const found = [
     "/lib/systemd/system/mariadb.service:Alias=mysql.service mysqld.service",
     "/etc/systemd/system/old.service.d/names.conf:Alias = older.service",

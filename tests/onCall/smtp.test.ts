@@ -15,7 +15,7 @@ const probed = (greeting: Greeting) => [
   { ...stack, from: "node-02", ...greeting },
 ];
 
-/** The night's cluster with a health check of `mail`, and its verdicts on node-01, node-02 and so on. */
+/** Returns the `nightOn` cluster with a health check for `mail`, and its results on node-01, node-02 and so on. */
 const withVerdicts = (...results: string[]) =>
   nightOn("bookworm", (cib) =>
     cib
@@ -46,7 +46,7 @@ test("only the addresses of Postfix are probed, at the port of the health check"
   assert.deepEqual(findSmtpTargets(withVerdicts()), [{ ...target, port: 587 }]);
 });
 
-test("a stack that does not answer has failed, in explain and in status", () => {
+test("explain and status report a stack as failed if Postfix sends no SMTP greeting", () => {
   const smtp = probed({ outcome: "silent", port: 25, seconds: 5 });
   const [answer] = explainAsJson(nightOn("bookworm"), ["mail"], smtp).answers;
   assert.equal(answer!.state, "failed");
@@ -65,7 +65,7 @@ test("a stack that does not answer has failed, in explain and in status", () => 
   );
 });
 
-test("a probe that proves no fault is a remark", () => {
+test("an inconclusive SMTP probe adds a remark, and the stack is still reported as running", () => {
   for (const [greeting, remark] of [
     [{ outcome: "busy", port: 25, limit: 2 }, /is busy on node-02: all 2 /],
     [{ outcome: "declined", port: 25, reply: "421 later" }, /"421 later"/],
@@ -96,7 +96,7 @@ test("reports each health check result other than passed", () => {
   ]);
 });
 
-test("a ban is lifted by its attribute, and not by deleting the constraint", () => {
+test("explain suggests lifting a health check ban by deleting the node attribute, not the constraint", () => {
   const ban = {
     why: "the health check check has banned mail_ip from node-01 for ten minutes at most, because Postfix did not answer there",
     commands: ["attrd_updater --name check --delete --node node-01"],

@@ -7,7 +7,7 @@ const secret = (plain: unknown) => ({
   plaintext: JSON.stringify(plain),
 });
 
-test("a stack's state gives the resources of this cluster, in plain text, and says which inputs are secret", () => {
+test("parseClusterResources returns this cluster's resources from a stack state, with secret inputs unwrapped and listed", () => {
   const resource = (name: string, hosts: string[]) => ({
     urn: `urn:pulumi:dev::shop::pulumi-nodejs:dynamic/pacemaker:Primitive::${name}`,
     type: "pulumi-nodejs:dynamic/pacemaker:Primitive",

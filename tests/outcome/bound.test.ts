@@ -11,10 +11,10 @@ import { cibWith } from "../model/fixtures";
 import { FakeCluster } from "../transaction/fakeCluster";
 import { sessionFor } from "../support/deployment";
 
-/** The provider's clock runs faster by so much. */
+/** The factor by which the mocked clock runs faster than real time. */
 const haste = 100;
 
-test("several that take their time one after the other are waited for together", async () => {
+test("the start timeout covers the sum of the resources' start timeouts", async () => {
   const fake = new FakeCluster();
   const ids = ["a", "b", "c", "d"];
   for (const id of ids)
@@ -26,7 +26,7 @@ test("several that take their time one after the other are waited for together",
   assert.equal(startTimeoutSeconds(cib, ids), 400);
 });
 
-test("what has to stop first may take its time as well", () => {
+test("the start timeout includes the stop timeout of a dependent resource that has to stop first", () => {
   const dummy = (id: string, operations = "") =>
     `<primitive id="${id}" class="ocf" provider="pacemaker" type="Dummy">${operations}</primitive>`;
   const slow = `<operations><op id="db-stop" name="stop" interval="0s" timeout="20min"/></operations>`;
@@ -37,7 +37,7 @@ test("what has to stop first may take its time as well", () => {
   assert.equal(startTimeoutSeconds(cib, ["fs"]), 300 + 1100);
 });
 
-test("what may take longer by its own time-outs is waited for so much longer", async () => {
+test("the waits for start and stop last longer for a resource with long operation timeouts", async () => {
   const fake = new FakeCluster();
   fake.edit(
     "resource create a ocf:heartbeat:Dummy op start timeout=10min stop timeout=5min",

@@ -4,7 +4,7 @@ import { findFailedResources } from "../../provider/src/operations/member";
 import { findCommonStartedNode } from "../../provider/src/cluster/await/start";
 import { parseStatus } from "../../provider/src/model/status";
 
-test("what Pacemaker has given up does not count as started, and what an operator has taken from it does", () => {
+test("a failed, unmanaged resource counts as started unless it is blocked", () => {
   const nodeOf = (blocked: boolean) =>
     findCommonStartedNode(
       parseStatus(
@@ -17,7 +17,7 @@ test("what Pacemaker has given up does not count as started, and what an operato
   assert.equal(nodeOf(false), "node-01");
 });
 
-test("what runs keeps its old failures, whatever its role: it would move back to where it failed", () => {
+test("a running resource in any role is not selected for cleanup, which could move it back to where it failed", () => {
   const failedAs = (role: string, active: boolean) =>
     findFailedResources(
       parseStatus(

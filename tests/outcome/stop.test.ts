@@ -4,12 +4,12 @@ import { stopResources } from "../../provider/src/operations/stop";
 import { FakeCluster } from "../transaction/fakeCluster";
 import { sessionFor } from "../support/deployment";
 
-test("what another change takes elsewhere and starts there is not waited for", async () => {
+test("stopResources does not wait for a resource that a concurrent change releases to run again", async () => {
   const fake = new FakeCluster();
   for (const id of ["a", "b"])
     fake.edit(`resource create ${id} ocf:heartbeat:Dummy`);
   const cluster = sessionFor(fake.connection, fake.open);
-  // As soon as it is to stop, it is to run again.
+  // Simulate a concurrent change that removes the stop marks from b before b has stopped.
   fake.stopFails.add("b");
   const [node] = fake.nodes;
   node!.answer = (argv) => {

@@ -1,4 +1,4 @@
-/** The committed reports in api/ are those of the built package. */
+/** Checks that the committed reports in api/ match the built package. */
 import assert from "node:assert/strict";
 import {
   cpSync,

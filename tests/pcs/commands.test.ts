@@ -68,7 +68,7 @@ for (const [argv, words] of table)
     assert.deepEqual(argv, words.split(" "));
   });
 
-test("a value stays one word, whatever it holds", () => {
+test("a value with spaces and shell syntax stays one argument", () => {
   assert.deepEqual(setMeta("a", { "x-note": "a b=c 'd' $(e)" }), [
     "resource",
     "meta",
@@ -77,7 +77,7 @@ test("a value stays one word, whatever it holds", () => {
   ]);
 });
 
-test("the marks of all that were staged are taken away by one command", () => {
+test("one cibadmin command removes the marks from all staged resources", () => {
   assert.deepEqual(releaseHeldStoppedCommands([]), []);
   const going = `@name="pulumi-staged" or @name="pulumi-moves-to" or (@name="target-role" and ../nvpair/@name="pulumi-staged")`;
   const sets = `//primitive[@id="a" or @id="b.c"]/meta_attributes[not(rule)]`;
@@ -90,7 +90,7 @@ test("the marks of all that were staged are taken away by one command", () => {
   ]);
 });
 
-test("another agent goes by XML, escaped", () => {
+test("changeAgentType uses cibadmin with escaped XML", () => {
   const [tool, verb, option, xml] = changeAgentType("a", "systemd", `x"&<y`);
   assert.deepEqual(
     [tool, verb, option],
@@ -103,7 +103,7 @@ test("another agent goes by XML, escaped", () => {
   });
 });
 
-test("what may be a secret is not shown, and reaches pcs all the same", () => {
+test("secret values are redacted in the formatted command, but kept in its arguments", () => {
   const command = withSecrets(
     createPrimitive({
       id: "some",
@@ -134,7 +134,7 @@ test("what may be a secret is not shown, and reaches pcs all the same", () => {
   );
 });
 
-test("a primitive without operations is created with none of its own", () => {
+test("the create command has no op clause for a primitive without operations", () => {
   const bare = { id: "some", agent: "ocf:pacemaker:Dummy", options: {} };
   assert.equal(
     createPrimitive({ ...bare, operations: {}, meta: { a: "b" } }).join(" "),
@@ -142,7 +142,7 @@ test("a primitive without operations is created with none of its own", () => {
   );
 });
 
-test("of fencing devices, commands are said in their own words, and what is secret stays so", () => {
+test("commands for fencing devices are rewritten to pcs stonith, and secrets stay redacted", () => {
   const secrets = ["hidden"];
   const isDevice = (id: string) => id === "power";
   const spelled: [given: readonly string[], words: string][] = [

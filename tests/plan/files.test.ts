@@ -26,11 +26,11 @@ const plan = (a: Partial<ObservedFile>, b: Partial<ObservedFile> = {}) =>
     { "/etc/a.conf": { ...there, ...a }, "/etc/a.db": { ...there, ...b } },
   );
 
-test("nothing is to be done where all is as declared", () => {
+test("the plan is empty if all files are as declared", () => {
   assert.equal(isFilesPlanEmpty(plan({})), true);
 });
 
-test("a content, an owner and a mode are differences, and no content is told", () => {
+test("reports differences in content, owner and mode without showing the content", () => {
   const { paths, differences } = plan({
     ...{ sha256: "0123456789abcdef", owner: "adm", mode: "0644" },
   });
@@ -42,13 +42,13 @@ test("a content, an owner and a mode are differences, and no content is told", (
   });
 });
 
-test("what is built from a changed file is built again, and so is what is older than it", () => {
+test("a generated file is rebuilt if its source has changed or is newer", () => {
   assert.deepEqual(plan({ sha256: "0" }).builds, [build]);
   assert.deepEqual(plan({}, { changedAt: 99 }).paths, ["/etc/a.db"]);
   assert.deepEqual(plan({}, { changedAt: 99 }).builds, [build]);
 });
 
-test("what is known to hold something else is built again, however new it is", () => {
+test("a generated file that is known to be altered is rebuilt even if it is not older than its source", () => {
   const seen = {
     ...{ isUnfinished: false, owner: "root", group: "root", mode: "0640" },
     ...{ sha256: contentDigest(file.content), changedAt: 100 },
@@ -63,19 +63,19 @@ test("what is known to hold something else is built again, however new it is", (
   });
 });
 
-test("a rollout that was broken off is to be ended, though every file is as declared", () => {
+test("the plan finishes an interrupted rollout even if all files are as declared", () => {
   const { paths, isUnfinished } = plan({ isUnfinished: true });
   assert.deepEqual([paths, isUnfinished], [[], true]);
   assert.equal(isFilesPlanEmpty(plan({ isUnfinished: true })), false);
 });
 
-test("a file that is not there is a difference", () => {
+test("a missing file is reported as a difference", () => {
   const seen = { "/etc/a.conf": { isUnfinished: false } };
   const { differences } = planFiles({ files: [file], builds: [] }, seen);
   assert.deepEqual(differences, { "/etc/a.conf": "is not there" });
 });
 
-test("an owner and a group may be declared by their numbers, also of what is built", () => {
+test("an owner and a group may be declared as numeric ids, also for a generated file", () => {
   const ids = { owner: "0", group: "33" };
   const seen = { ...there, group: "www-data", uid: "0", gid: "33" };
   const plan = planFiles(

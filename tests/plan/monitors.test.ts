@@ -29,7 +29,7 @@ const declared = (operations: Operations) => ({
   operations,
 });
 
-/** Returns the last word of each command, which is its XML or XPath. */
+/** Returns the last argument of each command, which is its XML or XPath. */
 const plan = (monitors: string, now: Operations, before?: Operations) =>
   planPrimitive(cibOf(monitors), declared(now), before && declared(before)).map(
     (command) => command.at(-1),
@@ -68,7 +68,7 @@ describe("one monitor per role", () => {
     ]);
   });
 
-  test("a single monitor without a role is refused with the list to declare", () => {
+  test("a single monitor without a role is refused, and the error shows the list to declare", () => {
     const earlier: (Operations | undefined)[] = [
       undefined,
       {},
@@ -122,7 +122,7 @@ describe("one monitor per role", () => {
     );
   });
 
-  test("the interval of another monitor is refused, but two monitors can swap theirs", () => {
+  test("a duplicate monitor interval is refused, but two monitors can swap their intervals", () => {
     assert.match(
       refusal(perRole, { monitor: { role: "Promoted", interval: "16s" } }, {}),
       /^db would have two monitors with the interval 16s/,
