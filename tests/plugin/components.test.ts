@@ -23,7 +23,7 @@ before(async () => {
   configure({ hosts: ["192.0.2.11"] }, "0.1.0");
 });
 
-test("the parts of a component are served by the process that serves the program's other resources", async () => {
+test("a component's children get the configured plugin version, so they share the program's provider process", async () => {
   const versions = new Map<string, string | undefined>();
   const parent = new pulumi.ComponentResource(
     "test:index:Site",
@@ -46,7 +46,7 @@ test("the parts of a component are served by the process that serves the program
     assert.equal(versions.get(part), "0.1.0");
 });
 
-test("single ids of a stack may all come later", async () => {
+test("the ids of an SmtpStack may be one Output, and an omitted id keeps its default", async () => {
   const inputs = {
     ip: "192.0.2.26",
     cidrNetmask: 24,

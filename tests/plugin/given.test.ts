@@ -21,7 +21,7 @@ listen();
 patchProviderService(config);
 const urn = "urn:pulumi:test::infra::pacemaker:index:FloatingIp::web_ip";
 
-test("a provider may stand below a component", async () => {
+test("check accepts a provider whose parent is a component", async () => {
   const parented =
     "urn:pulumi:test::infra::my:index:Site$pulumi:providers:pacemaker::b";
   const given = { connection: JSON.stringify({ hosts: ["192.0.2.11"] }) };
@@ -29,7 +29,7 @@ test("a provider may stand below a component", async () => {
   assert.deepEqual(failures, []);
 });
 
-test("Pulumi prints no secret of what is refused", async () => {
+test("a check failure names no property and contains no secret input", async () => {
   const { failures } = await provider.check!(
     urn,
     {},
@@ -38,7 +38,7 @@ test("Pulumi prints no secret of what is refused", async () => {
       connection: JSON.stringify({ hosts: ["192.0.2.11"], privateKey: "KEY" }),
     },
   );
-  // Of a property that it is given, it prints the value.
+  // If a failure names a property, Pulumi prints that property's value.
   assert.deepEqual(
     failures!.map(({ property }) => property),
     [""],
@@ -47,7 +47,7 @@ test("Pulumi prints no secret of what is refused", async () => {
   assert.doesNotMatch(JSON.stringify(other.failures), /HIDDEN/);
 });
 
-test("Pulumi is told which inputs have changed, for a program with replaceOnChanges", async () => {
+test("the diff response lists the changed inputs, which replaceOnChanges needs", async () => {
   const { connection } = newCluster();
   const before = {
     connection,
@@ -72,7 +72,7 @@ test("Pulumi is told which inputs have changed, for a program with replaceOnChan
   );
 });
 
-test("what is looked up may be given its resourceId as well", async () => {
+test("a lookup by id also accepts resourceId as a property", async () => {
   const { cluster, connection } = newCluster();
   cluster.edit("resource create web_ip ocf:heartbeat:IPaddr2 ip=192.0.2.31");
   configure(connection);
@@ -82,7 +82,7 @@ test("what is looked up may be given its resourceId as well", async () => {
   assert.equal((unwrapDeep(props) as { ip: string }).ip, "192.0.2.31");
 });
 
-/** No part of its types. */
+/** Pulumi exports this function, but its type declarations omit it. */
 const { deserializeInputs } = server as unknown as {
   deserializeInputs: (
     inputs: unknown,
@@ -90,7 +90,7 @@ const { deserializeInputs } = server as unknown as {
   ) => Promise<Record<string, unknown>>;
 };
 
-test("a null beside what another resource tells does not stop a component", async () => {
+test("a component input that depends on another resource may contain a null", async () => {
   const request = new ConstructRequest();
   request.setInputs(
     Struct.fromJavaScript({
@@ -113,7 +113,7 @@ test("a null beside what another resource tells does not stop a component", asyn
   });
 });
 
-test("two clusters may have the same id, each with an address of its own", () => {
+test("the manifest lists both addresses of a resourceId that is used in two clusters", () => {
   const plugin = new PluginProgram();
   const type = resourceTypes.get("floatingIp")!;
   const told = ["192.0.2.61", "192.0.2.62"].map((ip, index) =>

@@ -31,7 +31,7 @@ const formOf = (properties: unknown) =>
     ),
   );
 
-/** A cluster that has the resource already, so that `create` takes it over. The fake pcs cannot create a Primitive. */
+/** A cluster that already has the resource, so that `create` adopts it. The fake pcs cannot create a Primitive. */
 function setUp({ startFails = false } = {}) {
   const { cluster, connection } = newCluster();
   if (startFails) cluster.startFails.add("db");
@@ -65,7 +65,7 @@ function setUp({ startFails = false } = {}) {
   return { cluster, base, check, create };
 }
 
-test("the results of check, create, read and update have the form of the schema", async () => {
+test("check, create, read and update return the list as monitors, not as operations.monitor", async () => {
   const { check, create } = setUp();
   const given = { monitors, operations: { stop } };
   const inputs = await check(given);
@@ -111,7 +111,7 @@ test("a single monitor stays in operations", async () => {
   assert.deepEqual(formOf(await setUp().create(given)), given);
 });
 
-test("the state of a failed update has the form of the schema", async () => {
+test("the state of a failed update has the list as monitors", async () => {
   const { base } = setUp({ startFails: true });
   const inputs = { ...base, monitors };
   await assert.rejects(
@@ -163,7 +163,7 @@ test("a secret stays secret when a refresh drops the monitor before it", async (
 });
 
 for (const type of ["Primitive", "StonithDevice"])
-  test(`a ${type} refuses wrong monitors by the name of the input`, async () => {
+  test(`a ${type} refuses invalid monitors with an error that names the input`, async () => {
     const { base } = setUp();
     const reasons = async (given: Properties) =>
       (
@@ -199,7 +199,7 @@ test("other types have no input monitors", async () => {
   assert.match(failures![0]!.reason, /monitors is not an input/);
 });
 
-test("the plugin takes over the dynamic provider's list by an update of the state alone", async () => {
+test("the plugin migrates the dynamic provider's operations.monitor list to monitors without changing the CIB", async () => {
   const { cluster, base, check } = setUp();
   const before = { ...base, operations: { monitor: monitors } };
   const { outs } = await primitive.create(before);

@@ -10,7 +10,7 @@ import {
 
 const signature = "4dabf18193072939515e22adb298388d";
 
-/** A resource as Pulumi hands it over, where a program gives it by itself. */
+/** The resource reference that Pulumi sends when a program passes a resource as an input. */
 const resource = (name: string, more: object) => ({
   [signature]: "5cf8f73096256a8f31e491e813e4eb8e",
   urn: `urn:pulumi:test::infra::pacemaker:index:FloatingIp::${name}`,
@@ -18,7 +18,7 @@ const resource = (name: string, more: object) => ({
   ...more,
 });
 
-test("a resource that is given by itself is its id", () => {
+test("a resource reference is unwrapped to its id, or to unknown if it has no id yet", () => {
   const members = [
     resource("web_ip", { id: "web_ip" }),
     wrapSecret(resource("second", { id: "second_ip" })),
@@ -30,7 +30,7 @@ test("a resource that is given by itself is its id", () => {
   });
 });
 
-test("what is null is not given, but for a parameter of Postfix", () => {
+test("null inputs are omitted, except for Postfix parameters in main", () => {
   const given = {
     connection: { hosts: ["192.0.2.11"], port: null },
     recipients: [{ value: "ops", description: null }],
@@ -44,12 +44,12 @@ test("what is null is not given, but for a parameter of Postfix", () => {
   });
 });
 
-test("a service that master.cf is not to have is null", () => {
+test("a null in master is kept, because it removes the service from master.cf", () => {
   const given = { master: { "smtp/inet": null } };
   assert.deepEqual(omitNullsDeep(given), given);
 });
 
-test("no message shows what stands in a secret object", () => {
+test("values nested in a secret object are redacted from a message", () => {
   const given = {
     options: wrapSecret({ password: "HIDDEN1", deep: ["HIDDEN2"] }),
   };

@@ -24,7 +24,10 @@ for (const one of [bin, folder]) mkdirSync(one);
 for (const one of ["main.cf", "master.cf"])
   writeFileSync(join(folder, one), "");
 
-/** As 3.7 and 3.10 do it: the value that is given stands in for the one of main.cf, also in what is unused. */
+/**
+ * A stub of postconf 3.7 and 3.10. An overridden value replaces the one in main.cf, so a parameter that only the
+ * replaced value refers to is reported as unused.
+ */
 const postconf = `case " $* " in
 *" -e "*) exit;;
 *" -d "*|*" -m "*) ;;
@@ -56,7 +59,7 @@ const tools = {
 for (const [name, text] of Object.entries(tools))
   writeFileSync(join(bin, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
 
-/** Runs a command of ours with these tools in the place of the node's. */
+/** Runs one of the provider's commands with the stubs instead of the tools in /usr/sbin. */
 function run([program = "", ...words]: readonly string[], input = "") {
   const ours = (text: string) => text.replaceAll("/usr/sbin", bin);
   const { status, stdout, stderr } = spawnSync(ours(program), words.map(ours), {
@@ -67,14 +70,14 @@ function run([program = "", ...words]: readonly string[], input = "") {
 
 const python = ["/usr/bin/python3", "-I", "-"];
 
-describe("where inet_interfaces names an address that is elsewhere", () => {
-  test("the queue is counted", () => {
+describe("when inet_interfaces names an address that is on another node", () => {
+  test("the command that counts the queue finds the queue directory", () => {
     const { code, stdout } = run(countQueueCommand("-", false));
     assert.equal(code, 0);
     assert.match(stdout, new RegExp(`^queue ${folder}$`, "m"));
   });
 
-  test("Postfix says what it works with", async () => {
+  test("the effective parameters and services are read", async () => {
     const host = { exec: async (argv: readonly string[]) => run(argv) };
     const { parameters, services } = await readPostfixSettings(
       { node: "node-01", host } as unknown as ClusterNode,
@@ -85,7 +88,7 @@ describe("where inet_interfaces names an address that is elsewhere", () => {
     assert.equal(services.length, 1);
   });
 
-  test("its setup has the networks that main.cf sets", () => {
+  test("the setup script reports the mynetworks value from main.cf", () => {
     const { stdout, stderr } = run(python, postfixSetupScript("-"));
     assert.equal(stderr, "");
     assert.deepEqual(JSON.parse(stdout).main, {
@@ -94,7 +97,7 @@ describe("where inet_interfaces names an address that is elsewhere", () => {
     });
   });
 
-  test("lint has its answers", () => {
+  test("lint's inspection script reads the Postfix folder, setup and settings", () => {
     const asked = {
       units: [],
       addresses: [],
@@ -110,12 +113,12 @@ describe("where inet_interfaces names an address that is elsewhere", () => {
       assert.equal(answers[name].code, 0, answers[name].stderr);
   });
 
-  test("a drill reads the log of the right name", () => {
+  test("a drill reads the log under the instance's syslog_name", () => {
     const { stdout } = run(["/bin/sh", "-c", readFailoverLogScript(0)]);
     assert.match(stdout, /postfix-out\/master/);
   });
 
-  test("a look at the configuration is answered", async () => {
+  test("the postconf commands of PostfixConfiguration's check print no error", async () => {
     const { cluster, connection } = newCluster();
     const asked: string[][] = [];
     for (const node of cluster.nodes)
@@ -136,7 +139,7 @@ describe("where inet_interfaces names an address that is elsewhere", () => {
     for (const argv of reports) assert.equal(run(argv).stderr, "");
   });
 
-  test("the check names what nothing refers to, and that alone", () => {
+  test("the check script reports only the parameter that is really unused", () => {
     const names = ["address", "networks", "typing"];
     const { code, stdout } = run([
       ...["/bin/sh", "-c", postfixCheckScript(), "check", folder, ...names],
@@ -149,7 +152,7 @@ describe("where inet_interfaces names an address that is elsewhere", () => {
   });
 });
 
-test("the check works with the Python 3.6 of RHEL 8", () => {
+test("the check script works without os.waitstatus_to_exitcode, which Python 3.6 lacks", () => {
   const old = postfixCheckScript().replace(
     /import (os, )?pty, sys/,
     'import os, pty, sys\nvars(os).pop("waitstatus_to_exitcode", None)',

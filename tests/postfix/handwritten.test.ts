@@ -1,4 +1,4 @@
-/** main.cf and master.cf as people write them. */
+/** Parsing and editing of hand-written main.cf and master.cf files. */
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
 import fc from "fast-check";
@@ -19,7 +19,7 @@ import { resourceTypes } from "../../provider/src/resources/registry";
 describe("main.cf", () => {
   const biff = { biff: "no" };
 
-  test("indented lines at the start set nothing", () => {
+  test("indented lines at the start of the file set no parameter", () => {
     const text = "# Ours\n  biff = no\n  relayhost = a\nmyorigin = b\n";
     assert.deepEqual([...parseMainCf(text)], [["myorigin", "b"]]);
     assert.equal(
@@ -109,7 +109,7 @@ describe("master.cf", () => {
       assert.match(problemOf(fields) ?? "", /^must be the fields/);
   });
 
-  test("no fields make a second service, and a second edit changes nothing", () => {
+  test("the fields of a service never add another service, and a second edit changes nothing", () => {
     const part = fc.constantFrom("\n", "\r", " ", "\t", "#", "-o", "a=b", smtp);
     fc.assert(
       fc.property(fc.array(part), (parts) => {
@@ -132,7 +132,7 @@ describe("master.cf", () => {
   });
 });
 
-describe("what postconf says", () => {
+describe("the output of postconf", () => {
   const answer = (set: string) =>
     parseEffectiveSettings([
       { code: 0, words: "hash\n" },
@@ -166,7 +166,7 @@ describe("what postconf says", () => {
     ]);
   });
 
-  test("refuses a parameter that would not be in effect", () => {
+  test("causes an error for a parameter that would not be in effect", () => {
     assert.throws(
       () =>
         assertEffectiveSettings(
@@ -181,7 +181,7 @@ describe("what postconf says", () => {
     );
   });
 
-  test("refuses the address only in hot standby", () => {
+  test("causes an error for a service bound to the floating address, only in hot standby", () => {
     assertEffectiveSettings(required, answer(""));
     assert.throws(
       () =>

@@ -21,7 +21,7 @@ import {
   ensurePostfixRunningCommand,
 } from "../../provider/src/postfix/instance";
 
-test("a unit of Postfix is told by its name, with its instance", () => {
+test("a Postfix unit and its instance are recognized from the unit name", () => {
   const table: Record<string, string | undefined> = {
     ...{ postfix: "-", "postfix.service": "-", "postfix@-": "-" },
     ...{ "postfix@-.service": "-", "postfix@second": "second" },
@@ -34,7 +34,7 @@ test("a unit of Postfix is told by its name, with its instance", () => {
     assert.equal(postfixInstanceOfUnit(unit), instance, unit);
 });
 
-test("both of Debian's names of an instance stand for one folder, and for the same units", () => {
+test("an instance name maps to the same folder and units with and without the postfix- prefix", () => {
   assert.equal(postfixConfigFolder("-"), "/etc/postfix");
   for (const name of ["mx", "postfix-mx"]) {
     assert.equal(postfixConfigFolder(name), "/etc/postfix-mx");
@@ -49,7 +49,7 @@ test("both of Debian's names of an instance stand for one folder, and for the sa
   ]);
 });
 
-test("commands name the instance, where it is not the usual one", () => {
+test("commands name the instance unless it is the default one", () => {
   assert.equal(instanceOption("-"), "");
   assert.equal(instanceOption("mx"), " --instance mx");
   assert.equal(
@@ -62,7 +62,7 @@ test("commands name the instance, where it is not the usual one", () => {
   );
 });
 
-/** postconf and systemctl as two nodes have them: by the unit on one, by the names on the other. */
+/** Stubs of postconf, which lists two instances, and of systemctl, which reports MAIL_CONFIG only for `unit`. */
 const tools = (root: string, unit: string) => ({
   postconf: `case "$*" in
 "-omynetworks= -h config_directory") echo /etc/postfix;;
@@ -96,7 +96,7 @@ describe("the folder of an instance on a node", () => {
     return { said: stdout.trim(), stderr, status };
   };
 
-  test("is what its unit says, or that of its name among those of the usual one", () => {
+  test("is the unit's MAIL_CONFIG, or the matching entry of multi_instance_directories", () => {
     const mx = join(root, "postfix-mx");
     assert.equal(ask("none", "-").said, "/etc/postfix");
     // Debian 13: the unit names the folder.
@@ -104,12 +104,12 @@ describe("the folder of an instance on a node", () => {
     // Debian 12: the unit names the instance.
     for (const name of ["mx", "postfix-mx"])
       assert.equal(ask("none", name).said, mx, name);
-    // A name of its own, and a folder's.
+    // An instance matches by its multi_instance_name, or by the name of its folder.
     for (const name of ["second", "postfix-second", "out"])
       assert.equal(ask("none", name).said, join(root, "out"), name);
   });
 
-  test("is not another one's", () => {
+  test("is not found by a prefix of the instance's name", () => {
     const { said, status, stderr } = ask("none", "m");
     assert.deepEqual([said, status], ["", 1]);
     assert.match(
@@ -119,11 +119,11 @@ describe("the folder of an instance on a node", () => {
   });
 });
 
-describe("an instance that has ended", () => {
+describe("restarting a Postfix instance", () => {
   const root = mkdtempSync(join(tmpdir(), "pacemaker-ended-"));
   test.after(() => rmSync(root, { recursive: true, force: true }));
 
-  /** Runs a command of ours with these tools, and the processes in this folder, in the place of the node's. */
+  /** Runs one of the provider's commands with stub tools, and with the temporary folder instead of /proc. */
   const run = (
     [program = "", ...words]: readonly string[],
     tools: Readonly<Record<string, string>>,
@@ -137,7 +137,7 @@ describe("an instance that has ended", () => {
     return spawnSync(program, ours, { env, encoding: "utf8" }).stdout.trim();
   };
 
-  test("ran by the service in whose control group its master was", () => {
+  test("finds its systemd service from the control group of the master process", () => {
     for (const folder of ["7", "pid"]) mkdirSync(join(root, folder));
     writeFileSync(join(root, "pid/master.pid"), "7\n");
     writeFileSync(join(root, "7/comm"), "master\n");
@@ -147,7 +147,7 @@ describe("an instance that has ended", () => {
         "postfix@-.service",
       "5:pids:/system.slice/postfix.service\n1:name=systemd:/system.slice/postfix.service":
         "postfix.service",
-      // Started by an agent of Pacemaker's, or by hand.
+      // Started by a resource agent, or by hand.
       "0::/system.slice/pacemaker.service": "",
       "0::/user.slice/user-0.slice/session-3.scope": "",
     };
@@ -160,7 +160,7 @@ describe("an instance that has ended", () => {
     }
   });
 
-  test("is started by it, also where systemd still sees processes of it, and one that runs is left alone", () => {
+  test("starts an inactive service, restarts an active one whose Postfix has exited, and leaves a running Postfix alone", () => {
     const said = (runs: boolean, isActive: boolean): string =>
       run(ensurePostfixRunningCommand("-", "postfix@-.service"), {
         postfix: `exit ${runs ? 0 : 1}`,

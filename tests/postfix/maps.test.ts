@@ -69,7 +69,7 @@ const seenFile = (text: string) => ({
   text,
 });
 
-/** What is wanted on a node that has the main.cf and master.cf given, and nothing else. */
+/** Plans the Postfix files for a node that has only the given main.cf and master.cf. */
 function wanted(
   declared: object,
   main = "",
@@ -159,7 +159,7 @@ describe("a table that Postfix reads as text", () => {
   const path = `${folder}/t`;
   const used = `header_checks = pcre:${path}\n`;
 
-  test("is checked and not built, by its type or by its use", () => {
+  test("is checked and not built, whether its type is declared or taken from main.cf", () => {
     for (const { builds, checks } of [
       wanted({ maps: { t: { ...t, type: "pcre" } } }),
       wanted({ maps: { t } }, used),

@@ -31,11 +31,11 @@ function found(...changes: Partial<PostfixSetup>[]): string[] {
   );
 }
 
-test("nodes that differ in their own names alone are alike", () => {
+test("nodes that differ only in their host names have no differences", () => {
   assert.deepEqual(found(), []);
 });
 
-test("what differs is told by parameter, service and file, with the nodes", () => {
+test("differences are reported per version, parameter, service and file, with the nodes", () => {
   const { main } = setup("node-02");
   assert.deepEqual(
     found(
@@ -59,7 +59,7 @@ test("what differs is told by parameter, service and file, with the nodes", () =
   );
 });
 
-test("a file that one node lacks, and a certificate by its fingerprint and its end", () => {
+test("a missing file is reported, and a certificate is described by its fingerprint and expiry date", () => {
   const files = {
     "/etc/ssl/mail.pem": {
       sha256: "c".repeat(64),
@@ -78,7 +78,7 @@ test("a file that one node lacks, and a certificate by its fingerprint and its e
   );
 });
 
-test("a table in main.cf itself, which may hold a password, is not shown", () => {
+test("a static table in main.cf is not shown, because it may hold a password", () => {
   const { main } = setup("node-01");
   const table = { ...main, smtp_sasl_password_maps: "static:me:SECRET" };
   const [line, ...more] = found({ main: table });
@@ -89,7 +89,7 @@ test("a table in main.cf itself, which may hold a password, is not shown", () =>
   );
 });
 
-test("a password in master.cf is not shown, and a name that is in many values does no harm", () => {
+test("a password in master.cf is not shown, and a value that happens to contain a node's name is no difference", () => {
   const relay =
     "relay unix - - n - - smtp -o smtp_sasl_password_maps=static:user:canary";
   const master = { ...setup("node-01").master, "relay/unix": relay };
@@ -142,7 +142,7 @@ describe("a parameter that is declared with perNode", () => {
       perNode,
     );
 
-  test("is no difference, and neither are the files that it names", () => {
+  test("is not reported as a difference, and neither are the files that it names", () => {
     assert.deepEqual(against({}), []);
   });
 

@@ -26,7 +26,7 @@ const cib = (resources: string, status: string) =>
   `<cib><configuration><resources>${resources}</resources></configuration><status>${status}</status></cib>`;
 
 suite("a shadow cluster", () => {
-  test("what a node remembers of resources that have gone is forgotten, and of no others", () => {
+  test("only the operation history of deleted resources is dropped", () => {
     const text = cib(
       `<primitive id="a"/><clone id="c"><primitive id="b"/></clone>`,
       `${memory("a")}${memory("b:1")}${memory("gone")}<lrm_resource id="too"/>`,
@@ -44,11 +44,10 @@ suite("a shadow cluster", () => {
       `${memory("web-podman-0")}${memory("web-ip-192.0.2.9")}${memory("guest")}`,
     );
     assert.equal(dropOrphanHistory(made), made);
-    // Without a status, there is nothing to forget.
     assert.equal(dropOrphanHistory("<cib/>"), "<cib/>");
   });
 
-  test("a unit that Pacemaker has stopped is not found running", () => {
+  test("a unit that Pacemaker has stopped is shown as inactive", () => {
     const status = (...nodes: string[]) =>
       ({
         resources: new Map([["web", { agent: "systemd:nginx", nodes }]]),
@@ -64,7 +63,7 @@ suite("a shadow cluster", () => {
     assert.equal(later(status("one", "two")), shown);
   });
 
-  test("a cleanup forgets the failures of its resource alone", () => {
+  test("a cleanup removes the failed operations and fail counts of its own resource only", () => {
     const counts = (id: string) =>
       `<nvpair id="n-${id}" name="fail-count-${id}#start_0" value="1"/><nvpair id="l-${id}" name="last-failure-${id}#start_0" value="1"/>`;
     const text = cib(
@@ -85,7 +84,7 @@ suite("a shadow cluster", () => {
     );
   });
 
-  test("the script prints what is read, and an early end is told", () => {
+  test("the scheduler script embeds the CIB and applies a patch, and truncated output or a refused patch is detected", () => {
     const script = buildSchedulerScript("<cib/>\n", "<diff/>", "mark");
     assert.match(script, /cib\.xml" <<'mark'\n<cib\/>\nmark\n/);
     assert.match(script, /cibadmin --patch/);
@@ -117,7 +116,7 @@ suite("a shadow cluster", () => {
     );
   });
 
-  test("what cannot happen is planned once", async (t) => {
+  test("a transition with only a blocked action is simulated once", async (t) => {
     const folder = mkdtempSync(join(tmpdir(), "pacemaker-advance-"));
     t.after(() => rmSync(folder, { recursive: true }));
     const stub = (name: string, text: string) =>
@@ -140,7 +139,7 @@ suite("a shadow cluster", () => {
     assert.equal(parseSchedulerOutput(stdout, "mark")?.simulations.length, 1);
   });
 
-  test("units that would be stopped or disabled look so, on their node alone", () => {
+  test("systemctl show reflects a skipped stop or disable command, only on that command's node", () => {
     const shown =
       "Id=a.service\nNames=a.service other.service\nUnitFileState=enabled\nActiveState=active\n\n" +
       "Id=b.service\nNames=b.service\nUnitFileState=enabled\nActiveState=active\n";

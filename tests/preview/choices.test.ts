@@ -51,8 +51,8 @@ const simulated: SimulatedStatus = {
   ]),
 };
 
-suite("where else something may go", () => {
-  test("is decided by the first of its group, and by what it must run beside", () => {
+suite("the alternative nodes of a resource", () => {
+  test("are decided by the first member of its group and by mandatory colocations", () => {
     for (const [id, wanted] of [
       ["web_ip", "web_ip"],
       ["web_service", "web_ip"],
@@ -60,11 +60,11 @@ suite("where else something may go", () => {
       ["friend", "friend"],
     ] as const)
       assert.equal(findPlacementLeader(placement, id), wanted, id);
-    // Two that want to be beside each other lead nowhere.
+    // A cycle of colocations ends at one of its resources.
     assert.match(findPlacementLeader(placement, "one"), /^(one|other)$/);
   });
 
-  test("are the nodes that suit it best, and can run something", () => {
+  test("are the nodes with the highest score that are online and not in standby", () => {
     assert.deepEqual(bestScoringNodes(placement, simulated, "theirs"), [
       "n1",
       "n2",
@@ -88,7 +88,7 @@ const cibWith = (resources: string) => ({
   status: { resources: new Map() },
 });
 
-test("other nodes are named where several changes decide together, and nobody is asked where they do not", async () => {
+test("alternative nodes are listed, and crm_simulate runs, only if the order of several changes can affect placement", async () => {
   const { cluster, connection } = newCluster();
   let asked = 0;
   for (const node of cluster.nodes)

@@ -14,7 +14,7 @@ const simulated = (...actions: string[]) =>
     `<pacemaker-result><actions>${actions.map((one) => `<rsc_action ${one}/>`).join("")}</actions></pacemaker-result>`,
   );
 
-describe("what a change makes the cluster do", () => {
+describe("the description of the actions that a change causes", () => {
   const table: [what: string, actions: string[], words: string | undefined][] =
     [
       ["nothing", [], undefined],
@@ -53,7 +53,7 @@ describe("what a change makes the cluster do", () => {
       assert.equal(describeTransitionDiff({ before: [], after }), words);
     });
 
-  test("what it would do anyhow is not told", () => {
+  test("omits actions that are also scheduled without the change", () => {
     const anyhow = `action="Start" resource="theirs" node="n1"`;
     const elsewhere = `action="Start" resource="theirs" node="n2"`;
     const before = simulated(anyhow);
@@ -68,7 +68,7 @@ describe("what a change makes the cluster do", () => {
   });
 });
 
-test("lists in words", () => {
+test("formatWordList joins words with commas and a final 'and'", () => {
   assert.equal(formatWordList([]), "");
   assert.equal(formatWordList(["a"]), "a");
   assert.equal(formatWordList(["a", "b"]), "a and b");
@@ -93,7 +93,7 @@ describe("the moves of Postfix", () => {
     addresses: ["192.0.2.25"],
   };
 
-  test("are those that the change brings, of the address or the service", () => {
+  test("are the moves of its address or service that the change causes", () => {
     for (const id of ["smtp_ip", "smtp_service"])
       assert.deepEqual(
         findPostfixMoves(cold, { before: [], after: move(id, "n2") }),

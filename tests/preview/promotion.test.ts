@@ -47,7 +47,7 @@ const scores = (text = "") =>
     ({ attributes }) => attributes.get("master-db")?.value,
   );
 
-test("a clone that the rehearsal starts gets a promotion score on each node, once", () => {
+test("a clone that the dry run starts gets a promotion score on each node, once", () => {
   const text = withAssumedScores(moment(cib()), moment(cib(), running))!;
   assert.deepEqual(scores(text), ["10000", "10000"]);
   assert.equal(
@@ -56,7 +56,7 @@ test("a clone that the rehearsal starts gets a promotion score on each node, onc
   );
 });
 
-test("the node that runs a dependent resource today gets the lowest score", () => {
+test("the node that currently runs a dependent resource gets the lowest score", () => {
   const equal = withAssumedScores(moment(cib()), moment(cib(), running))!;
   const first = moment(cib(), { vip: "Started" });
   assert.deepEqual(scores(withAssumedScores(first, moment(equal, running))), [
@@ -77,7 +77,7 @@ test("no score is assumed for a clone that runs already, or that has a score", (
   );
 });
 
-test("what depends on the promotion, also indirectly, starts after it", () => {
+test("resources that depend on a promotion, directly or indirectly, are reported to start after it", () => {
   const effects = ["early", "vip", "later", "job", "beside"].map(
     (resource): Effect => ({ resource, what: "starts", from: [], to: ["one"] }),
   );

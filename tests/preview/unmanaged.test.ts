@@ -34,7 +34,7 @@ const shadow = (
     }),
   }) as unknown as ShadowCluster;
 
-test("an unmanaged address is lost from sight where the cluster looks for another one", () => {
+test("a changed ip of an unmanaged address is reported, because its monitor will not find the new address", () => {
   const [one, other] = [address("192.0.2.31"), address("192.0.2.32")];
   assert.deepEqual(unmanagedAddressEffects(shadow(one, other)), [
     {
@@ -57,7 +57,7 @@ test("an unmanaged address is lost from sight where the cluster looks for anothe
     shadow(one, other, { managed: true }),
   ])
     assert.deepEqual(unmanagedAddressEffects(same), []);
-  // In maintenance nobody looks for it.
+  // No monitor runs in maintenance mode.
   const idle = shadow(one, other, { maintenance: true });
   assert.deepEqual(unmanagedAddressEffects(idle), []);
 });

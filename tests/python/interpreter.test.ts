@@ -1,4 +1,4 @@
-/** The rule by which a node's Python is found. */
+/** How the Python interpreter on a node is chosen. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import {
@@ -76,7 +76,7 @@ for (const shell of ["/bin/sh", "/bin/bash"])
       }
     });
 
-test("no other code starts python3 by its name", () => {
+test("no TypeScript or shell file of the provider starts python3 directly", () => {
   const sources = join(__dirname, "../../provider/src");
   const starting = readdirSync(sources, { recursive: true, encoding: "utf8" })
     .filter((name) => /\.(ts|sh)$/.test(name))

@@ -130,7 +130,7 @@ def main():
     );
 
   test(
-    "a refused command is reported in the words of pcs",
+    "a refused command is reported with the error output of pcs",
     needsPython36,
     async (t) => {
       const { stage } = await withPcs(t);
@@ -198,7 +198,7 @@ for (const user of ["root", "pulumi"])
       await finishFiles(who, paths);
       assert.equal(readFileSync(path, "utf8"), "später\n");
       assert.deepEqual(readdirSync(join(root, "größe")), ["ä.conf"]);
-      // A sudoers rule has to name the interpreter, which is asked for once.
+      // A sudoers rule has to name the interpreter, whose path is looked up once.
       assert.deepEqual(
         commands,
         user === "root"
@@ -219,35 +219,39 @@ test(
   },
 );
 
-test("a preview reads through one session", needsPython36, async (t) => {
-  const { path } = await rhel8Node(t);
-  const key = makeKey();
-  const sshd = await startSshd({
-    authorized: [key.public],
-    config: [
-      `ForceCommand LC_ALL=C PATH=${path} sh -c "$SSH_ORIGINAL_COMMAND"`,
-    ],
-  });
-  const pool = createPool();
-  t.after(async () => {
-    await pool.closeAll();
-    await sshd.stop();
-  });
-  pool.readInSessions();
-  const connection = connectionTo(sshd.port, {
-    user: sshd.user,
-    privateKey: key.private,
-    hostKeys: { "127.0.0.1": sshd.hostKey.fingerprint },
-  });
-  const host = await pool.openHost(connection, "127.0.0.1");
-  const reads = true;
-  assert.equal(
-    (await host.exec(["cat"], { reads, stdin: "grüße" })).stdout,
-    "grüße",
-  );
-  assert.equal((await host.exec(["echo", "ü"], { reads })).stdout, "ü\n");
-  assert.equal(sshd.log().match(/Starting session/g)?.length, 1);
-});
+test(
+  "the read commands of a preview share one SSH session",
+  needsPython36,
+  async (t) => {
+    const { path } = await rhel8Node(t);
+    const key = makeKey();
+    const sshd = await startSshd({
+      authorized: [key.public],
+      config: [
+        `ForceCommand LC_ALL=C PATH=${path} sh -c "$SSH_ORIGINAL_COMMAND"`,
+      ],
+    });
+    const pool = createPool();
+    t.after(async () => {
+      await pool.closeAll();
+      await sshd.stop();
+    });
+    pool.readInSessions();
+    const connection = connectionTo(sshd.port, {
+      user: sshd.user,
+      privateKey: key.private,
+      hostKeys: { "127.0.0.1": sshd.hostKey.fingerprint },
+    });
+    const host = await pool.openHost(connection, "127.0.0.1");
+    const reads = true;
+    assert.equal(
+      (await host.exec(["cat"], { reads, stdin: "grüße" })).stdout,
+      "grüße",
+    );
+    assert.equal((await host.exec(["echo", "ü"], { reads })).stdout, "ü\n");
+    assert.equal(sshd.log().match(/Starting session/g)?.length, 1);
+  },
+);
 
 test(
   "a simulated start is written into the status",
@@ -260,7 +264,7 @@ test(
         `<primitive id="a" class="ocf" provider="heartbeat" type="Dummy"/><attributes/></rsc_op></action_set></synapse></transition_graph>`,
     );
     stub("crm_mon", "");
-    // It plans the start until that is on record, and fails where it is asked to act it out itself.
+    // The stub schedules the start until the operation history has it, and fails unless it is called with --run.
     stub(
       "crm_simulate",
       `cp ${graph} "$5" && [ "$3" = --run ] || exit 1\n` +
@@ -305,25 +309,29 @@ test(
   },
 );
 
-test("a node talks with a mail service", needsPython36, async (t) => {
-  const { exec } = await rhel8Node(t);
-  const server = createServer((socket) => {
-    socket.on("error", () => undefined).write("220 grüße\r\n");
-    socket.on("data", () => socket.write("250 ok\r\n"));
-  }).listen(0, "127.0.0.1");
-  t.after(() => server.close());
-  await once(server, "listening");
-  const { port } = server.address() as AddressInfo;
-  const { stdout } = await exec(
-    pythonCommand("-", dialogueRequest("127.0.0.1", { port })),
-    { stdin: smtpDialogueScript() },
-  );
-  const { greeting, ehlo, error } = JSON.parse(stdout);
-  assert.deepEqual(
-    [greeting, ehlo, error],
-    [["220 grüße"], ["250 ok"], undefined],
-  );
-});
+test(
+  "the SMTP dialogue script returns the greeting and the EHLO reply",
+  needsPython36,
+  async (t) => {
+    const { exec } = await rhel8Node(t);
+    const server = createServer((socket) => {
+      socket.on("error", () => undefined).write("220 grüße\r\n");
+      socket.on("data", () => socket.write("250 ok\r\n"));
+    }).listen(0, "127.0.0.1");
+    t.after(() => server.close());
+    await once(server, "listening");
+    const { port } = server.address() as AddressInfo;
+    const { stdout } = await exec(
+      pythonCommand("-", dialogueRequest("127.0.0.1", { port })),
+      { stdin: smtpDialogueScript() },
+    );
+    const { greeting, ehlo, error } = JSON.parse(stdout);
+    assert.deepEqual(
+      [greeting, ehlo, error],
+      [["220 grüße"], ["250 ok"], undefined],
+    );
+  },
+);
 
 describe("Postfix on Python 3.6", () => {
   async function withPostfix(t: test.TestContext) {
@@ -356,25 +364,29 @@ esac`,
     },
   );
 
-  test("lint gets the answers of its commands", needsPython36, async (t) => {
-    const { exec, stub } = await withPostfix(t);
-    stub("pacemakerd", "echo Pacemaker 2.1.7");
-    stub("ip", "echo []");
-    const subjects = {
-      units: [],
-      addresses: [],
-      stoppedAddresses: [],
-      agents: new Map(),
-      postfix: ["-"],
-    };
-    const { stdout } = await exec(pythonCommand("-"), {
-      stdin: buildInspectionScript(subjects),
-    });
-    const answers = JSON.parse(stdout);
-    assert.equal(answers.pacemaker.stdout, "Pacemaker 2.1.7\n");
-    assert.equal(answers["setup -"].stderr, "");
-    assert.equal(JSON.parse(answers["setup -"].stdout).version, "3.5.8");
-  });
+  test(
+    "lint's inspection script returns the output of its commands",
+    needsPython36,
+    async (t) => {
+      const { exec, stub } = await withPostfix(t);
+      stub("pacemakerd", "echo Pacemaker 2.1.7");
+      stub("ip", "echo []");
+      const subjects = {
+        units: [],
+        addresses: [],
+        stoppedAddresses: [],
+        agents: new Map(),
+        postfix: ["-"],
+      };
+      const { stdout } = await exec(pythonCommand("-"), {
+        stdin: buildInspectionScript(subjects),
+      });
+      const answers = JSON.parse(stdout);
+      assert.equal(answers.pacemaker.stdout, "Pacemaker 2.1.7\n");
+      assert.equal(answers["setup -"].stderr, "");
+      assert.equal(JSON.parse(answers["setup -"].stdout).version, "3.5.8");
+    },
+  );
 
   for (const code of [0, 1])
     test(

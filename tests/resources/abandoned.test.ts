@@ -1,4 +1,4 @@
-/** Deleting a group or a clone does not stop a resource in it that may stay. */
+/** Deleting a group or a clone does not stop a resource in it that the run might not delete. */
 import { newCluster } from "./fakeSsh";
 import { listen } from "./person";
 import assert from "node:assert/strict";
@@ -27,7 +27,7 @@ function hideCommandLine(): void {
   Object.assign(sessionFor({ hosts: ["node-01"] }).pulumi, { engine });
 }
 
-/** The same properties in a later run, which knows nothing of the earlier one. */
+/** The same properties with another SSH user, so that the handlers get a new session, as in a later run. */
 function later(properties: Properties, run = "later"): Properties {
   const connection = properties.connection as { user: string };
   return {
@@ -85,7 +85,7 @@ describe("a deleted group", () => {
     assert.equal(cluster.group("web"), undefined);
   });
 
-  test("stops nothing if the run may leave its members out, and is adopted again", async () => {
+  test("stops no member if the run may exclude its members, and can be adopted again", async () => {
     const { cluster, web, running } = await createGroup();
     hideCommandLine();
     await resourceGroup.delete("web", web.outs);
@@ -144,14 +144,14 @@ describe("a deleted group", () => {
     assert.deepEqual(running(), ["b"]);
   });
 
-  test("leaves a retained member running in a whole destroy", async () => {
+  test("leaves a retained member running in a full destroy", async () => {
     const { b, web, running } = await createGroup(keeping({ retained: ["a"] }));
     await resourceGroup.delete("web", web.outs);
     await floatingIp.delete("b", b.outs);
     assert.deepEqual(running(), ["a"]);
   });
 
-  test("leaves members running that stay in the program, and lets them stand alone later", async () => {
+  test("does not stop members that stay in the program, and lets one leave the group later", async () => {
     const { cluster, a, b, web, running } = await createGroup();
     for (const { inputs } of [a, b]) await floatingIp.check(inputs, inputs);
     await resourceGroup.delete("web", web.outs);
@@ -165,7 +165,7 @@ describe("a deleted group", () => {
   });
 });
 
-test("a deleted hot standby serves on, and its address does not start again when its service is deleted", async () => {
+test("the address of a deleted hot standby group keeps running until its service is deleted, and then stays stopped", async () => {
   const { cluster, connection } = newCluster();
   for (const { units } of cluster.nodes) units.set("nginx", {});
   const common = { connection, monitorInterval: "30s", group: "web" };
@@ -221,7 +221,7 @@ for (const [why, more, prepare] of [
     assert.deepEqual(cluster.resources, []);
   });
 
-test("a new member whose group may be left out of the run is reported, and updated by the next run", async () => {
+test("a new member whose group may be left out of the run gets a warning and is marked incomplete", async () => {
   const { connection } = newCluster();
   hideCommandLine();
   const inputs = {
@@ -258,7 +258,7 @@ describe("the record of retained members", () => {
     );
   });
 
-  test("is not a change of a released state, which gets a warning", async () => {
+  test("causes a warning and no diff if the state is from a release without it", async () => {
     const { web } = await createGroup();
     const { inputs } = await resourceGroup.check(web.inputs, {
       ...web.inputs,

@@ -10,11 +10,11 @@ type Inputs = Record<string, unknown>;
 const type = "pulumi-nodejs:dynamic/pacemaker:Primitive";
 const urn = `urn:pulumi:test::project::${type}::db`;
 
-/** As Pulumi's preview shows them: all that begins with "hush" is a secret. */
+/** The inputs as Pulumi's preview shows them. Every string that begins with "hush" is a secret. */
 const shown = (inputs: Inputs): unknown =>
   JSON.parse(JSON.stringify(inputs).replace(/"hush[^"]*"/g, '"[secret]"'));
 
-/** @param changed the inputs of which the provider says that they differ; undefined where it says nothing */
+/** @param changed the inputs that the provider reports as changed, or undefined if it sends no report */
 function read(olds: Inputs, news: Inputs, changed?: string[]) {
   const diagnostics: object[] = [];
   const log = new MessageLog((message) => {
@@ -39,7 +39,7 @@ const db = {
   options: { password: "hush", token: "hush", port: "1" },
 };
 
-test("a secret option that changes is another one, and those beside it are not", () => {
+test("a changed secret option gets a different placeholder, and unchanged secrets keep theirs", () => {
   const options = { ...db.options, password: "hush 2", port: "2" };
   assert.deepEqual(read(db, { ...db, options }, ["options"]), {
     inputs: {
@@ -50,7 +50,7 @@ test("a secret option that changes is another one, and those beside it are not",
   });
 });
 
-test("any other secret that changes is not known", () => {
+test("a changed secret outside of options becomes an unknown value", () => {
   const files = (content: string) => ({ files: { key: { content } } });
   assert.deepEqual(
     read(
@@ -62,7 +62,7 @@ test("any other secret that changes is not known", () => {
   );
 });
 
-test("another ssh key changes nothing of the cluster", () => {
+test("a changed SSH key leaves the previewed inputs unchanged", () => {
   const news = { ...db, connection: { privateKey: "hush 2" } };
   assert.deepEqual(read(db, news, ["connection"]), {
     inputs: shown(db),
@@ -70,16 +70,16 @@ test("another ssh key changes nothing of the cluster", () => {
   });
 });
 
-test("in a plan that others have made, an update that shows no difference may be of any secret", () => {
+test("without the provider's report, an update with no visible difference makes secret options unknown", () => {
   assert.equal(read(db, db).inputs.options, unknownValue);
 });
 
-test("beside a difference that it shows, the secrets count as the same, and that is said", () => {
+test("without the provider's report, an update with a visible difference assumes unchanged secrets and is listed in hiding", () => {
   const news = { ...db, meta: { priority: 1 } };
   assert.deepEqual(read(db, news), { inputs: shown(news), hiding: ["db"] });
 });
 
-test("the same is said of what is taken over to be updated", () => {
+test("a resource with secrets that is adopted with an update is listed in hiding", () => {
   const newState = { urn, type, inputs: shown({ ...db, adopt: "update" }) };
   const steps = [{ op: "create", urn, newState }];
   assert.deepEqual(parsePulumiPreview(JSON.stringify({ steps })).hiding, [

@@ -1,4 +1,4 @@
-/** What the classes tell the provider of the whole program, as Pulumi gets it. */
+/** The program manifest that the resource classes pass to the provider in their inputs. */
 import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
 import * as pulumi from "@pulumi/pulumi";
@@ -13,7 +13,7 @@ import {
   resourceInfoOf,
 } from "../../provider/src/manifest/codec";
 
-/** By name: the inputs of each resource that a program declares. */
+/** Installs Pulumi's mocks, and returns a map that collects the inputs of each registered resource by name. */
 function startProgram(isPreview = false): Map<string, Record<string, unknown>> {
   const registered = new Map<string, Record<string, unknown>>();
   const mocks: pulumi.runtime.Mocks = {
@@ -49,7 +49,7 @@ const ways: Record<string, (hosts: string[]) => pulumi.Input<ConnectionArgs>> =
   };
 
 for (const [way, connect] of Object.entries(ways))
-  test(`a resource waits for no constraint of another cluster, where an id stands in both; the connection is ${way}`, async () => {
+  test(`a resource waits only for constraints of its own cluster when two clusters use its id; the connection is ${way}`, async () => {
     const registered = startProgram();
     const clusters = { berlin: "192.0.2.11", paris: "198.51.100.11" };
     for (const [city, host] of Object.entries(clusters)) {
@@ -74,7 +74,7 @@ for (const [way, connect] of Object.entries(ways))
     }
   });
 
-test("a program that runs after another one in the same process knows nothing of that one", async () => {
+test("a second program in the same process inherits no declarations from the first", async () => {
   const run = async (node: string) => {
     const registered = startProgram(true);
     await pulumi.runtime.runInPulumiStack(async () => {
@@ -95,7 +95,7 @@ test("a program that runs after another one in the same process knows nothing of
   assert.equal(resourceInfoOf(second).displayName, '"again"');
 });
 
-test("what is refused for its placement is not made either", async () => {
+test("a resource with an invalid placement input is not registered", async () => {
   const registered = startProgram();
   assert.throws(
     () =>
@@ -110,7 +110,7 @@ test("what is refused for its placement is not made either", async () => {
   assert.deepEqual([...registered.keys()], []);
 });
 
-test("behind another jump host, the same address is in another cluster", async () => {
+test("the same host address behind different jump hosts counts as two clusters", async () => {
   const registered = startProgram();
   for (const [city, last] of [
     ["berlin", 25],
@@ -131,7 +131,7 @@ test("behind another jump host, the same address is in another cluster", async (
   assert.deepEqual(manifest.exclusiveValues, { vip: ["10.0.0.26"] });
 });
 
-test("what is put on a tag is put on what the tag names", async () => {
+test("a constraint on a tag is listed in the manifest for each tagged resource", async () => {
   const registered = startProgram();
   const connection = { hosts: ["192.0.2.11"] };
   const named = new FloatingIp("named", { connection, ip: "192.0.2.25" });

@@ -107,10 +107,10 @@ for (const [title, told] of [
     );
   });
 
-test("a later run that declares the constraint again takes it back and ends the hold", async () => {
+test("a later run that declares the constraint again adopts it and removes the hold", async () => {
   const { connection, state, holds, cluster } = banned();
   await locationConstraint.delete("ban", { ...state, ownResources: ["a"] });
-  // Another connection object gives the handlers the empty memory of a new run.
+  // A different connection gives the handlers a new session, as in a new run.
   const later = { ...connection, user: "later" };
   await locationConstraint.create({ ...state, connection: later, score: "-5" });
   assert.deepEqual(holds(), []);

@@ -1,4 +1,4 @@
-/** What `status` finds to differ from a stack's state. */
+/** The drift between a stack's state and the cluster that `status` reports. */
 import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -11,7 +11,7 @@ const declared = (kind: string, state: Record<string, unknown>) => ({
   ...{ kind, state, secrets: [] },
 });
 
-test("what an update has left to do is told, also of files, which are not compared", async () => {
+test("unfinished updates are reported with their nodes, also for file resources, which are not compared", async () => {
   const { connection } = newCluster();
   const tag = resourceTypes.get("tag")!.normalize({
     ...{ connection, resourceId: "t", resources: [] },

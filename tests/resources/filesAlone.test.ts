@@ -6,7 +6,7 @@ import { createHandlers } from "../../provider/src/lifecycle/handlers";
 import { resourceTypes } from "../../provider/src/resources/registry";
 import { sessionFor } from "../support/deployment";
 
-test("files are brought also where Pacemaker runs nowhere", async () => {
+test("creating SynchronizedFiles does not require Pacemaker to run on any node", async () => {
   const { cluster, connection } = newCluster();
   for (const node of cluster.nodes)
     node.openFails = new PacemakerError("connect", "Pacemaker runs nowhere");

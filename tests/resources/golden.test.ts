@@ -14,21 +14,21 @@ import { resourceTypes } from "../../provider/src/resources/registry";
 
 type Properties = Record<string, unknown>;
 
-/** The export of `pulumi-pacemaker/provider` that the text in the state names. */
+/** The export of `pulumi-pacemaker/provider` that the state's `__provider` text names. */
 const providerNameOf = ({ inputs }: GoldenResource) =>
   /"pulumi-pacemaker\/provider"\)\.(\w+);/.exec(String(inputs.__provider))?.[1];
 
-/** The handlers, as the text in the state finds them. */
+/** The handlers that the state's `__provider` text resolves to. */
 function handlersOf(resource: GoldenResource): Handlers {
   const found = provider[providerNameOf(resource) as keyof typeof provider];
   assert.ok(found, `${String(resource.inputs.__provider)} finds nothing`);
   return found;
 }
 
-/** What stands for the host keys in the kept state is none. */
+/** The stored states have placeholders instead of host keys, so the tests use this well-formed fingerprint. */
 const somePin = `SHA256:${"A".repeat(43)}`;
 
-/** The resources of the state, reached by a connection of this test, and a cluster that does not hold them yet. */
+/** A fake cluster without resources, and the state's resources with their connection pointed at it. */
 function connected(golden: Pick<Golden, "name">) {
   const { cluster, connection } = newCluster();
   for (const { units } of cluster.nodes) {
@@ -58,11 +58,11 @@ function connected(golden: Pick<Golden, "name">) {
   return { cluster, resources };
 }
 
-/** The same with a cluster in which today's handlers have created the resources. */
+/** Like `connected`, but the current handlers have created the resources in the cluster. */
 async function restored(golden: Golden) {
   const { cluster, resources } = connected(golden);
   for (const { handlers, inputs } of resources) await handlers.create(inputs);
-  // The next run is another process, which has seen nothing: its handle on the cluster is another one.
+  // A different SSH user gives the handlers a new session, as in the provider process of a later run.
   for (const { inputs, outputs } of resources)
     for (const one of [inputs, outputs] as Properties[]) {
       const { user, ...others } = one.connection as { user: string };
@@ -83,14 +83,14 @@ function withoutNode(properties: Properties): Properties {
   return others;
 }
 
-/** Where something runs is the cluster's to say, not the state's; of a member, nobody but its group says it. */
+/** Ignores the value of `activeNode`, which the cluster decides. It must be set, except on a group member. */
 function isSame(actual: Properties, expected: Properties, id: string): void {
   const { activeNode, ...others } = actual;
   assert.equal(activeNode !== undefined, !("group" in expected), id);
   assert.deepEqual(others, withoutNode(expected), id);
 }
 
-/** What the state has until everything is done. */
+/** Removes the properties that mark a resource as unfinished. */
 const done = ({ incomplete, pendingNodes, ...others }: Properties) => {
   assert.ok(incomplete === true || Array.isArray(pendingNodes));
   return others;
@@ -98,7 +98,7 @@ const done = ({ incomplete, pendingNodes, ...others }: Properties) => {
 
 for (const golden of goldens)
   describe(`the state ${golden.name}`, () => {
-    test("is what it says, to every handler", async () => {
+    test("passes check unchanged, and has a diff only for unfinished resources", async () => {
       const { cluster, resources } = await restored(golden);
       for (const { id, handlers, inputs, outputs } of resources) {
         const checked = await handlers.check(inputs, inputs);
@@ -111,7 +111,7 @@ for (const golden of goldens)
           deleteBeforeReplace: true,
         });
       }
-      // What an earlier version took is taken when it is new to the state, too.
+      // Inputs that an earlier version accepted are also accepted for a new resource.
       for (const { id, handlers, inputs } of resources)
         assert.deepEqual(
           await handlers.check({}, inputs),
@@ -121,7 +121,7 @@ for (const golden of goldens)
       assert.deepEqual(cluster.commits, []);
     });
 
-    test("is read", async () => {
+    test("is read back with the same inputs and outputs", async () => {
       const { cluster, resources } = await restored(golden);
       for (const { id, handlers, inputs, outputs } of resources) {
         const found = await handlers.read(id, outputs);
@@ -131,9 +131,9 @@ for (const golden of goldens)
       assert.deepEqual(cluster.commits, []);
     });
 
-    test("is updated: what is unfinished is finished, and what differs is changed", async () => {
+    test("is updated: unfinished resources are completed, and changed meta attributes are applied", async () => {
       const { cluster, resources } = await restored(golden);
-      // As Pulumi does: from that, the provider knows what the program declares.
+      // Pulumi calls check first, which is how the provider learns what the program declares.
       for (const { handlers, inputs } of resources)
         await handlers.check(inputs, inputs);
       for (const { id, handlers, inputs, outputs } of resources) {
@@ -168,7 +168,7 @@ test("the state format-2 holds all twenty resource types of its release", () => 
   assert.equal(new Set(resources.map(providerNameOf)).size, 20);
 });
 
-// The cluster in memory cannot create most types, so it answers with the recorded CIB. Writes and the files on the nodes are
+// The fake cluster cannot create most types, so it answers with the recorded CIB. Writes and the files on the nodes are
 // tested on a real cluster, in tests/cluster/life/golden.test.ts.
 for (const recording of recordings.map(readRecording))
   describe(`the state ${recording.name}`, () => {
@@ -180,7 +180,7 @@ for (const recording of recordings.map(readRecording))
       return resources;
     }
 
-    test("has inputs that today's schemas accept", () => {
+    test("has inputs that the current schemas accept", () => {
       for (const resource of recorded()) {
         const kind = [...resourceTypes.values()].find(
           ({ name }) => name === providerNameOf(resource),

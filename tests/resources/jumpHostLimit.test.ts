@@ -1,4 +1,4 @@
-/** The limit of a `proxy` chain, in each place where a connection comes in. */
+/** The limit on the length of a `proxy` chain, in each place that accepts a connection. */
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -65,7 +65,7 @@ describe("a program", () => {
     assert.throws(() => new FloatingIp("web", { ip, connection }), refusal);
   });
 
-  test("is refused with such a chain in the stack's configuration", (t) => {
+  test("is refused with too many jump hosts in the stack's configuration", (t) => {
     pulumi.runtime.setAllConfig({ "pacemaker:connection": chainJson(5000) });
     t.after(() => pulumi.runtime.setAllConfig({}));
     assert.throws(() => new FloatingIp("web", { ip }), refusal);
