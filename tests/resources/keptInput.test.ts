@@ -1,11 +1,11 @@
-/** The inputs by which a class tells the provider what Pulumi does not: the URN, and the options that keep a resource. */
+/** Tests the hidden inputs that pass the URN and the `retainOnDelete` and `protect` options to the provider. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as pulumi from "@pulumi/pulumi";
 import { Clone, Primitive, ResourceGroup } from "../../provider/src";
 import { resourceInfoOf } from "../../provider/src/manifest/codec";
 
-test("an update passes the URN, and a group or a clone gets its retained and protected resources", async () => {
+test("outside a preview, a resource's inputs hold its URN, and a group's or clone's list its retained and protected members", async () => {
   const registered = new Map<string, Record<string, unknown>>();
   await pulumi.runtime.setMocks(
     {

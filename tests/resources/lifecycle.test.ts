@@ -4,8 +4,8 @@ import { z } from "zod";
 import * as provider from "../../provider/src/provider";
 import { resourceTypes } from "../../provider/src/resources/registry";
 
-describe("the inputs of a kind", () => {
-  test("are asked of every kind that the provider has", () => {
+describe("the resource type registry", () => {
+  test("has every resource type that the provider exports", () => {
     assert.deepEqual(
       [...resourceTypes.values()].map(({ name }) => name).sort(),
       Object.keys(provider)
@@ -14,9 +14,9 @@ describe("the inputs of a kind", () => {
     );
   });
 
-  // A name that is in the schema only would be taken, and then be neither compared nor read.
+  // An input that is only in the schema would be accepted, but neither diffed nor refreshed.
   for (const { name, schema, inputNames } of resourceTypes.values())
-    test(`of ${name} are those of its schema`, () => {
+    test(`lists the same inputs for ${name} as its schema`, () => {
       assert.ok(schema instanceof z.ZodObject);
       assert.deepEqual(
         [...inputNames].sort(),

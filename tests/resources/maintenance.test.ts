@@ -1,4 +1,7 @@
-/** A change while Pacemaker does not manage a resource is either refused before it is written, or succeeds and waits. */
+/**
+ * While Pacemaker does not manage a resource, a change is either refused before it is written to the CIB, or is written
+ * and takes effect later.
+ */
 import { newCluster } from "./fakeSsh";
 import { listen } from "./person";
 import assert from "node:assert/strict";
@@ -48,7 +51,7 @@ for (const [why, wayOut, hold] of [
   ],
 ] as const)
   describe(`while ${why}`, () => {
-    test("another address or prefix is refused, and not written", async () => {
+    test("a change of the address or netmask is refused, and the CIB is unchanged", async () => {
       const { cluster, update } = await running({ cidrNetmask: 24 });
       hold(cluster);
       const commits = cluster.commits.length;
@@ -61,7 +64,7 @@ for (const [why, wayOut, hold] of [
       assert.equal(cluster.commits.length, commits);
     });
 
-    test("another option is written, and a warning says that it waits", async () => {
+    test("a change of an agent option is written, with a warning that it takes effect later", async () => {
       const { cluster, update } = await running();
       hold(cluster);
       const { outs } = await update({ options: { arp_count: 3 } });
@@ -76,7 +79,7 @@ for (const [why, wayOut, hold] of [
     });
   });
 
-test("an address changes together with the meta attribute that makes it managed again", async () => {
+test("an unmanaged address can be changed in the update that removes is-managed=false", async () => {
   const { cluster, update } = await running({ meta: { "is-managed": false } });
   cluster.unmanaged.add("vip");
   await assert.rejects(update({ ip: "192.0.2.32" }), /cannot be changed/);
@@ -86,7 +89,7 @@ test("an address changes together with the meta attribute that makes it managed 
 });
 
 describe("in maintenance mode", () => {
-  test("a new resource is created, waits, and may get another address", async () => {
+  test("a new resource is created with a warning, can change its address, and starts after maintenance", async () => {
     const { cluster, common } = await running();
     cluster.maintenance = true;
     const inputs = {
@@ -106,7 +109,7 @@ describe("in maintenance mode", () => {
   });
 
   for (const standby of [undefined, "hot"])
-    test(`a new group with ${standby ?? "cold"} standby is created, and waits`, async () => {
+    test(`a new group with ${standby ?? "cold"} standby is created with a warning, and starts after maintenance`, async () => {
       const { cluster, common } = await running();
       cluster.maintenance = true;
       const member = { ...common, group: "web" };
@@ -146,7 +149,7 @@ describe("in maintenance mode", () => {
     );
   });
 
-  test("the change from hot to cold standby is refused, and not written", async () => {
+  test("a change from hot to cold standby is refused, and the CIB is unchanged", async () => {
     const { cluster, common } = await running();
     const member = { ...common, group: "web" };
     await floatingIp.create({ ...member, resourceId: "a", ip: "192.0.2.41" });

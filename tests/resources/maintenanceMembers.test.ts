@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { floatingIp, resourceGroup } from "../support/provider";
 
-test("a group whose leaving member cannot be stopped does not get its new member either", async () => {
+test("in maintenance mode, replacing a running group member is refused, and the CIB is unchanged", async () => {
   const { cluster, connection } = newCluster();
   const member = (resourceId: string, last: number) =>
     floatingIp.create({

@@ -83,13 +83,13 @@ const refusal = (advice: string) =>
 
 for (const [kind, advice, inputs] of places)
   describe(`${kind} ${JSON.stringify(inputs("NODE"))}`, () => {
-    test("refuses an unknown node, and names the cluster's", async () => {
+    test("refuses an unknown node, and lists the cluster's nodes", async () => {
       assert.deepEqual(await setUp().reasons(kind, inputs("node-01")), [
         refusal(advice),
       ]);
     });
 
-    test("refuses it while another input is not known yet", async () => {
+    test("refuses an unknown node even if the value of another input is not known yet", async () => {
       assert.deepEqual(
         await setUp().reasons(kind, {
           ...inputs("node-01"),
@@ -99,8 +99,8 @@ for (const [kind, advice, inputs] of places)
       );
     });
 
-    // The fake cluster cannot stage every kind, so an unknown input ends the check after the names.
-    test("accepts cluster nodes, remote nodes and guest nodes, also those of the program", async () => {
+    // The fake cluster cannot stage every resource type, so an unknown input ends the check after the node names.
+    test("accepts cluster, remote and guest nodes, including those that the program declares", async () => {
       const { cluster, connection, reasons } = setUp();
       cluster.edit(
         "resource create remote-01 ocf:pacemaker:remote",
@@ -131,7 +131,7 @@ for (const [kind, advice, inputs] of places)
     });
   });
 
-test("a name in another case, an unknown value and an ordering of names are accepted", async () => {
+test("check accepts a node name in different letter case, an unknown value, and a rule with #uname lt", async () => {
   const { reasons } = setUp();
   for (const where of [
     { node: "NODE-01.example.net" },
@@ -144,7 +144,7 @@ test("a name in another case, an unknown value and an ordering of names are acce
     );
 });
 
-describe("an unknown node that the cluster's configuration names already", () => {
+describe("an unknown node that the CIB or the state already names", () => {
   const ban = { resource: "web", node: "node-01", score: "-INFINITY" };
   const warning =
     `warning: ours: names node-01, but the cluster's nodes are ${nodes.join(", ")}. The setting is left unchanged, but the name ` +
@@ -173,13 +173,13 @@ describe("an unknown node that the cluster's configuration names already", () =>
     assert.ok(person.said.includes(warning), person.said);
   });
 
-  test("does not make an update without changes contact the cluster", async () => {
+  test("does not make check contact the cluster if the inputs are unchanged", async () => {
     const { cluster, reasons } = withBan();
     assert.deepEqual(await reasons("locationConstraint", ban, ban), []);
     assert.deepEqual(cluster.log, []);
   });
 
-  test("does not excuse another unknown node", async () => {
+  test("does not prevent the refusal of a newly added unknown node", async () => {
     const device = (...hosts: string[]) => ({ agent, hosts });
     assert.deepEqual(
       await setUp().reasons(

@@ -13,7 +13,7 @@ const failures = (operations: unknown) =>
     ...{ agent: "ocf:pacemaker:Stateful", operations },
   }).map(({ reason }) => reason);
 
-test("operations.monitor takes a list, also with unknown values", () => {
+test("operations.monitor accepts a list, including one with unknown values", () => {
   const unknown = { role: unknownValue, interval: unknownValue };
   for (const monitor of [
     [{ role: "Promoted" }, { interval: "5s" }],
@@ -24,7 +24,7 @@ test("operations.monitor takes a list, also with unknown values", () => {
     assert.deepEqual(failures({ monitor }), []);
 });
 
-test("a wrong list is refused with the path of the mistake", () => {
+test("an invalid operation is refused with the path of the invalid value", () => {
   const cases: [unknown, string][] = [
     [
       [],

@@ -8,7 +8,8 @@ const person = listen();
 
 type Properties = Record<string, unknown>;
 
-// The fake cluster cannot take the hidden options of a Primitive. A FloatingIp's are planned by the same code.
+// The fake cluster does not support a Primitive's hidden options, so these tests use a FloatingIp. The same code plans
+// the options of both.
 const agent = "ocf:heartbeat:IPaddr2";
 const ip = "192.0.2.80";
 
@@ -39,11 +40,11 @@ for (const [name, before, after] of [
     assert.deepEqual(options(), { ip, [name]: after });
   });
 
-test("a refresh shows another spelling as drift, and the update reverts it", async () => {
+test("a refresh reports a different spelling of an option value as drift, and an update reverts it", async () => {
   const { cluster, inputs, options } = setUp();
   const { outs } = await floatingIp.create(inputs({ flush_routes: "no" }));
   cluster.edit("resource update web flush_routes=false");
-  // Another connection does not share the last observation of the cluster.
+  // A different connection bypasses the cached CIB.
   const state = {
     ...outs,
     connection: { ...(outs.connection as object), port: 22 },
@@ -58,7 +59,7 @@ test("a refresh shows another spelling as drift, and the update reverts it", asy
   assert.deepEqual(options(), { ip, flush_routes: "no" });
 });
 
-describe("a state of format 2 whose option the CIB spells differently", () => {
+describe("a format 2 state with an option value that the CIB spells differently", () => {
   function upgraded() {
     const made = setUp();
     made.cluster.edit(
@@ -71,14 +72,14 @@ describe("a state of format 2 whose option the CIB spells differently", () => {
     "as the same value. The cluster's value stays, because a change can restart the resource. Declare that value, or set the declared " +
     "one with pcs.\n";
 
-  test("has no change after a refresh, which warns", async () => {
+  test("gets a warning from a refresh, and has no diff afterwards", async () => {
     const { state } = upgraded();
     const { props } = await floatingIp.read("web", state);
     assert.equal((await floatingIp.diff("web", props!, state)).changes, false);
     assert.equal(person.said, warning);
   });
 
-  test("keeps the value through changes of other inputs", async () => {
+  test("keeps the CIB's value when other inputs change", async () => {
     const { inputs, options, state } = upgraded();
     let last = state;
     for (const priority of [1, 2])
@@ -91,7 +92,7 @@ describe("a state of format 2 whose option the CIB spells differently", () => {
     assert.equal(person.said, warning.repeat(2));
   });
 
-  test("writes a change of that option, and compares exactly from then on", async () => {
+  test("writes a change of that option, and sets exactOptions", async () => {
     const { inputs, options, state } = upgraded();
     const { outs } = await floatingIp.update(
       "web",

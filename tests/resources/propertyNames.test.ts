@@ -1,4 +1,4 @@
-/** The properties that Pacemaker 3.0.2 renamed are known by both names. */
+/** Tests that the cluster properties that Pacemaker 3.0.2 renamed are recognized by both names. */
 import { newCluster } from "./fakeSsh";
 import { listen } from "./person";
 import assert from "node:assert/strict";
@@ -36,7 +36,7 @@ function cibOf(values: Values, featureSet = "3.20.5") {
 
 const both = { "stonith-enabled": "true", "fencing-enabled": "false" };
 
-test("where both names are set, the new one counts from Pacemaker 3.0.2 on", () => {
+test("if both names of a property are set, the new name takes precedence from Pacemaker 3.0.2 on", () => {
   for (const [featureSet, expected] of [
     ["3.16.2", { "stonith-enabled": "true" }],
     ["3.20.1", { "stonith-enabled": "true" }],
@@ -56,7 +56,7 @@ describe("lint", () => {
       placement: { ...evidence({ resources }).placement, properties: values },
     });
 
-  test("reports fencing-enabled=false, and advises by that name", () => {
+  test("reports fencing-enabled=false, and uses that name in the suggested command", () => {
     const [found] = remarks(
       "no-fencing",
       { "fencing-enabled": "false" },
@@ -89,7 +89,7 @@ describe("lint", () => {
   });
 });
 
-test("the status and its explanation know fencing-enabled", () => {
+test("the status parser and the explanation of a stopped resource recognize fencing-enabled", () => {
   const status = parseStatus(
     `<pacemaker-result><summary><cluster_options fencing-enabled="true"/></summary></pacemaker-result>`,
   );
@@ -100,7 +100,7 @@ test("the status and its explanation know fencing-enabled", () => {
   );
 });
 
-test("adopt declares the name that counts, and names the other one", () => {
+test("adopt declares the property name that takes precedence, and reports the overridden one", () => {
   const found = adoptCib(cibOf(both), new Map())
     .sections.flatMap(({ declarations }) => declarations)
     .find(({ id }) => id === "properties");
@@ -135,7 +135,7 @@ describe("ClusterProperties", () => {
     );
   });
 
-  test("refuses one property in two resources, under either name", async () => {
+  test("refuses a property that another resource declares under its other name", async () => {
     const connection = connect();
     const check = (resourceId: string, name: string) =>
       clusterProperties.check(
@@ -178,7 +178,7 @@ describe("ClusterProperties", () => {
     );
   });
 
-  test("overrides somebody else's value under the old name only with adopt", () => {
+  test("overrides an existing value under the old name only with adopt", () => {
     const [found, values] = [
       { "stonith-enabled": "false" },
       { "fencing-enabled": "true" },
@@ -193,7 +193,7 @@ describe("ClusterProperties", () => {
     ]);
   });
 
-  test("changes from one name to the other in one step", () => {
+  test("switches between a property's two names with one pcs command", () => {
     const [old, current] = [
       { "stonith-enabled": "false" },
       { "fencing-enabled": "true" },

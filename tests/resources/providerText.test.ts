@@ -19,11 +19,11 @@ const kinds = [
   ...(["StonithDevice", "StonithLevel", "Tag", "AclRole", "Alert"] as const),
 ];
 
-/** What every state holds of a resource's provider, for ever: see provider/src/sdk/providerText.ts. */
+/** The `__provider` text that every Pulumi state stores. It must never change: see provider/src/sdk/providerText.ts. */
 const golden = (kind: (typeof kinds)[number]): string =>
   readFileSync(join(__dirname, "fixtures", `${kind}.provider.txt`), "utf8");
 
-/** Prints the text of each provider, as Pulumi serializes it. */
+/** A program that prints the `__provider` input of each resource type. */
 const program = `
 const pulumi = require("@pulumi/pulumi");
 const texts = {};
@@ -64,7 +64,7 @@ pulumi.all(made.map((one) => one.urn)).apply(() => process.stdout.write(JSON.str
 `;
 
 for (const way of ways)
-  describe(`by ${way}`, () => {
+  describe(`the package installed as a ${way}`, () => {
     let folder = "";
     let texts: Record<string, string> = {};
     before(() => {
@@ -80,16 +80,16 @@ for (const way of ways)
     after(() => rmSync(folder, { recursive: true, force: true }));
 
     for (const kind of kinds)
-      test(`the text of ${kind} is the one in every state`, () => {
+      test(`gives ${kind} the __provider text that existing states store`, () => {
         assert.equal(texts[kind], golden(kind));
       });
 
-    test("no secret is in it", () => {
+    test("puts no secret in any __provider text", () => {
       assert.doesNotMatch(JSON.stringify(texts), /SECRET/);
     });
   });
 
-test("the text is under 1 KB", () => {
+test("every __provider text is under 1 KB", () => {
   for (const kind of kinds)
     assert.ok(
       golden(kind).length < 1024,
@@ -109,7 +109,7 @@ type Client = Record<
   ) => void
 >;
 
-/** The process that the engine starts, reached as the engine does. */
+/** Starts Pulumi's dynamic-provider process and calls it over gRPC, as the engine does. */
 describe("the real dynamic-provider process", () => {
   const fromPulumi = createRequire(
     require.resolve("@pulumi/pulumi/package.json"),
@@ -201,7 +201,7 @@ describe("the real dynamic-provider process", () => {
     };
   }
 
-  test("check", async () => {
+  test("check adds defaults, and reports an invalid input", async () => {
     assert.deepEqual(await check(inputs), {
       inputs: {
         ...inputs,
@@ -232,7 +232,7 @@ describe("the real dynamic-provider process", () => {
     ];
   }
 
-  test("diff", async () => {
+  test("diff reports no change for equal inputs, an update for ip, and a replacement for resourceId", async () => {
     const [none, some] = [1, 2];
     assert.deepEqual(await diff({}), [none, [], true]);
     assert.deepEqual(await diff({ ip: "192.0.2.26" }), [some, [], true]);
@@ -243,7 +243,7 @@ describe("the real dynamic-provider process", () => {
     ]);
   });
 
-  test("create and delete on a host that is not there: words, no stack, no secret", async () => {
+  test("create and delete report a refused connection without a stack trace or a secret", async () => {
     const create = new messages.CreateRequest!();
     create.setProperties!(struct({ ...inputs, monitorInterval: "30s" }));
     const created = await call("create", create);

@@ -20,13 +20,13 @@ const addressesOnly = (...ips: string[]) =>
     },
   ]);
 
-/** In the kernel's spelling: 192.0.2.25:25, and everywhere:587. */
+/** Listening sockets in the format of /proc/net/tcp: 192.0.2.25:25 and 0.0.0.0:587. */
 const listeners =
   "  sl  local_address rem_address   st\n" +
   "   0: 190200C0:0019 00000000:0000 0A\n" +
   "   1: 00000000:024B 00000000:0000 0A\n";
 
-/** Two addresses and a service in a group, and an address that stands alone. */
+/** Creates a group of two addresses and a service, and one address outside the group. */
 async function made() {
   const { cluster, connection } = newCluster();
   for (const { units } of cluster.nodes) units.set("postfix", {});
@@ -64,7 +64,7 @@ async function made() {
   return { cluster, mail, alone, answer };
 }
 
-test("a refresh looks once at each node, and finds what is as it was", async () => {
+test("a refresh without drift returns the same state, and runs one health check per active node", async () => {
   const { cluster, mail, alone } = await made();
   const [group, address] = await Promise.all([
     resourceGroup.read("mail", mail.outs),
@@ -78,7 +78,7 @@ test("a refresh looks once at each node, and finds what is as it was", async () 
   assert.equal(looks.length, nodes.size);
 });
 
-test("a port that is closed at one of the addresses is told, and the next run tries again", async () => {
+test("a refresh warns of a port that is closed on one of a group's addresses, and the next diff reports a change", async () => {
   const { mail, answer } = await made();
   answer(
     `${addressesOnly("192.0.2.25", "192.0.2.26", "192.0.2.27")}\n\n${listeners}`,
@@ -96,7 +96,7 @@ test("a port that is closed at one of the addresses is told, and the next run tr
   assert.equal(changes, true);
 });
 
-test("an address that is not on its node is told", async () => {
+test("a refresh warns of an address that is missing from its node, and marks the resource incomplete", async () => {
   const { alone, answer } = await made();
   answer(`${addressesOnly("192.0.2.25")}\n\n${listeners}`);
   const { props } = await floatingIp.read("c", alone.outs);

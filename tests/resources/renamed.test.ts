@@ -11,7 +11,7 @@ listen();
 const urnOf = (name: string): string =>
   `urn:pulumi:test::infra::pulumi-nodejs:dynamic/pacemaker:FloatingIp::${name}`;
 
-test("a resource with another name in the program and the same id goes on, though Pulumi deletes the old one", async () => {
+test("a resource that is renamed in the program with the same resourceId survives the delete of its old URN", async () => {
   const { cluster, connection } = newCluster();
   const declared = (name: string) => {
     const inputs = {
@@ -23,7 +23,7 @@ test("a resource with another name in the program and the same id goes on, thoug
   };
   const old = declared("old");
   await floatingIp.create(old);
-  // The state has the key of its time.
+  // The old state still holds an earlier private key.
   old.connection = { ...connection, privateKey: "of last year" };
   await floatingIp.create(declared("new"));
   await floatingIp.delete("web_ip", old);
@@ -33,7 +33,7 @@ test("a resource with another name in the program and the same id goes on, thoug
   assert.deepEqual(cluster.resources, []);
 });
 
-test("so it does where the run that made the new one ended before the old one went", async () => {
+test("a renamed resource survives the delete of its old URN in the run after an interrupted rename", async () => {
   const { cluster, connection } = newCluster();
   const inputs = (name?: string) => {
     const declared = {
@@ -43,14 +43,17 @@ test("so it does where the run that made the new one ended before the old one we
     if (name !== undefined) setUrn(declared, urnOf(name));
     return declared;
   };
-  // Another process, which knew the names, has made it of both.
+  // Simulates the earlier run that created the resource under both names. This run does not see a URN for it.
   const made = await floatingIp.create(inputs());
   await floatingIp.diff("web_ip", made.outs, inputs("new"));
   await floatingIp.delete("web_ip", inputs("old"));
   assert.notEqual(cluster.runsOn("web_ip"), undefined);
 });
 
-/** An address in a state without a URN. As without the patched prototypes, only `check` learns a URN, from the program. */
+/**
+ * Creates an address whose state has no URN. Only `check` gets a URN, from the program, as happens when the prototypes
+ * are not patched.
+ */
 async function withoutUrns() {
   const { cluster, connection } = newCluster();
   const inputs = {
@@ -72,14 +75,14 @@ async function withoutUrns() {
   return { id, outs, inputs, check, staysAfterDelete };
 }
 
-test("a renamed resource stays if the requests' URNs cannot be seen", async () => {
+test("without URNs in the requests, a renamed resource survives the delete of the old one", async () => {
   const { check, staysAfterDelete } = await withoutUrns();
   const { outs } = await floatingIp.create(await check({}));
   assert.equal(await staysAfterDelete(), true);
   assert.equal(outs.__resource, undefined, "a stored URN would go stale");
 });
 
-test("it also stays in the run after an interrupted rename", async () => {
+test("without URNs, a renamed resource survives the delete in the run after an interrupted rename", async () => {
   const { id, outs, inputs, check, staysAfterDelete } = await withoutUrns();
   await floatingIp.diff(id, outs, await check(inputs));
   assert.equal(await staysAfterDelete(), true);
@@ -98,7 +101,7 @@ test("without URNs, a resource that only a refresh has diffed is deleted", async
   assert.equal(await staysAfterDelete(), false);
 });
 
-test("a refresh of the old resource after the new one was created does not make it the owner", async () => {
+test("a refresh of the old URN after the new one was created does not make the old URN the owner", async () => {
   const { id, outs, inputs, check, staysAfterDelete } = await withoutUrns();
   await floatingIp.create(await check({}));
   const old = { ...inputs };
@@ -107,7 +110,7 @@ test("a refresh of the old resource after the new one was created does not make 
   assert.equal(await staysAfterDelete(), true);
 });
 
-test("what leaves the program as its key changes is deleted with the new key", async () => {
+test("a resource that is removed in the run that changes the private key is deleted with the new key", async () => {
   const { cluster, connection } = newCluster();
   const inputs = (resourceId: string, ip: string) => ({
     ...{ connection, resourceId, ip, monitorInterval: "30s" },
@@ -128,7 +131,7 @@ test("what leaves the program as its key changes is deleted with the new key", a
   assert.equal(cluster.runsOn("gone"), undefined);
 });
 
-test("what leaves a cluster is not looked for in another one that has one of its nodes, or its addresses", async () => {
+test("a delete uses a checked connection only if its hosts, proxy and port match those in the state", async () => {
   const old = { hosts: ["10.9.0.1", "10.9.0.2", "10.9.0.3"], user: "moved" };
   const opened = new Set<object>();
   const { checkedSessions } = startRun((connection) => {

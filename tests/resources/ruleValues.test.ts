@@ -35,18 +35,18 @@ const reasons = async (olds: object, news: object) =>
     ({ reason }) => reason,
   );
 
-test("a new rule with a wrong value is refused", async () => {
+test("a new rule with an invalid value is refused", async () => {
   assert.deepEqual(await reasons({}, setUp().inputs), [refusal]);
 });
 
-test("it is refused also where no node answers", async () => {
+test("a new rule with an invalid value is refused even if no node is reachable", async () => {
   const { cluster, inputs } = setUp();
   for (const node of cluster.nodes)
     node.openFails = new PacemakerError("connect", "nobody is there");
   assert.deepEqual(await reasons({}, inputs), [refusal]);
 });
 
-test("a change from one wrong rule to another is refused", async () => {
+test("a change from one invalid rule to another is refused", async () => {
   const { inputs } = setUp();
   assert.deepEqual(
     await reasons({ ...inputs, rule: "date-spec hours=23-6" }, inputs),
@@ -54,14 +54,14 @@ test("a change from one wrong rule to another is refused", async () => {
   );
 });
 
-test("a wrong rule in the state gets a warning, and no node is contacted", async () => {
+test("an invalid rule in the state gets a warning, and no node is contacted", async () => {
   const { cluster, inputs } = setUp(true);
   assert.deepEqual(await reasons(inputs, inputs), []);
   assert.equal(person.said, warning);
   assert.deepEqual(cluster.log, []);
 });
 
-test("a constraint with a wrong rule takes other changes and the correction", async () => {
+test("a constraint with an invalid rule accepts a change of its score, and a corrected rule", async () => {
   const { inputs } = setUp(true);
   assert.deepEqual(await reasons(inputs, { ...inputs, score: "-5" }), []);
   assert.deepEqual(
@@ -73,12 +73,12 @@ test("a constraint with a wrong rule takes other changes and the correction", as
   );
 });
 
-test("a wrong rule in the cluster is adopted with a warning", async () => {
+test("an invalid rule in the CIB is adopted with a warning", async () => {
   assert.deepEqual(await reasons({}, setUp(true).inputs), []);
   assert.ok(person.said.includes(warning), person.said);
 });
 
-test("a rule nested 5,000 deep is refused with the limit", async () => {
+test("a rule nested 5,000 deep is refused with an error that states the nesting limit", async () => {
   const { inputs } = setUp();
   const rule = `${"(".repeat(5000)}defined a${")".repeat(5000)}`;
   assert.deepEqual(await reasons({}, { ...inputs, rule }), [

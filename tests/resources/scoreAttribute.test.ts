@@ -43,11 +43,11 @@ test("a rule gets a score attribute instead of the default score, and can change
     created.replace(`score-attribute="pingd"`, `score="INFINITY"`),
   );
   assert.equal(written(withScore, byAttribute, fixed), created);
-  // Somebody else has replaced the score attribute with a score.
+  // Drift: the score attribute was replaced with a score outside Pulumi.
   assert.equal(written(withScore, byAttribute, byAttribute), created);
 });
 
-test("scoreAttribute is refused beside score, and without a rule", () => {
+test("scoreAttribute is refused together with score, and without a rule", () => {
   const failures = (more: object) =>
     schemaFailures(kind.schema, inputs(more)).map(({ reason }) => reason);
   assert.deepEqual(failures(byAttribute), []);

@@ -1,4 +1,4 @@
-/** What stops first where an order is deleted with the resources that it is about. */
+/** Tests the order in which resources stop when they are deleted together with their order constraint. */
 import { newCluster } from "./fakeSsh";
 import { listen } from "./person";
 import { stopsSlowly } from "./slow";
@@ -13,7 +13,7 @@ import {
 
 listen();
 
-/** An address and a service, each alone, and orders between them, as a program has made them. */
+/** Creates an ungrouped address and service, then creates and deletes the given order constraints between them. */
 async function made(...orders: [first: string, then: string][]) {
   const { cluster, connection } = newCluster();
   for (const { units } of cluster.nodes) units.set("demo", {});
@@ -26,7 +26,7 @@ async function made(...orders: [first: string, then: string][]) {
     const resourceId = `${first}-then-${then}`;
     const inputs = { connection, resourceId, first, then };
     const { outs } = await orderConstraint.create(inputs);
-    // Pulumi deletes it first: it depends on both.
+    // Pulumi deletes the constraint first, because it depends on both resources.
     await orderConstraint.delete(resourceId, outs);
   }
   assert.equal(cluster.constraints, "");
@@ -47,7 +47,7 @@ async function made(...orders: [first: string, then: string][]) {
   return { cluster, isToStop, deleteBoth };
 }
 
-test("the address stays until its service has stopped", async () => {
+test("an address is not stopped until the service that is ordered after it has stopped", async () => {
   const { cluster, isToStop, deleteBoth } = await made(["ip", "s"]);
   const end = stopsSlowly(cluster, "s");
   const deleted = deleteBoth();
@@ -60,23 +60,23 @@ test("the address stays until its service has stopped", async () => {
   assert.deepEqual(cluster.resources, []);
 });
 
-test("it stays where its service could not be deleted", async () => {
+test("an address keeps running if the service that is ordered after it fails to stop", async () => {
   const { cluster, deleteBoth } = await made(["ip", "s"]);
   cluster.stopFails.add("s");
   assert.deepEqual(await deleteBoth(), ["rejected", "rejected"]);
   assert.ok(cluster.runsOn("ip"));
 });
 
-test("also where that is refused at once", async () => {
+test("an address keeps running if the delete of the service that is ordered after it is refused", async () => {
   const { cluster, deleteBoth } = await made(["ip", "s"]);
   cluster.edit("resource group add other s");
-  // What was observed before is forgotten by then.
+  // Wait for the cached CIB to expire.
   await sleep(400);
   assert.deepEqual(await deleteBoth(), ["rejected", "rejected"]);
   assert.ok(cluster.runsOn("ip"));
 });
 
-test("in a circle, neither waits for the other", async () => {
+test("two resources whose order constraints form a cycle are both deleted", async () => {
   const { cluster, deleteBoth } = await made(["ip", "s"], ["s", "ip"]);
   assert.deepEqual(await deleteBoth(), ["fulfilled", "fulfilled"]);
   assert.deepEqual(cluster.resources, []);

@@ -1,4 +1,4 @@
-/** Services of one group that get other units at the same time. */
+/** Tests concurrent changes of the systemd units of services in one group. */
 import { newCluster } from "./fakeSsh";
 import { listen } from "./person";
 import test from "node:test";
@@ -14,7 +14,7 @@ listen();
 
 const services = ["s1", "s2"];
 
-test("each gets its unit while it is stopped, though one of these is slow to prepare", async () => {
+test("each service of a group is stopped when its unit changes, even if one new unit is slow to disable", async () => {
   const { cluster, connection } = newCluster();
   for (const { units } of cluster.nodes)
     for (const id of services) {
@@ -49,7 +49,7 @@ test("each gets its unit while it is stopped, though one of these is slow to pre
   cluster.nodes[1]!.answer = async (argv) => {
     if (!argv.includes("disable") || !argv.includes("s2-new.service"))
       return undefined;
-    // Another change comes meanwhile: what is ready does not wait for the slow one then.
+    // Start an unrelated change now, so that the changes that are ready are committed without the slow one.
     others.push(floatingIp.create(address("other", "192.0.2.31")));
     await sleep(1000);
     return undefined;

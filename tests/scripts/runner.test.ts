@@ -28,7 +28,7 @@ suite("the selection of test files", () => {
   const rare = "tests/cluster/rare.test.ts";
   const files = [...fast, rare, ...STANDARD_CLUSTER_TESTS];
 
-  test("is all fast tests and the standard list by default, and everything for test:all", () => {
+  test("is all fast tests and the standard cluster tests by default, and every test for test:all", () => {
     const cluster = STANDARD_CLUSTER_TESTS;
     assert.deepEqual(select(files, [], false), { fast, cluster });
     assert.deepEqual(select(files, [], true), {
@@ -37,7 +37,7 @@ suite("the selection of test files", () => {
     });
   });
 
-  test("has every test on the file-backed cluster, after the standard list", () => {
+  test("includes the tests on the file-backed cluster, after the standard cluster tests", () => {
     const config = "tests/cluster/config/tag.test.ts";
     assert.deepEqual(select([config, ...files], [], false).cluster, [
       ...STANDARD_CLUSTER_TESTS,
@@ -57,7 +57,7 @@ suite("the selection of test files", () => {
     });
   });
 
-  test("has only files that exist in its standard list", () => {
+  test("lists only existing files as standard cluster tests", () => {
     const existing = findTests(REPO);
     assert.deepEqual(
       STANDARD_CLUSTER_TESTS.filter((file) => !existing.includes(file)),
@@ -73,7 +73,7 @@ test("CI=true means CI; empty, 0 and false do not", () => {
   );
 });
 
-test("a run takes down the labs of its own lanes only", () => {
+test("isLaneLab matches only the labs of the run's own lanes", () => {
   const labs = ["bookworm", "tests-trixie", "tests1-trixie", "testsb2-host"];
   const of = (lane: string) => labs.filter((lab) => isLaneLab(lab, lane));
   assert.deepEqual(of(""), ["tests1-trixie"]);
@@ -166,7 +166,7 @@ suite("npm test", () => {
     assert.equal(ci.code, 1);
   });
 
-  test("counts each way to fail, for the file in which it happened", async (t) => {
+  test("counts every kind of failure against the file in which it happened", async (t) => {
     const later = `await new Promise((done) => setTimeout(done, 200));`;
     const { run } = checkout(t, {
       assertion: `describe("s", () => { test("a", () => { throw new Error("wrong value"); }); });`,
@@ -215,7 +215,7 @@ suite("npm test", () => {
     assert.ok(output.includes("{ passed: 0, failed: 1 }"), output);
   });
 
-  test("gives files that run at the same time different lanes, and uses a lane again", async (t) => {
+  test("gives concurrent files different lanes, and reuses a free lane", async (t) => {
     // The first two files wait for each other, so they overlap.
     const body = `test("a", async () => {
       fs.appendFileSync(log, "lane-" + process.env.PACEMAKER_TEST_LANE + "\\n");
@@ -254,7 +254,7 @@ suite("npm run test:all", () => {
     assert.deepEqual((await run(["--all", "--restart"])).started, ["a", "b"]);
   });
 
-  test("runs a failed file again, and still names the earlier failure", async (t) => {
+  test("reruns a failed file, and still reports the earlier failure", async (t) => {
     const { run } = checkout(t, {
       a: passes,
       b: `test("b", () => { if (process.env.FAIL) throw new Error("no"); });`,
@@ -265,7 +265,7 @@ suite("npm run test:all", () => {
     assert.match(output, /replaced:\n {2}tests\/b.test.ts: 0 passed, 1 failed/);
   });
 
-  test("takes no result from another commit or from a changed working tree", async (t) => {
+  test("does not reuse results from another commit or from a modified working tree", async (t) => {
     const { repo, commit, run } = checkout(t, { a: passes });
     await run(["--all"]);
     commit();

@@ -15,7 +15,7 @@ const keys = {
   "PKCS#8": makeKey("ecdsa", "", ["-m", "PKCS8"]),
 };
 
-/** What becomes of a key on its way through shells, templates, forms and files of other systems. */
+/** The ways in which shells, templates, forms and other operating systems alter the text of a key. */
 const ways: Readonly<Record<string, (text: string) => string>> = {
   "as it is": (text) => text,
   "without its last line break": (text) => text.trimEnd(),
@@ -31,7 +31,7 @@ const ways: Readonly<Record<string, (text: string) => string>> = {
 };
 
 for (const [format, key] of Object.entries(keys))
-  test(`a key in ${format} is read however its lines have arrived`, () => {
+  test(`a key in ${format} is loaded despite altered line breaks, whitespace or leading text`, () => {
     for (const [way, change] of Object.entries(ways)) {
       const connection: Connection = {
         hosts: ["a"],
@@ -47,12 +47,12 @@ for (const [format, key] of Object.entries(keys))
     }
   });
 
-test("what is no private key stays as it is", () => {
+test("restoreKeyLineBreaks does not change text that is not a private key", () => {
   for (const text of ["", "~/.ssh/id_rsa", keys.PEM.public, "-----BEGIN X"])
     assert.equal(restoreKeyLineBreaks(text), text);
 });
 
-test("passwords are taken as they are typed; an empty one is none", () => {
+test("a trailing line break is removed from a password or passphrase, and an empty passphrase counts as unset", () => {
   const { private: privateKey } = keys["OpenSSH's format, encrypted"];
   const open = (privateKeyPassword: string) =>
     loadSshCredentials(

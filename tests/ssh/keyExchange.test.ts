@@ -16,7 +16,7 @@ const key = makeKey();
 const groupExchange = "diffie-hellman-group-exchange-sha256";
 
 async function serverOffering(t: TestContext, ...algorithms: string[]) {
-  // With only a small prime, group exchange is quick where a test gets it.
+  // A moduli file with a single small prime keeps group exchange fast.
   const folder = scratch();
   t.after(() => folder.remove());
   const moduli = join(folder.path, "moduli");
@@ -75,7 +75,7 @@ test("a jump host and the node behind it both get the fixed group", async (t) =>
   assert.equal(await negotiated(node), group16);
 });
 
-test("asking for a host key uses the fixed group", async (t) => {
+test("fetching a host key uses the fixed group", async (t) => {
   const sshd = await serverOffering(t, groupExchange, group16);
   await fetchHostKey(endpointOf(connectionOf(sshd), address));
   assert.equal(await negotiated(sshd), group16);

@@ -7,7 +7,7 @@ import { answer, startFake, type FakeOptions } from "./fake";
 import { makeKey } from "./keys";
 import { connectionTo, refused, SHORT } from "./support";
 
-/** The kinds that the transport raises; the others are the cluster's and the inputs'. */
+/** The error kinds that the SSH transport raises. The others come from the cluster or from input validation. */
 type Kind = Exclude<
   ErrorKind,
   "validation" | "quorum" | "conflict" | "cluster"
@@ -40,7 +40,7 @@ const cases: Record<Kind, Case> = {
 };
 
 for (const [kind, { fake: options, connection }] of Object.entries(cases))
-  test(`an error of kind ${kind} names host, port and cause, and no secret`, async () => {
+  test(`an error of kind ${kind} names the host and port, and contains no secret`, async () => {
     const password = "s3cr3t-password";
     const fake = await startFake({ password, ...options });
     const pool = createPool(SHORT);

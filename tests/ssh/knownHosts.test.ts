@@ -28,11 +28,11 @@ const hashed = (name: string): string => {
   return `|1|${salt.toString("base64")}|${hash}`;
 };
 
-/** The lines of a known_hosts text that are about a name, as ssh-keygen finds them. */
+/** Returns the numbers and markers of the known_hosts lines that ssh-keygen finds for a name. */
 function foundBySsh(text: string, name: string): string[] {
   const file = join(folder.path, "known_hosts");
   writeFileSync(file, text);
-  // Only with -l does it look at the keys.
+  // ssh-keygen validates the keys only with -l.
   const { stdout } = spawnSync("ssh-keygen", ["-l", "-F", name, "-f", file], {
     encoding: "utf8",
   });
@@ -48,7 +48,7 @@ function foundByUs(text: string, name: string): string[] {
     .map((entry) => `${entry.line} ${marks[entry.marker]}`.trim());
 }
 
-test("lines as they occur", () => {
+test("known_hosts lookup handles ports, wildcards, negation, markers and hashed names, and skips malformed lines", () => {
   const text = [
     "# a comment",
     "",
@@ -69,7 +69,7 @@ test("lines as they occur", () => {
   assert.deepEqual(foundByUs(text, "bad.example.org"), ["7 CA"]);
 });
 
-test("a name has its port when that is not 22", () => {
+test("knownHostsName normalizes the host, and includes the port unless it is 22", () => {
   assert.equal(knownHostsName("Node-01", 22), "node-01");
   assert.equal(knownHostsName("2001:DB8::1", 22), "2001:db8::1");
   assert.equal(knownHostsName("2001:DB8:0:0:0::1", 22), "2001:db8::1");
@@ -78,19 +78,19 @@ test("a name has its port when that is not 22", () => {
 });
 
 /**
- * The wanted difference: OpenSSH ends a marker at the first space of the line, so that with a tab after the marker it
- * skips the line, and a key that somebody has revoked passes.
+ * Works around an intended difference from OpenSSH, which ends a marker at the first space of the line. With a tab
+ * after the marker, OpenSSH skips the line and so accepts a revoked key.
  */
 const withSpaces = (text: string) => text.replace(/^(\s*@\S+)\t/gm, "$1 ");
 
-test("a tab after a marker is a blank like any other", () => {
+test("a tab after a marker is accepted as a separator, unlike in OpenSSH", () => {
   const text = `@revoked\ta ${key}\n`;
   assert.deepEqual(foundByUs(text, "a"), ["1 REVOKED"]);
   assert.deepEqual(foundBySsh(text, "a"), []);
   assert.deepEqual(foundBySsh(withSpaces(text), "a"), ["1 REVOKED"]);
 });
 
-test("the same lines as ssh-keygen -F, for all files", () => {
+test("lookup finds the same lines as ssh-keygen -F in generated known_hosts files", () => {
   const label = fc.constantFrom("a", "b", "ab", "a-1", "1", "A", "aB");
   const host = fc
     .array(label, { minLength: 1, maxLength: 3 })
@@ -161,7 +161,7 @@ test("the same lines as ssh-keygen -F, for all files", () => {
   fc.assert(
     fc.property(file, name, (lines, wanted) => {
       const text = lines.join("\n") + "\n";
-      // ssh looks for names in lower case; ssh-keygen does so for what it is given, too.
+      // Both ssh and ssh-keygen convert a name to lower case before they look it up.
       assert.deepEqual(
         foundByUs(text, wanted.toLowerCase()),
         foundBySsh(withSpaces(text), wanted.toLowerCase()),
@@ -171,7 +171,7 @@ test("the same lines as ssh-keygen -F, for all files", () => {
   );
 });
 
-test("no text makes the parser fail", () => {
+test("parsing and matching do not throw on arbitrary text", () => {
   fc.assert(
     fc.property(fc.string({ unit: "binary" }), fc.string(), (text, name) => {
       for (const entry of parseKnownHosts(text))

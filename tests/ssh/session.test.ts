@@ -1,4 +1,4 @@
-/** What only reads goes through one session, and must look as if each command had one of its own. */
+/** Read-only commands share one SSH session, and must behave as if each had a session of its own. */
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -43,7 +43,7 @@ async function hostWith(
   return { host, commands, pool };
 }
 
-test("however many commands read, the node is given one", async (t) => {
+test("read-only commands share one SSH session, and another command opens its own", async (t) => {
   const { host, commands } = await hostWith(t, []);
   for (let count = 0; count < 20; count += 1)
     assert.equal(
@@ -65,13 +65,13 @@ test("readInSessions applies to its own pool only, including open connections", 
   assert.equal(other.commands(), 3);
 });
 
-test("where the node has a single session, it is free for what changes something", async (t) => {
+test("with MaxSessions 1, read-only and other commands can alternate", async (t) => {
   const { host } = await hostWith(t, ["MaxSessions 1"]);
   for (const options of [reads, {}, reads, {}])
     assert.equal((await host.exec(["echo", "x"], options)).stdout, "x\n");
 });
 
-/** Ends the Python above a command, which is what runs the session. */
+/** Kills the command's ancestor Python process, which runs the read session. Exits with 3 if there is none. */
 const endSession = `one=$PPID
 while [ "$(cat /proc/$one/comm)" != python3 ]; do
   one=$(sed 's/.*) . //; s/ .*//' /proc/$one/stat)
@@ -79,13 +79,13 @@ while [ "$(cat /proc/$one/comm)" != python3 ]; do
 done
 kill -KILL "$one"; sleep 1`;
 
-test("where the session has ended, each command is given by itself", async (t) => {
+test("if the read session dies, the current and later commands run without it", async (t) => {
   const { host } = await hostWith(t, []);
   assert.equal((await host.exec(["sh", "-c", endSession], reads)).code, 3);
   assert.equal((await host.exec(["echo", "x"], reads)).stdout, "x\n");
 });
 
-test("and so it is on a node without Python", async (t) => {
+test("read-only commands work on a node without Python", async (t) => {
   const { host } = await hostWith(t, [
     `ForceCommand case "$SSH_ORIGINAL_COMMAND" in *python3*) exit 127 ;; *) eval "$SSH_ORIGINAL_COMMAND" ;; esac`,
   ]);
@@ -93,16 +93,16 @@ test("and so it is on a node without Python", async (t) => {
     assert.equal((await host.exec(["echo", "x"], reads)).stdout, "x\n");
 });
 
-test("a flood is stopped at once", async (t) => {
+test("a command that prints more than 16 MiB is stopped with an error", async (t) => {
   const { host } = await hostWith(t, []);
   const error = await refused(host.exec(["yes"], reads), "configuration");
   assert.match(error.message, /printed more than 16 MiB and was stopped/);
 });
 
-test("input is UTF-8 in every locale of the node", async (t) => {
+test("stdin stays UTF-8 if Python on the node defaults to Latin-1", async (t) => {
   const folder = scratch();
   t.after(() => folder.remove());
-  // In the place of a node's Python that takes its locale's word: -I would hide that from the variable.
+  // Simulates a Python in a Latin-1 locale. The wrapper drops -I, which would make Python ignore PYTHONIOENCODING.
   const python = join(folder.path, "python3");
   const text = `#!/bin/sh\nshift\nPYTHONIOENCODING=latin1 exec /usr/bin/python3 "$@"\n`;
   writeFileSync(python, text, { mode: 0o755 });
@@ -114,7 +114,7 @@ test("input is UTF-8 in every locale of the node", async (t) => {
   assert.equal(stdout, "grüße");
 });
 
-test("a session that comes too late is closed", async () => {
+test("a read session's channel is closed if it opens after the start timeout", async () => {
   let closed = 0;
   const channel = Object.assign(new PassThrough(), {
     stderr: new PassThrough(),

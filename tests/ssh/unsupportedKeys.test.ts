@@ -33,7 +33,8 @@ before(async () => {
 });
 after(async () => {
   await pool.closeAll();
-  // findConnection logs in through the CLI's pool. An open connection would keep sshd's log pipe, and so this process, alive.
+  // findConnection logs in through the CLI's pool. An open connection would keep sshd's log pipe open, and this process
+  // would not exit.
   await cliPool.closeAll();
   await sshd.stop();
   folder.remove();
@@ -75,7 +76,7 @@ async function agentWith(t: TestContext, ...keys: { private: string }[]) {
 
 describe("privateKey", () => {
   for (const type of securityKeyTypes)
-    test(`a key of the type ${type} is refused by name, in each form`, async () => {
+    test(`a key of type ${type} is refused as a FIDO security key, whether plain, escaped, public or encrypted`, async () => {
       const plain = makeSecurityKey(type);
       const locked = makeSecurityKey(type, "passphrase");
       for (const given of [
@@ -92,7 +93,7 @@ describe("privateKey", () => {
         );
     });
 
-  test("a PuTTY key is refused by name", async () => {
+  test("a PuTTY key is refused with the command that converts it", async () => {
     for (const privateKey of [
       putty.private,
       putty.private.replaceAll("\r\n", " "),
@@ -111,7 +112,7 @@ describe("privateKey", () => {
     assert.equal((await host.exec(["/bin/echo", "in"])).stdout, "in\n");
   });
 
-  test("the security key of a jump host is refused by name", async () => {
+  test("a jump host's security key is refused as a FIDO security key", async () => {
     const proxy = connectionTo(sshd.port, { privateKey: security.private });
     await assert.rejects(
       open({ privateKey: good.private, proxy }),
@@ -120,7 +121,7 @@ describe("privateKey", () => {
   });
 });
 
-test("a security key in hostKeys is refused by name", () => {
+test("a security key in hostKeys is refused as a FIDO security key", () => {
   const { error } = connectionSchema.safeParse({
     hosts: [address],
     hostKeys: { [address]: security.public },
@@ -133,11 +134,11 @@ test("a security key in hostKeys is refused by name", () => {
   );
 });
 
-describe("the agent", () => {
+describe("the ssh agent", () => {
   const note =
     /Note: the ssh agent's FIDO security keys \(sk-ssh-ed25519@openssh\.com\) are not supported, and were not offered/;
 
-  test("a refused login names its security keys", async (t) => {
+  test("a refused login reports that the agent's security keys were not offered", async (t) => {
     for (const keys of [[security], [wrong, security]]) {
       const agentSocketPath = await agentWith(t, ...keys);
       assert.match(
@@ -147,7 +148,7 @@ describe("the agent", () => {
     }
   });
 
-  test("a refused login does not mention security keys if it has none", async (t) => {
+  test("a refused login does not mention security keys if the agent has none", async (t) => {
     const agentSocketPath = await agentWith(t, wrong);
     assert.doesNotMatch(
       (await refused(open({ agentSocketPath }), "auth")).message,
@@ -155,7 +156,7 @@ describe("the agent", () => {
     );
   });
 
-  test("its other keys log in", async (t) => {
+  test("a login succeeds with a supported key when the agent also has a security key", async (t) => {
     const host = await open({
       agentSocketPath: await agentWith(t, security, good),
     });
@@ -194,7 +195,7 @@ describe("the command line", () => {
   const withConfig = (...lines: string[]) =>
     lint("--host", "a", "--ssh-config", config(...lines));
 
-  test("--identity is refused by name", async () => {
+  test("--identity with a security key is refused as a FIDO security key", async () => {
     const { code, text } = await lint(
       ...["--host", address, "--port", String(sshd.port)],
       ...["--known-hosts", knownHosts(), "--identity", securityFile],
@@ -203,7 +204,7 @@ describe("the command line", () => {
     assert.equal(code, 1);
   });
 
-  test("identity files are refused by name if there is no other key", async () => {
+  test("if all identity files are unsupported, the error names each file and its key type", async () => {
     const { code, text } = await withConfig(
       `IdentityFile ${securityFile}`,
       `IdentityFile ${puttyFile}`,
@@ -217,7 +218,7 @@ describe("the command line", () => {
     assert.equal(code, 2);
   });
 
-  test("an agent with only security keys is refused by name", async (t) => {
+  test("if the agent has only security keys, the error says that they are not supported", async (t) => {
     const { text } = await withConfig(
       `IdentityAgent ${await agentWith(t, security)}`,
     );
@@ -237,7 +238,7 @@ describe("the command line", () => {
     assert.equal(code, 1);
   });
 
-  test("an identity file is skipped if another key works", async () => {
+  test("an unsupported identity file is skipped if another key works", async () => {
     const path = config(
       `IdentityFile ${securityFile}`,
       `IdentityFile ${file("good", good.private)}`,

@@ -8,7 +8,7 @@ import { socketError } from "../../provider/src/ssh/failures";
 import { openTcpWire } from "../../provider/src/ssh/wire";
 import { SHORT } from "./support";
 
-/** A server whose queue is full for a while, so that a connection takes a second: the kernel drops the first attempt. */
+/** A server whose listen queue is full at first. The kernel drops the first SYN, so connecting takes a second. */
 const slowServer = `
   const { createServer } = require("node:net");
   const { parentPort } = require("node:worker_threads");
@@ -19,7 +19,7 @@ const slowServer = `
   });
 `;
 
-test("a name with two addresses, of which the one that works is far away", async (t) => {
+test("a host name with two addresses connects even if the working address is slow to accept", async (t) => {
   const worker = new Worker(slowServer, { eval: true });
   const [port] = (await once(worker, "message")) as [number];
   const queued = Array.from({ length: 3 }, () =>
@@ -42,7 +42,7 @@ test("a name with two addresses, of which the one that works is far away", async
   }
 });
 
-test("an error without words, as for a name with several addresses, gets some", () => {
+test("a socket error without a message, such as an AggregateError, is reported with its code", () => {
   const error = Object.assign(new AggregateError([]), { code: "EACCES" });
   const endpoint = { host: "a", port: 22, user: "root", label: "a:22" };
   assert.equal(

@@ -1,4 +1,4 @@
-/** A program's resources come one shortly after the other: changes wait for those that are sure to come. */
+/** Tests the batch window: a transaction waits for the changes of resources that Pulumi has already checked. */
 import test from "node:test";
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -19,12 +19,12 @@ const make = (fake: FakeCluster, id: string) =>
       : [["resource", "create", id, "ocf:heartbeat:Dummy"]],
   );
 
-test("those of which one begins after the other are made together", async () => {
+test("expected changes that start in quick succession share one transaction", async () => {
   const fake = new FakeCluster();
   const ids = Array.from({ length: 12 }, (_, index) => `r${index}`);
   expectChange(handle(fake), ids[0]!);
   const made: Promise<unknown>[] = [];
-  // Pulumi asks about the next one while the last one begins.
+  // Pulumi checks the next resource while the previous change starts.
   for (const [index, id] of ids.entries()) {
     recordChangeStart(handle(fake), id);
     const next = ids[index + 1];
@@ -37,14 +37,14 @@ test("those of which one begins after the other are made together", async () => 
   assert.equal(fake.commits[0]!.length, ids.length);
 });
 
-test("a program that has had many of them is waited for between one and the next", async () => {
+test("after many consecutive changes, the transaction waits through short gaps for more", async () => {
   const fake = new FakeCluster();
   const made: Promise<unknown>[] = [];
   for (let index = 0; index < 10; index += 1) {
     expectChange(handle(fake), `r${index}`);
     await sleep(1);
     recordChangeStart(handle(fake), `r${index}`);
-    // The first six at once.
+    // The first six changes start without a gap.
     if (index > 5) await sleep(120);
     made.push(make(fake, `r${index}`));
   }
@@ -52,9 +52,9 @@ test("a program that has had many of them is waited for between one and the next
   assert.equal(fake.commits.length, 1);
 });
 
-test("where none begins any more, those that have are made", async () => {
+test("a queued change is committed even if an expected change never starts", async () => {
   const fake = new FakeCluster();
-  // As many are under way as may be, and Pulumi goes on asking about the next.
+  // Simulates Pulumi at its --parallel limit: it keeps checking the next resource, but starts no change.
   const ask = (): void => expectChange(handle(fake), "next");
   ask();
   const asking = setInterval(ask, 10);
@@ -63,14 +63,14 @@ test("where none begins any more, those that have are made", async () => {
     await make(fake, "one");
   } finally {
     clearInterval(asking);
-    // The tests after this one are about a cluster with the same nodes, and would wait for it.
+    // Later tests use a cluster with the same nodes, and would otherwise wait for this change.
     recordChangeStart(handle(fake), "next");
   }
   assert.ok(Date.now() - began < 10_000);
   assert.deepEqual(fake.commits, [["resource create one ocf:heartbeat:Dummy"]]);
 });
 
-/** All are asked about at once; each begins when its turn has come. */
+/** Marks `count` changes as expected, as if Pulumi had checked all their resources at once, and returns the ids. */
 function expectAll(fake: FakeCluster, count: number): string[] {
   const ids = Array.from({ length: count }, (_, index) => `r${index}`);
   for (const id of ids) expectChange(handle(fake), id);
@@ -82,7 +82,7 @@ const begin = (fake: FakeCluster, id: string) => {
   return make(fake, id);
 };
 
-test("what has been asked about long ago is waited for while one begins after the other", async () => {
+test("a transaction waits for changes that were checked long ago, as long as changes keep starting", async () => {
   const fake = new FakeCluster();
   const made: Promise<unknown>[] = [];
   for (const id of expectAll(fake, 20)) {
@@ -93,7 +93,7 @@ test("what has been asked about long ago is waited for while one begins after th
   assert.equal(fake.commits.length, 1);
 });
 
-test("a process that is busy itself does not take that for the end", async () => {
+test("a blocked event loop does not end the wait for the last expected change", async () => {
   const fake = new FakeCluster();
   const [first, ...others] = expectAll(fake, 10);
   const made = [begin(fake, first!)];
@@ -111,7 +111,7 @@ test("a process that is busy itself does not take that for the end", async () =>
   assert.equal(fake.commits.length, 1);
 });
 
-test("a pause of the process itself does not break the row", async () => {
+test("a blocked event loop does not split consecutive changes into two transactions", async () => {
   const fake = new FakeCluster();
   const made: Promise<unknown>[] = [];
   for (const [index, id] of expectAll(fake, 12).entries()) {
@@ -124,7 +124,7 @@ test("a pause of the process itself does not break the row", async () => {
   assert.equal(fake.commits.length, 1);
 });
 
-test("where so many are under way as may be, the next as many are not held up", async () => {
+test("after a batch has stalled at the --parallel limit, the next batch of that size does not wait for more changes", async () => {
   const fake = new FakeCluster();
   const ids = expectAll(fake, 20);
   await Promise.all(ids.slice(0, 8).map((id) => begin(fake, id)));

@@ -1,4 +1,4 @@
-/** A change that needs what another one makes travels with it. */
+/** A change that depends on an object joins the transaction that creates that object. */
 import test from "node:test";
 import assert from "node:assert/strict";
 import type { Plan } from "../../provider/src/cluster/transaction/changes";
@@ -14,7 +14,7 @@ const handle = (fake: FakeCluster) => sessionFor(fake.connection, fake.open);
 
 const agent = "ocf:heartbeat:Dummy";
 
-/** Makes a resource, unless it is there, and notes what it was told comes beside it. */
+/** Returns a plan that creates the resource if it is missing, and records in `told` the ids that its batch creates. */
 const making =
   (id: string, told: string[][] = []): Plan =>
   ({ cib }, coming) => {
@@ -22,7 +22,10 @@ const making =
     return cib.primitives.has(id) ? [] : [["resource", "create", id, agent]];
   };
 
-/** Has something done about a resource; the plan itself refuses where it is neither there nor coming. */
+/**
+ * Submits a change that depends on the resource `id`. Its plan throws if `id` is neither in the CIB nor created in the
+ * same batch.
+ */
 function namer(fake: FakeCluster, id: string, makes = `on-${id}`) {
   return transactBlocked(
     handle(fake),
@@ -42,7 +45,7 @@ function namer(fake: FakeCluster, id: string, makes = `on-${id}`) {
 const make = (fake: FakeCluster, id: string, told: string[][] = []) =>
   transact(handle(fake), id, making(id, told), { makes: id });
 
-test("it comes after it in the same transaction, and each knows that the other is coming", async () => {
+test("a blocked change follows its dependency in the same transaction, and the plans see the ids that the batch creates", async () => {
   const fake = new FakeCluster();
   const told: string[][] = [];
   const { applied: made } = namer(fake, "b");
@@ -53,7 +56,7 @@ test("it comes after it in the same transaction, and each knows that the other i
   assert.deepEqual(told, [["b", "on-b"]]);
 });
 
-test("what needs that in turn comes as well, and what needs something else waits", async () => {
+test("a transitively blocked change joins the transaction, and a change with another dependency stays blocked", async () => {
   const fake = new FakeCluster();
   const other = namer(fake, "z");
   const on = transactBlocked(
@@ -75,7 +78,7 @@ test("what needs that in turn comes as well, and what needs something else waits
   await assert.rejects(other.applied, { message: "z never came" });
 });
 
-test("where its resource is refused, the others are made without it, and it goes with the next try", async () => {
+test("if pcs rejects a dependency, unrelated changes are committed, and the blocked change joins the next attempt", async () => {
   const fake = new FakeCluster();
   fake.refuses = { words: "create b", code: 1, text: "Error: not b" };
   const { applied: made } = namer(fake, "b");
@@ -92,7 +95,7 @@ test("where its resource is refused, the others are made without it, and it goes
   ]);
 });
 
-test("where the plan of its resource refuses, nobody is told that it comes", async () => {
+test("if the plan of a dependency throws, other plans see neither it nor the blocked change in the batch", async () => {
   const fake = new FakeCluster();
   const told: string[][] = [];
   const waiting = namer(fake, "b");
@@ -111,19 +114,19 @@ test("where the plan of its resource refuses, nobody is told that it comes", asy
   await assert.rejects(waiting.applied, { message: "on-b names b" });
 });
 
-test("once what it needs is there, it goes by itself", async () => {
+test("a blocked change whose dependency exists is committed in its own transaction by begin()", async () => {
   const fake = new FakeCluster();
   await make(fake, "b");
   const { applied: made, begin } = namer(fake, "b");
   begin();
   await made;
   assert.deepEqual(fake.commits.slice(1), [["resource meta b named=1"]]);
-  // What is made already is neither made a second time nor refused.
+  // A second begin() neither repeats the change nor throws.
   begin();
   assert.equal(fake.commits.length, 2);
 });
 
-test("where no node can do it any more, it has its answer like the others", async () => {
+test("if every node loses its connection, a blocked change is rejected together with its dependency", async () => {
   const fake = new FakeCluster();
   const { applied: made } = namer(fake, "b");
   for (const node of fake.nodes)

@@ -77,12 +77,12 @@ for (const [version, { error, warning, errors, warnings }] of Object.entries(
       );
     });
 
-    test("an old error passes", () => {
+    test("an error that the CIB already had passes", () => {
       assert.equal(added(invalid, invalid), undefined);
       assert.equal(added(invalid, warned), undefined);
     });
 
-    test("a new error is refused after warnings, and after other errors", () => {
+    test("a new error is refused if the CIB already had warnings or other errors", () => {
       assert.equal(
         added(warned, invalid),
         [...error(duplicate("o2")), ...errors].join("\n"),
@@ -96,7 +96,7 @@ for (const [version, { error, warning, errors, warnings }] of Object.entries(
       assert.equal(added(invalid, two), error(duplicate("o3"))[0]);
     });
 
-    test("a schema error, which has no severity, is refused after other errors", () => {
+    test("a new schema error, which has no severity prefix, is refused if the CIB already had other errors", () => {
       const line = "Did not expect element foo there";
       assert.equal(added(invalid, verdict([line], errors)), line);
     });

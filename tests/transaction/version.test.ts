@@ -1,4 +1,4 @@
-/** The fixtures are what Debian 11's crm_mon printed on a running cluster of one node, before and after the DC's election. */
+/** The fixtures are the output of Debian 11's crm_mon on a one-node cluster, before and after the DC election. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -37,7 +37,7 @@ const refusal = (version: string) => ({
 
 const firstContact = ["crm_node --name", "crm_mon --output-as=xml --inactive"];
 
-test("Pacemaker 2.0.5 is refused by its first status, without another command", async () => {
+test("Pacemaker 2.0.5 is refused based on the first crm_mon status, without another command", async () => {
   const { observed, commands } = clusterWith(ok(old("mon.xml")));
   await assert.rejects(observed, refusal("2.0.5"));
   assert.deepEqual(commands(), firstContact);
@@ -54,7 +54,7 @@ test("with several hosts, the error names the version for each", async () => {
   });
 });
 
-test("Pacemaker 2.0.5 without a DC is asked for its version", async () => {
+test("Pacemaker 2.0.5 without a DC is refused based on crm_mon --version", async () => {
   const { observed } = clusterWith(
     ok(old("mon-no-dc.xml")),
     old("version.txt"),
@@ -75,7 +75,7 @@ for (const [version, code] of [
   ["2.0.1", 64],
   ["1.1.23-1.el7_9.1", 0],
 ] as const)
-  test(`Pacemaker ${version}, which prints no XML, is refused by name`, async () => {
+  test(`Pacemaker ${version}, which prints no XML, is refused with an error that names its version`, async () => {
     const { observed } = clusterWith(
       { code, stdout: "crm_mon - Provides a summary", stderr: "" },
       `Pacemaker ${version}\n`,
@@ -83,7 +83,7 @@ for (const [version, code] of [
     await assert.rejects(observed, refusal(version.split("-")[0]!));
   });
 
-test("a failure of a supported crm_mon is reported as it is", async () => {
+test("a crm_mon failure on a supported version is reported with its exit code and stderr", async () => {
   const { observed } = clusterWith(
     { code: 1, stdout: "", stderr: "broken" },
     "Pacemaker 2.1.0\n",
@@ -104,7 +104,7 @@ const supported = {
     .replace("2.0.5", "2.10.0"),
 };
 for (const [name, status] of Object.entries(supported))
-  test(`${name} is accepted, and is not asked for its version`, async () => {
+  test(`${name} is accepted without running crm_mon --version`, async () => {
     const { observed, commands } = clusterWith(ok(status));
     await observed;
     assert.deepEqual(
@@ -113,7 +113,7 @@ for (const [name, status] of Object.entries(supported))
     );
   });
 
-test("files are refused too, also while Pacemaker is stopped", async () => {
+test("inspectFiles refuses Pacemaker 2.0.5 even while Pacemaker is stopped", async () => {
   const looked = {
     hostName: "node-01",
     status: "",

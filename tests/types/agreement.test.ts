@@ -1,6 +1,6 @@
 /**
- * A kind's documented interface and its schema: the compiler refuses one that has what the other has not. What is expected to
- * be refused here makes `tsc` fail where it is not.
+ * The compiler rejects a schema that differs from the resource type's documented interface. `tsc` fails if one of the
+ * mismatches at the end of this file compiles.
  */
 import test from "node:test";
 import assert from "node:assert/strict";
@@ -26,7 +26,7 @@ const schema = inputsOf<Args>()({
   parts,
 });
 
-test("a schema that agrees gives plain types, and its defaults at any depth", () => {
+test("a schema that matches its interface has plain output types, and applies defaults at any depth", () => {
   const given = { colour: "red", parts: { one: {}, two: { mode: "0600" } } };
   const whole: z.output<typeof schema> = {
     colour: "red",
@@ -36,7 +36,7 @@ test("a schema that agrees gives plain types, and its defaults at any depth", ()
   assert.deepEqual(withDefaults(schema, given), whole);
 });
 
-test("what is of a wrong type, or not known yet, is left for the check", () => {
+test("withDefaults leaves unknown values and values of the wrong type for check to handle", () => {
   for (const parts of ["unknown", null, 5, { one: "unknown", two: null }])
     assert.deepEqual(withDefaults(schema, { parts }), { parts, size: 7 });
 });
@@ -46,12 +46,12 @@ export const refused = () => [
   inputsOf<Args>()({ colour, size }),
   // @ts-expect-error the interface lacks an input
   inputsOf<Args>()({ colour, size, parts, weight: z.number() }),
-  // @ts-expect-error another type
+  // @ts-expect-error an input has a different type
   inputsOf<Args>()({ colour, size: z.string().optional(), parts }),
-  // @ts-expect-error another type further down
+  // @ts-expect-error a nested input has a different type
   inputsOf<Args>()({ colour, size, parts: z.record(z.string(), size) }),
-  // @ts-expect-error it may be left out, says the interface
+  // @ts-expect-error the input is optional in the interface but required in the schema
   inputsOf<Args>()({ colour, size: z.number(), parts }),
-  // @ts-expect-error it may not be left out, says the interface
+  // @ts-expect-error the input is required in the interface but optional in the schema
   inputsOf<Args>()({ colour: colour.optional(), size, parts }),
 ];
