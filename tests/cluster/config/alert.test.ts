@@ -47,8 +47,8 @@ for (const suite of suitesOr("trixie"))
       const repaired = values(await byId(lab(), "notify"));
       assert.deepEqual(repaired, { word: "one", theirs: "1", timeout: "15s" });
       assert.deepEqual(await recipients(lab(), "notify"), [
-        "/run/theirs",
         "/run/notify",
+        "/run/theirs",
       ]);
       project.writeProgram(
         alert({ path, options: { other: "1" }, description: "by day" }),
