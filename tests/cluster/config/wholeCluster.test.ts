@@ -39,6 +39,14 @@ const declared = (wanted: readonly One[]): string =>
     )
     .join("\n");
 
+/** Returns inputs for YAML, with the same references as in `declared`. */
+const withYamlReferences = (inputs: object): unknown =>
+  JSON.parse(JSON.stringify(inputs), (key, value: unknown) =>
+    key !== "group" && objects.some(({ name }) => name === value)
+      ? `\${${String(value)}.resourceId}`
+      : value,
+  );
+
 for (const suite of suitesOr("trixie"))
   onFileCluster(suite, "a manually configured cluster", (lab) => {
     test("is adopted unchanged from JavaScript and YAML, and a differing resource is refused", async (t) => {
@@ -86,7 +94,10 @@ for (const suite of suitesOr("trixie"))
         resources: Object.fromEntries(
           objects.map(({ kind, name, inputs }) => [
             name,
-            { type: `pacemaker:${kind}`, properties: inputs },
+            {
+              type: `pacemaker:${kind}`,
+              properties: withYamlReferences(inputs),
+            },
           ]),
         ),
       });
