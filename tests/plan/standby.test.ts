@@ -75,6 +75,23 @@ describe("a hot standby group", () => {
         );
   });
 
+  test("releases an address that was held while the service was replaced", () => {
+    const hold = (id: string) =>
+      `<rsc_location id="${id}" rsc="ip" node="n1" score="-INFINITY"/>`;
+    const own = "pulumi-waiting-0123abcd-order-s-clone-ip-mandatory";
+    const held = cib(
+      ip() + service(),
+      hold(own) + hold("pulumi-waiting-0123abcd-another-constraint"),
+    );
+    for (const declared of [hot, cold])
+      assert.deepEqual(
+        plan(held, declared, hot).filter((command) =>
+          command.includes("pulumi-waiting"),
+        ),
+        [`cibadmin --delete-all --force --xpath //constraints/*[@id="${own}"]`],
+      );
+  });
+
   test("detaches its addresses from the previous service when the service changes", () => {
     const other = `<primitive id="t" class="systemd" type="nginx"/>`;
     const commands = plan(

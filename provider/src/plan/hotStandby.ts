@@ -5,6 +5,7 @@
  */
 import { PacemakerError } from "../common/errors";
 import type { Cib, Clone, Constraint, Group } from "../model/cib";
+import { holdsWaitingFor, removeHolds } from "../model/holds";
 import {
   findStandbyConstraints,
   desiredStandbyConstraints,
@@ -184,8 +185,24 @@ function planHotStandby(
     ...missing.map(({ name, id, attributes }) =>
       createConstraint(name, { id, ...attributes }),
     ),
+    ...releaseAddresses(cib, addresses, service),
     ...finishMoveCommands(cib, declared.members),
   ];
+}
+
+/**
+ * While a member is replaced, holds keep the addresses stopped in place of the constraints that bind them. Returns the
+ * commands that remove those holds, for the transaction that writes the constraints or ends the hot standby.
+ */
+function releaseAddresses(
+  cib: Cib,
+  addresses: readonly string[],
+  service: string,
+): PcsCommand[] {
+  return desiredStandbyConstraints(
+    addresses,
+    hotStandbyCloneId(service),
+  ).flatMap(({ id }) => removeHolds(holdsWaitingFor(cib, id)));
 }
 
 /**
@@ -243,6 +260,7 @@ export function planHotStandbyTeardown(
       ...bindings.map(({ id }) =>
         deleteByXPath(`//constraints/*[@id="${id}"]`),
       ),
+      ...releaseAddresses(cib, addresses, service),
       ...(clone && clone.content === service
         ? [
             ...removeFromTagsCommands(cib, clone.id),
