@@ -163,7 +163,7 @@ export async function chaos(
 
 /**
  * A fault can last until the command ends. The command then waits for a start and for a stop as long as the provider
- * allows, 300 s each, before it fails. Only a command that takes longer than that counts as hanging.
+ * allows, 300 s each, before it fails. It gets another 120 s for its other work, and then counts as hanging.
  */
 const secondsUnderFaults = 2 * 300 + 120;
 

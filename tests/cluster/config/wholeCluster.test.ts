@@ -39,7 +39,10 @@ const declared = (wanted: readonly One[]): string =>
     )
     .join("\n");
 
-/** Returns inputs for YAML, with the same references as in `declared`. */
+/**
+ * Returns inputs for YAML, with the same references as in `declared`. With literal ids, a second `up` can update the
+ * state of a constraint: see docs/other-languages.md.
+ */
 const withYamlReferences = (inputs: object): unknown =>
   JSON.parse(JSON.stringify(inputs), (key, value: unknown) =>
     key !== "group" && objects.some(({ name }) => name === value)
