@@ -22,7 +22,7 @@ import {
   type Inputs,
 } from "./declaration";
 import { fitDeclaration } from "./fit";
-import { toTypedValue } from "./spelling";
+import { toTypedValue } from "../model/typedValues";
 
 type Values = Readonly<Record<string, string>>;
 

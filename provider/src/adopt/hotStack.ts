@@ -14,7 +14,7 @@ import { fitDeclaration } from "./fit";
 import type { AgentActions } from "./operations";
 import { describeUndeclaredParts } from "./parts";
 import { asAddressOrService } from "./resources";
-import { toTypedValues } from "./spelling";
+import { toTypedValues } from "../model/typedValues";
 
 export interface HotStack {
   /** The CIB ids of the address, the service, the clone and the constraints. */

@@ -22,7 +22,8 @@ import {
 } from "../plan/monitors";
 import type { Inputs } from "./declaration";
 import { describeOperationSets } from "./parts";
-import { toTypedValues, durationWithUnit } from "./spelling";
+import { toTypedValues } from "../model/typedValues";
+import { durationWithUnit } from "./spelling";
 
 /** The actions in the metadata of each agent, keyed by the agent's name as pcs spells it. */
 export type AgentActions = ReadonlyMap<string, readonly AgentAction[]>;

@@ -9,7 +9,7 @@ import type { ConvertedObject } from "./declaration";
 import { fitDeclaration } from "./fit";
 import { describeUndeclaredAlertSets } from "./parts";
 import { containsSecret } from "../model/secrets";
-import { toTypedValues } from "./spelling";
+import { toTypedValues } from "../model/typedValues";
 
 const sectionElements = (
   cib: Cib,

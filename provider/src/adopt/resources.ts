@@ -14,7 +14,8 @@ import {
   type AgentActions,
 } from "./operations";
 import { describeOperatorSettings, describeUndeclaredParts } from "./parts";
-import { omit, toTypedValue, toTypedValues } from "./spelling";
+import { toTypedValue, toTypedValues } from "../model/typedValues";
+import { omit } from "./spelling";
 
 /** Meta attributes that operators set temporarily. A program never declares them. */
 const operatorMetaAttributes = ["target-role", "is-managed", "maintenance"];

@@ -27,7 +27,8 @@ import {
 import type { ConvertedObject, Undeclared } from "./declaration";
 import { fitDeclaration } from "./fit";
 import { describeOperatorSettings } from "./parts";
-import { omit, toTypedValue, toTypedValues } from "./spelling";
+import { toTypedValue, toTypedValues } from "../model/typedValues";
+import { omit } from "./spelling";
 
 const isValidId = (name: string): boolean => idSchema.safeParse(name).success;
 

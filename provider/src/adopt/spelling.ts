@@ -1,25 +1,6 @@
 /** Converts CIB values, which are all strings, to the form in which a user would write them in a program. */
 import { isPcsDuration, parseDuration } from "../model/duration";
 
-type Value = string | number | boolean;
-
-/** Converts the text to a boolean or an integer if that converts back to exactly the same text. Otherwise keeps it. */
-export function toTypedValue(text: string): Value {
-  if (text === "true" || text === "false") return text === "true";
-  const number = Number(text);
-  return Number.isSafeInteger(number) && String(number) === text
-    ? number
-    : text;
-}
-
-export function toTypedValues(
-  values: Readonly<Record<string, string>>,
-): Record<string, Value> {
-  return Object.fromEntries(
-    Object.entries(values).map(([name, value]) => [name, toTypedValue(value)]),
-  );
-}
-
 /**
  * Returns a duration in a form that pcs accepts, with a unit: "30" becomes "30s". Unparsable text is returned as is.
  */

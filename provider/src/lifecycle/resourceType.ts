@@ -131,7 +131,7 @@ export interface NodeInputs {
   readonly labels?: Readonly<Record<string, string>>;
 }
 
-/** Facts about a type that the checks and the dry run use. Functions that take `Properties` may see unknown values. */
+/** Facts about a type that checks, dry runs and imports use. Functions that take `Properties` may see unknown values. */
 export interface TypeFacts<Given> {
   /** False if `resourceId` is not an id in the CIB, so that a resource of another type may have the same one. */
   readonly hasCibId?: false;
@@ -166,6 +166,16 @@ export interface TypeFacts<Given> {
   readonly isPassive?: boolean;
   /** Inputs that Pulumi's preview hides as a whole if any part of them is secret. */
   readonly secretLists?: readonly string[];
+  /**
+   * For `pulumi import`: returns the inputs that declare a primitive, or undefined if the type cannot manage its agent.
+   * Without a result, the import uses the inputs that `adopt` would write.
+   */
+  readonly importPrimitive?: (primitive: Primitive) => Properties | undefined;
+  /**
+   * For `pulumi import`: returns the outputs that the state needs besides the inputs. Settings record the imported
+   * values as the originals here, so that a delete leaves them unchanged.
+   */
+  readonly importedOutputs?: (inputs: Given) => Properties;
 }
 
 /** With its default parameters, this is a type whose inputs the caller does not know. */

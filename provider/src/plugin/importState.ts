@@ -7,16 +7,13 @@ import {
   isDeclaration,
   type Declaration,
   type ConvertedObject,
-  type Inputs,
 } from "../adopt/declaration";
 import { isSecretInput } from "../model/secrets";
 import { selectableNames } from "../adopt/select";
-import { omit, toTypedValues } from "../adopt/spelling";
+import { omit } from "../adopt/spelling";
 import { observeShared } from "../cluster/cibReader";
 import { PacemakerError } from "../common/errors";
-import type { Cib, Primitive } from "../model/cib";
-import { shortAgentName, shortUnitName } from "../model/unit";
-import { asStrings } from "../lifecycle/schema";
+import type { Cib } from "../model/cib";
 import {
   classNameToTypeName,
   typeNameToClassName,
@@ -25,85 +22,6 @@ import {
 import { isObject, wrapSecret } from "./secrets";
 import type { Properties } from "../lifecycle/resourceType";
 import type { ClusterSession } from "../session/clusterSession";
-
-type Values = Readonly<Record<string, string>>;
-
-/**
- * By class name: converts a primitive to the inputs of that class, or returns undefined if the class cannot manage its
- * agent.
- */
-const primitiveConverters: Readonly<
-  Record<string, (primitive: Primitive) => Inputs | undefined>
-> = {
-  FloatingIp(primitive) {
-    if (primitive.agent !== "ocf:heartbeat:IPaddr2") return undefined;
-    const { ip, cidr_netmask: netmask, nic, ...options } = primitive.options;
-    void [netmask, nic]; // `read` fills in these two inputs.
-    return {
-      ...memberInputs(primitive),
-      ip,
-      options: toInputUnlessEmpty(options),
-    };
-  },
-  SystemdResource(primitive) {
-    if (!primitive.agent.startsWith("systemd:")) return undefined;
-    const unit = shortUnitName(primitive.agent.slice("systemd:".length));
-    return { ...memberInputs(primitive), unit };
-  },
-  Primitive(primitive) {
-    if (primitive.agent.startsWith("stonith:")) return undefined;
-    return {
-      agent: shortAgentName(primitive.agent),
-      group: primitive.group,
-      meta: declarableMeta(primitive.meta),
-      options: toInputUnlessEmpty(primitive.options),
-      // `operations` is omitted: pcs has written the agent's defaults to the CIB, and undeclared operations are left
-      // unchanged.
-    };
-  },
-};
-
-/**
- * By class name: returns the state fields that an import needs besides the inputs. For settings, `before` records the
- * imported values as the originals, so that a delete leaves them unchanged.
- */
-const extraStateFields: Readonly<
-  Record<string, (inputs: Settings) => Properties>
-> = {
-  ClusterProperties: ({ properties }) => ({ before: asStrings(properties) }),
-  ColocationConstraint: importedConstraint,
-  LocationConstraint: importedConstraint,
-  OrderConstraint: importedConstraint,
-  TicketConstraint: importedConstraint,
-  ResourceDefaults: importedDefaults,
-  OperationDefaults: importedDefaults,
-  NodeAttributes: ({ attributes, utilization }) => ({
-    before: {
-      attributes: asStrings(attributes),
-      utilization: asStrings(utilization),
-    },
-  }),
-};
-
-type AttributeValues = Parameters<typeof asStrings>[0];
-type Settings = Partial<
-  Record<
-    "properties" | "values" | "attributes" | "utilization",
-    AttributeValues
-  >
-> & { readonly rule?: string };
-
-/**
- * Marks a constraint as imported, because an import cannot know which of its resources the program owns. See
- * resources/constraints/ownership.ts.
- */
-function importedConstraint(): Properties {
-  return { isImported: true };
-}
-
-function importedDefaults({ values, rule }: Settings): Properties {
-  return { before: asStrings(values), spelledRule: rule };
-}
 
 /**
  * Returns the state of a resource that declares the CIB object exactly as it is.
@@ -117,7 +35,8 @@ export async function readImportedState(
   className: string,
   id: string,
 ): Promise<Properties> {
-  const { traits, normalize } = resourceTypeFor(className).type;
+  const { traits, normalize, importPrimitive, importedOutputs } =
+    resourceTypeFor(className).type;
   if (traits.managesFiles)
     throw new PacemakerError(
       "validation",
@@ -126,15 +45,16 @@ export async function readImportedState(
     );
   const { cib } = await observeShared(session);
   const primitive = cib.primitives.get(id);
-  const inputs = primitive && primitiveConverters[className]?.(primitive);
+  const inputs = primitive && importPrimitive?.(primitive);
   const declaration = inputs
     ? { id, inputs }
     : findDeclaration(cib, className, id);
-  return {
-    ...normalize({ ...declaration.inputs, resourceId: declaration.id }),
-    ...extraStateFields[className]?.(declaration.inputs),
+  const imported = {
+    ...declaration.inputs,
+    resourceId: declaration.id,
     connection: session.connection,
   };
+  return { ...normalize(imported), ...importedOutputs?.(imported) };
 }
 
 /**
@@ -213,28 +133,6 @@ export function markLikelySecrets(
     );
   return isSecretInput(name, value, parentName) ? wrapSecret(value) : value;
 }
-
-const memberInputs = ({ group, meta }: Primitive): Inputs => ({
-  group,
-  meta: declarableMeta(meta),
-  monitorInterval: "",
-});
-
-/**
- * Returns the meta attributes to declare. It omits `target-role`, which the operator controls, and our `pulumi-*`
- * marks.
- */
-const declarableMeta = (meta: Values): Inputs | undefined =>
-  toInputUnlessEmpty(
-    Object.fromEntries(
-      Object.entries(meta).filter(
-        ([name]) => name !== "target-role" && !name.startsWith("pulumi-"),
-      ),
-    ),
-  );
-
-const toInputUnlessEmpty = (values: Values): Inputs | undefined =>
-  Object.keys(values).length > 0 ? toTypedValues(values) : undefined;
 
 const listObjects = (cib: Cib): readonly ConvertedObject[] =>
   Object.values(convertObjects(cib, new Map())).flat();

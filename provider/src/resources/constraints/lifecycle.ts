@@ -182,6 +182,7 @@ type SharedMembers =
   | "delete"
   | "record"
   | "isRecordOutdated"
+  | "importedOutputs"
   | "normalize"
   | "traits";
 
@@ -236,6 +237,8 @@ export function constraintLifecycle<Inputs extends ConstraintInputs>(
 
   return {
     traits: constraintTraits,
+    // An import cannot know which of the constraint's resources the program owns. See ownership.ts.
+    importedOutputs: () => ({ isImported: true }),
 
     // Pacemaker stores scores as strings, so a numeric score must not differ from its string form.
     normalize: (inputs) =>

@@ -30,6 +30,7 @@ import {
   prefix,
   holdsUnknown,
 } from "../../lifecycle/schema";
+import { importedMemberInputs, importedValues } from "./importedInputs";
 import { readOptions } from "./optionSpellings";
 import { primitiveLifecycle } from "./lifecycle";
 import { verifyOnRefresh, verifyStarted } from "./verify";
@@ -133,6 +134,17 @@ export const floatingIp = define<FloatingIpOutputs>()({
     holdsUnknown(ip) || /^(lo|dummy)/.test(String(nic))
       ? undefined
       : String(ip),
+
+  importPrimitive(primitive) {
+    if (primitive.agent !== "ocf:heartbeat:IPaddr2") return undefined;
+    const { ip, cidr_netmask: netmask, nic, ...options } = primitive.options;
+    void [netmask, nic]; // `read` fills in these two inputs.
+    return {
+      ...importedMemberInputs(primitive),
+      ip,
+      options: importedValues(options),
+    };
+  },
 
   async read({ session, state }) {
     const { cib, status } = await observeShared(session);

@@ -30,6 +30,7 @@ import {
   id,
   text,
 } from "../../lifecycle/schema";
+import { importedMeta, importedValues } from "./importedInputs";
 import { readOptions } from "./optionSpellings";
 import { primitiveLifecycle } from "./lifecycle";
 import { operationsSchema, declaredOperations } from "./operationsSchema";
@@ -93,6 +94,17 @@ export const primitive = define<PrimitiveOutputs>()({
     String(agent).startsWith("systemd:")
       ? "if systemd is not already running it on any node"
       : undefined,
+
+  // `operations` is omitted: pcs has written the agent's defaults to the CIB, and undeclared operations stay unchanged.
+  importPrimitive: ({ agent, group, meta, options }) =>
+    agent.startsWith("stonith:")
+      ? undefined
+      : {
+          agent: shortAgentName(agent),
+          group,
+          meta: importedMeta(meta),
+          options: importedValues(options),
+        },
 
   async previewChange({ session, inputs, previous, isReplacement }) {
     await lifecycle.previewChange({

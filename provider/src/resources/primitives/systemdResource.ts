@@ -82,6 +82,7 @@ import {
   unit,
   withoutColdStandby,
 } from "../../lifecycle/schema";
+import { importedMemberInputs } from "./importedInputs";
 import { verifyStarted } from "./verify";
 import {
   postfixInstanceOfResource,
@@ -144,13 +145,17 @@ export const systemdResource = define<
     `is a SystemdResource, which runs its unit on one node, and stops and disables it on the others. ` +
     `Declare a Primitive with agent "systemd:${unit}" instead, and clone that.`,
 
+  importPrimitive(primitive) {
+    if (!primitive.agent.startsWith("systemd:")) return undefined;
+    const unit = shortUnitName(primitive.agent.slice("systemd:".length));
+    return { ...importedMemberInputs(primitive), unit };
+  },
+
   normalize(inputs: Properties): Properties {
     const { unit: name } = inputs;
-    const { reportCrashes, ...cibWithoutReplaced } = inputs;
+    const { reportCrashes, ...otherInputs } = inputs;
     return {
-      ...withoutColdStandby(
-        reportCrashes === false ? cibWithoutReplaced : inputs,
-      ),
+      ...withoutColdStandby(reportCrashes === false ? otherInputs : inputs),
       ...(typeof name === "string"
         ? { unit: name.replace(/(?<=.)\.service$/, "") }
         : {}),

@@ -160,6 +160,7 @@ export const clusterProperties = define<SettingsOutputs>()({
   ...lifecycle,
 
   cibSection: "crm_config",
+  importedOutputs: ({ properties }) => ({ before: asStrings(properties) }),
 
   async read({ session, state }) {
     const { cib } = await observeShared(session);

@@ -131,6 +131,10 @@ function defineDefaultsType(
     schema: schemaFor(validateValues),
     ...lifecycle,
     nodeInputs: defaultsNodes(scope),
+    importedOutputs: ({ values, rule }) => ({
+      before: asStrings(values),
+      spelledRule: rule,
+    }),
 
     async awaitReady({ session, inputs, applied }) {
       await lifecycle.awaitReady({ session, inputs, applied });

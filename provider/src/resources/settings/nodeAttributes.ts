@@ -152,6 +152,12 @@ export const nodeAttributes = define<NodeAttributesOutputs>()({
 
   cibSection: "nodes",
   nodeInputs: attributeNodes,
+  importedOutputs: ({ attributes, utilization }) => ({
+    before: {
+      attributes: asStrings(attributes),
+      utilization: asStrings(utilization),
+    },
+  }),
 
   async read({ session, state }) {
     const { cib } = await observeShared(session);

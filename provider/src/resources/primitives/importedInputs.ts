@@ -1,0 +1,27 @@
+/** Converts parts of a primitive in the CIB to inputs, for `pulumi import`. */
+import type { Properties } from "../../lifecycle/resourceType";
+import type { Primitive } from "../../model/cib";
+import { toTypedValues } from "../../model/typedValues";
+
+type Values = Readonly<Record<string, string>>;
+
+/** Returns the inputs that FloatingIp and SystemdResource share. `read` fills in the monitor interval. */
+export function importedMemberInputs({ group, meta }: Primitive): Properties {
+  return { group, meta: importedMeta(meta), monitorInterval: "" };
+}
+
+/** Omits `target-role`, which the operator controls, and our `pulumi-*` marks. */
+export function importedMeta(meta: Values): Properties | undefined {
+  return importedValues(
+    Object.fromEntries(
+      Object.entries(meta).filter(
+        ([name]) => name !== "target-role" && !name.startsWith("pulumi-"),
+      ),
+    ),
+  );
+}
+
+/** Returns undefined if there are no values, so that the program omits the input. */
+export function importedValues(values: Values): Properties | undefined {
+  return Object.keys(values).length > 0 ? toTypedValues(values) : undefined;
+}
