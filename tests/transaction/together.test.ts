@@ -141,3 +141,18 @@ test("if every node loses its connection, a blocked change is rejected together 
   );
   assert.deepEqual(fake.commits, []);
 });
+
+test("a delete follows the other changes of its transaction, which may still refer to the resource", async () => {
+  const fake = new FakeCluster();
+  await make(fake, "b");
+  const session = handle(fake);
+  await Promise.all([
+    transact(session, "delete b", () => [["resource", "delete", "b"]], {
+      deletesResource: true,
+    }),
+    transact(session, "hold b", () => [["resource", "meta", "b", "held=1"]]),
+  ]);
+  assert.deepEqual(fake.commits.slice(1), [
+    ["resource meta b held=1", "resource delete b"],
+  ]);
+});

@@ -35,6 +35,7 @@ import {
   waitUntilStopped,
 } from "./stop";
 import { waitForDependentDeletes } from "./deleteOrder";
+import type { Plan } from "../cluster/transaction/changes";
 import { transact } from "../cluster/transaction/transact";
 import {
   membersCreatedInBatch,
@@ -172,7 +173,7 @@ async function removeStopped(
   ownClone: string | undefined,
 ): Promise<"removed" | "retry"> {
   let mustRetry = false;
-  await transact(session, `delete ${id}`, (observation, createdInBatch) => {
+  const plan: Plan = (observation, createdInBatch) => {
     const { cib, status } = observation;
     mustRetry = false;
     assertRemovable(cib, id, ownGroup, ownClone);
@@ -202,7 +203,8 @@ async function removeStopped(
         ? deletePrimitiveByXPathCommands(cib, id)
         : [deletePrimitiveCommand(cib, id)]),
     ];
-  });
+  };
+  await transact(session, `delete ${id}`, plan, { deletesResource: true });
   return mustRetry ? "retry" : "removed";
 }
 

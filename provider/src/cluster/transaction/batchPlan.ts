@@ -64,8 +64,20 @@ export function planBatch(
     if (isCreateDropped) continue;
     for (const change of unsettled) blockChange(change);
     for (const { change } of planned) unblockChange(change);
-    return planned;
+    return withDeletesLast(planned);
   }
+}
+
+/**
+ * All plans see the CIB from before the transaction, so one may refer to a resource that another one deletes. For
+ * example, the delete of a constraint adds holds. After the resource's delete each such command would be refused, and
+ * the batch would be staged again. Before it, the delete removes these references with the others.
+ */
+function withDeletesLast(planned: readonly PlannedChange[]): PlannedChange[] {
+  return [
+    ...planned.filter(({ change }) => !change.deletesResource),
+    ...planned.filter(({ change }) => change.deletesResource),
+  ];
 }
 
 /** Returns the changes whose needed objects exist or are created by an earlier change in the result. */
