@@ -26,8 +26,10 @@ export async function hasReportedFailure(lab: Lab, resource: string) {
   return status.includes(`name="fail-count-${resource}#asyncmon_0"`);
 }
 
-/** The number of reports that the script has logged on a node. */
-export async function loggedReports(lab: Lab, node: string) {
+/** Returns a function that counts the reports that a node has logged from now on. A lab's reset keeps the journal. */
+export async function watchReports(lab: Lab) {
   const count = `journalctl --sync; journalctl -b -o cat | grep -c 'ended without a request' || true`;
-  return Number(await onNode(lab, node, "sh", "-c", count));
+  const before = await onEveryNode(lab, count);
+  return async (node: string) =>
+    Number(await onNode(lab, node, "sh", "-c", count)) - Number(before[node]);
 }

@@ -19,7 +19,7 @@ import {
   filesOnNodes,
   hasReportedFailure,
   installed,
-  loggedReports,
+  watchReports,
 } from "../harness/crashReport";
 
 const units = {
@@ -53,6 +53,7 @@ for (const suite of suitesOr("bookworm"))
       onNode(lab(), node, "sh", "-ec", script);
 
     test("reports only unrequested exits, and only on a node where Pacemaker manages the service", async (t) => {
+      const loggedReports = await watchReports(lab());
       await onEveryNode(lab(), `${writeUnits}systemctl daemon-reload`);
       const project = await makeProject(t, lab(), {
         program: program({ unit: "app-oneshot" }),
@@ -91,8 +92,8 @@ for (const suite of suitesOr("bookworm"))
         `systemctl start app-one; pcs node unmaintenance ${active}`,
       );
       await settle();
-      assert.equal(await loggedReports(lab(), active), 0);
-      assert.equal(await loggedReports(lab(), passive), 0);
+      assert.equal(await loggedReports(active), 0);
+      assert.equal(await loggedReports(passive), 0);
 
       await sh(
         active,
@@ -104,7 +105,7 @@ for (const suite of suitesOr("bookworm"))
       );
       await settle();
       await sh(await whereAre(lab(), ["app"]), "systemctl is-active app-one");
-      assert.equal(await loggedReports(lab(), active), 1);
+      assert.equal(await loggedReports(active), 1);
     });
 
     test("updates the drop-in after a change of unit or id, an offline node and a rollback", async (t) => {

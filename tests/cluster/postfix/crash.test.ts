@@ -23,7 +23,7 @@ import {
   filesOnNodes,
   hasReportedFailure,
   installed,
-  loggedReports,
+  watchReports,
 } from "../harness/crashReport";
 
 const program = (service: object, standby = "cold") => `
@@ -41,6 +41,7 @@ const masterOn = async (lab: Lab, node: string) =>
 
 /** Kills the master while a session is open, and waits for the next greeting. */
 async function crash(t: TestContext, lab: Lab, node: string) {
+  const loggedReports = await watchReports(lab);
   const prober = Prober.every(lab, 20);
   t.after(() => prober.stop());
   await prober.answered();
@@ -51,12 +52,13 @@ async function crash(t: TestContext, lab: Lab, node: string) {
   await prober.stop();
   t.diagnostic(`a killed master: ${prober.outage().toFixed(2)} s of outage`);
   assert.ok(await hasReportedFailure(lab, "smtp_service"));
-  assert.equal(await loggedReports(lab, node), 1);
+  assert.equal(await loggedReports(node), 1);
   return banner;
 }
 
 /** Moves the service by a standby of its node, which must not count as a failure. Its outage is printed for comparison. */
 async function move(t: TestContext, lab: Lab, node: string) {
+  const loggedReports = await watchReports(lab);
   const prober = Prober.every(lab, 20);
   t.after(() => prober.stop());
   await prober.answered();
@@ -65,7 +67,7 @@ async function move(t: TestContext, lab: Lab, node: string) {
   await prober.stop();
   t.diagnostic(`a planned move: ${prober.outage().toFixed(2)} s of outage`);
   await onNode(lab, node, "pcs", "node", "unstandby", node, "--wait");
-  assert.equal(await loggedReports(lab, node), 0);
+  assert.equal(await loggedReports(node), 0);
 }
 
 for (const suite of suitesOr("bookworm"))
