@@ -126,16 +126,21 @@ for (const suite of suitesOr("trixie"))
       const parting = {
         bookworm: [
           "### On Debian 12, before the first of them has a stack",
-          `mx_service: postfix must not start ${mx} at boot, but it is the only unit that starts postfix@-.service there`,
+          // Both services have this conflict, and the preview ends at the one that Pulumi checks first.
+          `mx_service: postfix must not start ${mx} at boot, but it is the only unit that starts ${smtp}.service there`,
+          `smtp_service: postfix must not start ${smtp} at boot, but it is the only unit that starts ${mx}.service there`,
         ],
         trixie: [
           "### On Debian 13, where the usual one runs too",
           "mx_service: systemd stops postfix@mx.service whenever postfix.service stops",
         ],
       } as const;
-      const [heading, words] = parting[suite];
+      const [heading, ...messages] = parting[suite];
+      const { output } = await project.preview();
+      const text = output.replace(/\s+/g, " ");
       assert.ok(
-        (await project.preview()).output.replace(/\s+/g, " ").includes(words),
+        messages.some((message) => text.includes(message)),
+        output,
       );
       await onEveryNode(lab(), linesBelow(heading));
 
