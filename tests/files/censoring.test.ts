@@ -55,3 +55,12 @@ test("a secret is redacted even if its letter case differs or it is truncated", 
     '"[secret]" "[secret]..." wait...',
   );
 });
+
+test("the BEGIN and END lines of a PEM file are not secret, but the lines between them are", () => {
+  const pem =
+    "-----BEGIN PRIVATE KEY-----\nQ2FuYXJ5\n-----END PRIVATE KEY-----\n";
+  assert.equal(
+    shown(pem, printing("private/auth Q2FuYXJ5")),
+    "private/auth [secret]",
+  );
+});

@@ -108,6 +108,15 @@ const refused: [string, object, RegExp][] = [
     /master fails[^]*fatal: .*submision/,
   ],
   [
+    // The master does not expand parameters there.
+    "a service whose name refers to a parameter",
+    {
+      main: { where: "2525", smtpd_banner: "$myhostname $where" },
+      master: { "$where/inet": smtpd() },
+    },
+    /master fails[^]*fatal: .*\$where/,
+  ],
+  [
     "a misspelt restriction that only remote clients meet",
     { main: { smtpd_recipient_restrictions: typo } },
     /unknown smtpd restriction: "reject_unauth_destinaton"/,
@@ -196,10 +205,6 @@ const passed: [string, object, RegExp?][] = [
           "reject_rbl_client list.example.invalid, reject_unknown_sender_domain, reject_unknown_client_hostname, reject_unverified_recipient",
       },
     },
-  ],
-  [
-    "a service whose name refers to a parameter",
-    { main: { where: "192.0.2.25:2525" }, master: { "$where/inet": smtpd() } },
   ],
   [
     "a refusal by policy",

@@ -171,6 +171,8 @@ def secrets_of(file):
         return []
     # Read in the way in which the words of a tool are, or the two would not be alike.
     content = bytes_of(file["content"]).decode("utf-8", "replace")
+    # The lines that enclose a PEM block are the same for every key, and their words occur in ordinary messages.
+    content = re.sub(r"-----(BEGIN|END) [A-Z0-9 ]+-----", " ", content)
     return re.findall(r"[^\s=:,;\"'<>]{5,}", content) + re.findall(r"\S{5,}", content)
 
 

@@ -62,9 +62,6 @@ def read_configuration(folder: str) -> Configuration:
         name, kind, *columns, program, arguments = (line.split(None, 8) + [""])[:9]
         prefix = f"{name}/{kind}/"
         own = {key[len(prefix) :]: value for key, value in options.items() if key.startswith(prefix)}
-        if "$" in name:
-            # The master expands the name of a service. postconf expands only parameters, so we lend it one.
-            name = "".join(read("-osmtpd_banner=" + name, "-hx", "smtpd_banner"))
         if not is_disabled(name, kind, settings["master_service_disable"]):
             services.append(Service(name, kind, columns, program, arguments, {**settings, **own}))
     return Configuration(settings, services)
