@@ -121,7 +121,10 @@ function transitionOf(lines: string[]): Transition {
     const [from = [], to = from] = details
       .split("->")
       .map((side) => side.trim().split(/\s+/));
-    const node = to.at(-1)!;
+    // The role may stand before or after the node.
+    const node = to
+      .filter((word) => !/^(Promoted|Unpromoted)$/.test(word))
+      .at(-1)!;
     if (to.includes("Stopped")) continue;
     const instance = {
       id: withoutInstance(name),

@@ -323,6 +323,34 @@ describe("a constraint", () => {
     ]);
   });
 
+  test("gives a new set an id that no remaining set has", () => {
+    // pcs has removed the second set together with its only resource.
+    const rest = madeSets.replace(/<resource_set id="sets_set-1".*_set>/, "");
+    const [first] = sets.sets!;
+    const next = {
+      ...sets,
+      sets: [first!, { resources: ["d"], attributes: {} }],
+    };
+    assert.deepEqual(plan(cib(rest), next, sets), [
+      replaced("sets", madeSets.replace(`id="c"`, `id="d"`)),
+    ]);
+  });
+
+  test("gives a changed rule an id that no remaining rule has", () => {
+    const rule = (id: string, attribute: string) =>
+      `<rule id="${id}" score="5"><expression id="${id}-expr" attribute="${attribute}" operation="defined"/></rule>`;
+    const defined = (attribute: string): DeclaredConstraint => ({
+      ...ruled,
+      rule: { text: `defined ${attribute}`, attributes: { score: "5" } },
+    });
+    const found = `<rsc_location id="near" rsc="a">${rule("near-rule", "other")}${rule("own", "x")}</rsc_location>`;
+    const [command] = plan(cib(found), defined("y"), defined("x"));
+    assert.deepEqual(command!.match(/(?<=<rule id=")[^"]+/g), [
+      "near-rule",
+      "near-rule-1",
+    ]);
+  });
+
   test("replaces a score attribute with the declared score", () => {
     const expression = `<expression id="e" attribute="x" operation="defined"/>`;
     const found = (score: string) =>

@@ -244,3 +244,15 @@ for (const suite of ["bookworm", "trixie"])
       );
     });
   });
+
+test("the node of a moved instance is found if its role follows the node", () => {
+  const log = [
+    "pacemaker-schedulerd[58] notice: Actions: Move  p_db:1  ( node-02 -> node-01 Unpromoted )",
+    "pacemaker-schedulerd[58] notice: Calculated transition 6",
+    "pacemaker-controld[59] info: Processing graph 6",
+    "pacemaker-controld[59] notice: Initiating start operation p_db_start_0 on node-01",
+  ].map((line) => `Dec 27 10:34:38.737 node-02 ${line}`);
+  assert.deepEqual(readLogs([log.join("\n")]).actions[0]!.situation.placed, [
+    { id: "p_db", node: "node-01", isPromoted: false },
+  ]);
+});

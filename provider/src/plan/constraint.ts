@@ -476,19 +476,6 @@ function buildConstraintElement(
   existing: Constraint | undefined,
 ): XmlElement {
   const { id, kind, rule, sets } = declared;
-  const ownIds = new Set(
-    [...(existing ? descendants(existing.element) : [])].map(
-      ({ attributes }) => attributes.id,
-    ),
-  );
-  let usedIds: Map<string, string> | undefined;
-  const allocateId = (preferredId: string): string => {
-    // Copy the id map lazily: most constraints need no new id, and the map has an entry for every id in the CIB.
-    usedIds ??= new Map([...cib.ids].filter(([usedId]) => !ownIds.has(usedId)));
-    const newId = unusedId({ ...cib, ids: usedIds }, preferredId);
-    usedIds.set(newId, "");
-    return newId;
-  };
   const spellForSchema = roleNameTranslator(cib);
   const undeclaredDefining = definingAttributes[kind].filter(
     (name) => !(name in declared.attributes),
@@ -507,20 +494,13 @@ function buildConstraintElement(
     name: `rsc_${kind}`,
     attributes,
     children: [
-      ...buildRuleElements(
-        rule,
-        previous,
-        existing,
-        id,
-        allocateId,
-        spellForSchema,
-      ),
+      ...buildRuleElements(cib, rule, previous, existing, id, spellForSchema),
       ...buildSetElements(
         sets,
         previous,
         existing,
         id,
-        allocateId,
+        idAllocator(cib),
         spellForSchema,
       ),
       // Keep all other child elements. Undeclared rules and sets are not copied here, because they would change what
@@ -529,6 +509,30 @@ function buildConstraintElement(
         ({ name }) => !["rule", "resource_set"].includes(name),
       ),
     ],
+  };
+}
+
+/**
+ * Returns a function that allocates ids which the CIB does not use.
+ *
+ * @param replaced the elements that the change removes. Their ids may be used again.
+ */
+function idAllocator(
+  cib: Cib,
+  replaced: readonly XmlElement[] = [],
+): (preferredId: string) => string {
+  const freedIds = new Set(
+    replaced
+      .flatMap((element) => [element, ...descendants(element)])
+      .map(({ attributes }) => attributes.id),
+  );
+  let usedIds: Map<string, string> | undefined;
+  return (preferredId) => {
+    // Copy the id map lazily: most constraints need no new id, and the map has an entry for every id in the CIB.
+    usedIds ??= new Map([...cib.ids].filter(([id]) => !freedIds.has(id)));
+    const newId = unusedId({ ...cib, ids: usedIds }, preferredId);
+    usedIds.set(newId, "");
+    return newId;
   };
 }
 
@@ -576,28 +580,30 @@ function mergeAttributes(
  * added outside Pulumi are kept.
  */
 function buildRuleElements(
+  cib: Cib,
   rule: DeclaredConstraint["rule"],
   previous: PreviousConstraint | undefined,
   existing: Constraint | undefined,
   id: string,
-  allocateId: (preferredId: string) => string,
   spellForSchema: (name: string, value: string) => string,
 ): XmlElement[] {
   if (!rule) return [];
   // Also look for the new text, in case an earlier attempt has already applied this change.
   const texts = [previous?.rule?.text ?? rule.text, rule.text];
   const existingRule = findDeclaredRule(existing?.element, texts);
+  const existingRules = children(existing?.element, "rule");
+  // If no rule was declared before, as on adoption, the declared rule replaces all existing rules.
+  const keepsOthers = existingRule && previous?.rule;
   const desiredRule = buildRuleElement(
     rule,
     previous,
     existingRule,
     id,
-    allocateId,
+    idAllocator(cib, keepsOthers ? [existingRule] : existingRules),
     spellForSchema,
   );
-  // If no rule was declared before, as on adoption, the declared rule replaces all existing rules.
-  return existingRule && previous?.rule
-    ? children(existing?.element, "rule").map((element) =>
+  return keepsOthers
+    ? existingRules.map((element) =>
         element === existingRule ? desiredRule : element,
       )
     : [desiredRule];
