@@ -7,6 +7,7 @@ import {
   transactBlocked,
 } from "../../provider/src/cluster/transaction/transact";
 import { PacemakerError } from "../../provider/src/common/errors";
+import { asResourceDeletion } from "../../provider/src/pcs/commands";
 import { FakeCluster } from "./fakeCluster";
 import { sessionFor } from "../support/deployment";
 
@@ -142,17 +143,22 @@ test("if every node loses its connection, a blocked change is rejected together 
   assert.deepEqual(fake.commits, []);
 });
 
-test("a delete follows the other changes of its transaction, which may still refer to the resource", async () => {
+test("deletions follow all other commands of a transaction, which may still refer to the deleted resources", async () => {
   const fake = new FakeCluster();
-  await make(fake, "b");
+  await Promise.all([make(fake, "a"), make(fake, "b")]);
   const session = handle(fake);
+  const deletion = (id: string) =>
+    asResourceDeletion([["resource", "delete", id]]);
   await Promise.all([
-    transact(session, "delete b", () => [["resource", "delete", "b"]], {
-      deletesResource: true,
-    }),
-    transact(session, "hold b", () => [["resource", "meta", "b", "held=1"]]),
+    transact(session, "delete b", () => deletion("b")),
+    transact(session, "delete a", () => [
+      ["resource", "meta", "b", "held=1"],
+      ...deletion("a"),
+    ]),
   ]);
-  assert.deepEqual(fake.commits.slice(1), [
-    ["resource meta b held=1", "resource delete b"],
+  assert.deepEqual(fake.commits.at(-1), [
+    "resource meta b held=1",
+    "resource delete b",
+    "resource delete a",
   ]);
 });

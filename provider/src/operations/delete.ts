@@ -17,6 +17,7 @@ import {
   idsWaitingOnlyFor,
 } from "../model/staging";
 import { findHotStandby } from "../model/hotStandby";
+import { asResourceDeletion } from "../pcs/commands";
 import { diagnoseNotStopped } from "../diagnosis/explain";
 import type { ClusterStatus } from "../model/status";
 import { observeRecent } from "../cluster/cibReader";
@@ -198,13 +199,15 @@ async function removeStopped(
     const emptied = findEmptiedGroup(cib, [id]);
     return [
       ...holdDependents(session, observation, id, createdInBatch),
-      ...removeFromTagsCommands(cib, ...(emptied ? [emptied.id] : []), id),
-      ...(cib.hasTemplates
-        ? deletePrimitiveByXPathCommands(cib, id)
-        : [deletePrimitiveCommand(cib, id)]),
+      ...asResourceDeletion([
+        ...removeFromTagsCommands(cib, ...(emptied ? [emptied.id] : []), id),
+        ...(cib.hasTemplates
+          ? deletePrimitiveByXPathCommands(cib, id)
+          : [deletePrimitiveCommand(cib, id)]),
+      ]),
     ];
   };
-  await transact(session, `delete ${id}`, plan, { deletesResource: true });
+  await transact(session, `delete ${id}`, plan);
   return mustRetry ? "retry" : "removed";
 }
 

@@ -11,7 +11,18 @@ export type PcsCommand = readonly string[] & {
    * the command changes may already contain secrets.
    */
   readonly secrets?: readonly string[];
+  /** Whether the command is part of the deletion of a resource. A transaction runs these after all others. */
+  readonly deletesResource?: true;
 };
+
+/** Marks the commands that delete a resource and the references to it. */
+export function asResourceDeletion(
+  commands: readonly PcsCommand[],
+): PcsCommand[] {
+  return commands.map((command) =>
+    Object.assign([...command], command, { deletesResource: true } as const),
+  );
+}
 
 /** Returns a copy of the command that lists the values which must not appear in any message. */
 export function withSecrets(

@@ -64,20 +64,8 @@ export function planBatch(
     if (isCreateDropped) continue;
     for (const change of unsettled) blockChange(change);
     for (const { change } of planned) unblockChange(change);
-    return withDeletesLast(planned);
+    return planned;
   }
-}
-
-/**
- * All plans see the CIB from before the transaction, so one may refer to a resource that another one deletes. For
- * example, the delete of a constraint adds holds. After the resource's delete each such command would be refused, and
- * the batch would be staged again. Before it, the delete removes these references with the others.
- */
-function withDeletesLast(planned: readonly PlannedChange[]): PlannedChange[] {
-  return [
-    ...planned.filter(({ change }) => !change.deletesResource),
-    ...planned.filter(({ change }) => change.deletesResource),
-  ];
 }
 
 /** Returns the changes whose needed objects exist or are created by an earlier change in the result. */
@@ -125,15 +113,19 @@ function planChange(
   return [];
 }
 
-/** Returns the change that contributed the command at the given index of the batch. */
-export function changeOfCommand(
+/**
+ * Returns the commands of a batch in the order in which they run, each with its change. All plans see the CIB from
+ * before the transaction, so one may add a hold on a resource that another one deletes. The deletions therefore come
+ * last, and remove such references with the others. Otherwise each hold would be refused, and the batch staged again.
+ */
+export function orderCommands(
   planned: readonly PlannedChange[],
-  commandIndex: number,
-): Change {
-  let end = 0;
-  for (const { change, commands } of planned) {
-    end += commands.length;
-    if (commandIndex < end) return change;
-  }
-  throw new Error(`there is no command ${commandIndex} in the batch`);
+): { change: Change; command: PcsCommand }[] {
+  const all = planned.flatMap(({ change, commands }) =>
+    commands.map((command) => ({ change, command })),
+  );
+  return [
+    ...all.filter(({ command }) => !command.deletesResource),
+    ...all.filter(({ command }) => command.deletesResource),
+  ];
 }

@@ -35,8 +35,6 @@ export interface ChangeOptions {
   readonly group?: string | undefined;
   /** The id of the CIB object that the change creates. */
   readonly makes?: string;
-  /** Whether the change deletes a resource. Its commands then follow those of the other changes in the transaction. */
-  readonly deletesResource?: boolean;
   /** Returns the ids of the objects that the change depends on and that are missing from the given CIB. */
   readonly needs?: (cib: Cib) => readonly string[];
 }

@@ -35,7 +35,7 @@ import {
   blockChange,
   isChangeBlocked,
   unblockChange,
-  changeOfCommand,
+  orderCommands,
   planBatch,
   type PlannedChange,
 } from "./batchPlan";
@@ -258,7 +258,7 @@ async function runTransaction(
         remaining = planned.map(({ change }) => change);
         inTransaction.clear();
         for (const change of remaining) inTransaction.add(change);
-        return planned.flatMap(({ commands }) => commands);
+        return orderCommands(planned).map(({ command }) => command);
       });
     } catch (error) {
       throw unknownOutcome ? unverifiedPushError(unknownOutcome, error) : error;
@@ -272,7 +272,7 @@ async function runTransaction(
         // The command may fail only because of another change in the batch, such as one that deletes a group along with
         // its last member. Commit the others first, then plan the rejected change again. Changes of the same group with
         // a pre-commit hook go last, so that their hooks are skipped if it fails again.
-        const refused = changeOfCommand(planned, staged.refusedCommand);
+        const refused = orderCommands(planned)[staged.refusedCommand]!.change;
         const others = remaining.filter((change) => change !== refused);
         const dependents = others.filter((change) =>
           hookDependsOn(change, refused),
