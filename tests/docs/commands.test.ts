@@ -74,7 +74,7 @@ describe("docs/commands.md", () => {
 
   test("covers every command builder in at least one row", () => {
     // These functions do not build commands that change the configuration.
-    const others = ["formatCommand", "withSecrets"];
+    const others = ["asResourceDeletion", "formatCommand", "withSecrets"];
     const missing = makers.filter(
       ([name, value]) =>
         typeof value === "function" &&
