@@ -2,7 +2,7 @@
 
 type Value = string | number | boolean;
 
-/** Converts the text to a boolean or an integer if that converts back to exactly the same text. Otherwise keeps it. */
+/** Converts "true", "false" and integers such as "10". Other text stays a string, including "010" and "yes". */
 export function toTypedValue(text: string): Value {
   if (text === "true" || text === "false") return text === "true";
   const number = Number(text);

@@ -11,7 +11,7 @@ export type PcsCommand = readonly string[] & {
    * the command changes may already contain secrets.
    */
   readonly secrets?: readonly string[];
-  /** Whether the command is part of the deletion of a resource. A transaction runs these after all others. */
+  /** Whether the command deletes a resource or a reference to it. A transaction runs such commands last. */
   readonly deletesResource?: true;
 };
 

@@ -116,7 +116,7 @@ function planChange(
 /**
  * Returns the commands of a batch in the order in which they run, each with its change. All plans see the CIB from
  * before the transaction, so one may add a hold on a resource that another one deletes. The deletions therefore come
- * last, and remove such references with the others. Otherwise each hold would be refused, and the batch staged again.
+ * last, and remove those holds too. Otherwise each hold would be refused, and the batch would be staged again.
  */
 export function orderCommands(
   planned: readonly PlannedChange[],

@@ -5,12 +5,15 @@ import { toTypedValues } from "../../model/typedValues";
 
 type Values = Readonly<Record<string, string>>;
 
-/** Returns the inputs that FloatingIp and SystemdResource share. `read` fills in the monitor interval. */
+/**
+ * Returns the imported inputs that FloatingIp and SystemdResource have in common. `monitorInterval` is a placeholder,
+ * which the type's `read` handler replaces with the value from the CIB.
+ */
 export function importedMemberInputs({ group, meta }: Primitive): Properties {
   return { group, meta: importedMeta(meta), monitorInterval: "" };
 }
 
-/** Omits `target-role`, which the operator controls, and our `pulumi-*` marks. */
+/** Returns the `meta` input, without `target-role`, which the operator controls, and our `pulumi-*` marks. */
 export function importedMeta(meta: Values): Properties | undefined {
   return importedValues(
     Object.fromEntries(
@@ -21,7 +24,7 @@ export function importedMeta(meta: Values): Properties | undefined {
   );
 }
 
-/** Returns undefined if there are no values, so that the program omits the input. */
+/** Converts CIB attributes to an input. Returns undefined if there are none, so that the program omits the input. */
 export function importedValues(values: Values): Properties | undefined {
   return Object.keys(values).length > 0 ? toTypedValues(values) : undefined;
 }
