@@ -45,6 +45,23 @@ export function parseOperationHistory(text: string): PastOperation[] {
   return readOperationHistory(parseXml(text));
 }
 
+/** PCMK_OCF_UNKNOWN: the exit code that is recorded while an operation is still running. */
+const pendingExitCode = 193;
+
+/** Whether the node has recorded the result of any operation on the resource, such as a probe. */
+export function hasFinishedOperation(
+  history: readonly PastOperation[],
+  resource: string,
+  node: string,
+): boolean {
+  return history.some(
+    (operation) =>
+      operation.resource === resource &&
+      operation.node === node &&
+      operation.exitCode !== pendingExitCode,
+  );
+}
+
 function parseHistoryEntry(
   node: string,
   resource: XmlElement,

@@ -1,9 +1,12 @@
 /** Handles orphans: resources that still run although they are no longer in the CIB. */
+import { PacemakerError } from "../common/errors";
+import { poll } from "../common/poll";
 import type { Cib } from "../model/cib";
+import { hasFinishedOperation, parseOperationHistory } from "../model/history";
 import type { PcsCommand } from "../pcs/commands";
 import { diagnoseNotStopped } from "../diagnosis/explain";
 import { waitFor } from "../cluster/await/wait";
-import { cleanUpResource, observeRecent } from "../cluster/cibReader";
+import { cleanUpResource, observe, observeRecent } from "../cluster/cibReader";
 import { transact } from "../cluster/transaction/transact";
 import { describeFailures, assertStoppable, stopTimeoutSeconds } from "./stop";
 import type { ClusterSession } from "../session/clusterSession";
@@ -38,12 +41,12 @@ export async function restoreOrphan(
       ? []
       : recreateCommands(observation.cib);
   });
-  // Pacemaker does not stop the resource until its failure is cleaned up. After that, wait for the probes to find it
-  // again.
+  // Pacemaker does not stop the resource until its failure is cleaned up.
   await cleanUpResource(session, id);
+  await waitUntilProbed(session, id, resourceStatus.nodes);
   const { cib: restoredCib } = await observeRecent(session);
   await waitFor(session, {
-    description: `${id} to be probed`,
+    description: `${id} to settle after its probe`,
     resources: [id],
     timeoutSeconds: stopTimeoutSeconds,
     reached: () => true,
@@ -51,4 +54,30 @@ export async function restoreOrphan(
     explain: (currentStatus) =>
       diagnoseNotStopped(currentStatus, restoredCib, [id]),
   });
+}
+
+/**
+ * Waits until those of the nodes that are online have a result for the resource again. A cleanup erases the operation
+ * history, so a running resource is shown as stopped until its probe ends. crm_simulate does not list probes as actions.
+ */
+async function waitUntilProbed(
+  session: ClusterSession,
+  id: string,
+  nodes: readonly string[],
+): Promise<void> {
+  for await (const round of poll({ intervalMs: 100 })) {
+    const { fullXml, status } = await observe(session);
+    const history = parseOperationHistory(fullXml);
+    const unprobed = status.nodes
+      .filter(({ name, online }) => online && nodes.includes(name))
+      .map(({ name }) => name)
+      .filter((node) => !hasFinishedOperation(history, id, node));
+    if (unprobed.length === 0) return;
+    if (round.isPast(stopTimeoutSeconds))
+      throw new PacemakerError(
+        "timeout",
+        `${id} was not probed on ${unprobed.join(", ")} within ${stopTimeoutSeconds} s, so it may still run there. ` +
+          `Check "pcs status --full", and run this again.`,
+      );
+  }
 }

@@ -111,7 +111,10 @@ for (const suite of suitesOr("trixie"))
         "cibadmin --delete --xml-text '<primitive id=\"web_service\"/>'; crm_resource --wait",
       );
       await onNode(lab(), node, "systemctl", "is-active", "life-stuck");
+      // The delay makes the probe after the cleanup late. Until it ends, the cluster shows the service as stopped.
+      await pcs("crm_attribute --name transition-delay --update 2s");
       succeeded(await project.destroy());
+      await pcs("crm_attribute --name transition-delay --delete");
       await onNode(
         lab(),
         node,
