@@ -2,7 +2,14 @@
 
 import { parseArgs } from "node:util";
 
-import { isSuite, suites, type LabOptions, type Suite } from "./plan";
+import {
+  isSuite,
+  stages,
+  suites,
+  type LabOptions,
+  type Stage,
+  type Suite,
+} from "./plan";
 
 export type LabCommand =
   | { verb: "help" }
@@ -20,6 +27,7 @@ export class UsageError extends Error {}
 export const usage = `Usage: npm run lab -- COMMAND
 
   up      start a lab, or find it up     [--suite ${suites.join("|")}] [--nodes 3] [--name NAME]
+                                         [--stage ${stages.join("|")}]
   down    remove every trace of a lab    [--all]
   status  what is up, and how it is      [--json]
   reset   back to an empty cluster
@@ -35,6 +43,7 @@ const options = {
   suite: { type: "string" },
   name: { type: "string" },
   nodes: { type: "string" },
+  stage: { type: "string" },
   all: { type: "boolean", default: false },
   json: { type: "boolean", default: false },
   help: { type: "boolean", short: "h", default: false },
@@ -42,7 +51,7 @@ const options = {
 
 /** What each command takes besides --suite and --name. */
 const allowed: Record<string, readonly string[]> = {
-  up: ["nodes"],
+  up: ["nodes", "stage"],
   down: ["all"],
   status: ["json"],
   reset: [],
@@ -63,7 +72,7 @@ export function parseArguments(words: readonly string[]): LabCommand {
   }
   const known = allowed[verb];
   if (!known) throw new UsageError(`There is no command "${verb}".`);
-  for (const name of ["nodes", "all", "json"] as const) {
+  for (const name of ["nodes", "stage", "all", "json"] as const) {
     if (values[name] !== undefined && values[name] !== false) {
       if (!known.includes(name)) {
         throw new UsageError(`"${verb}" takes no --${name}.`);
@@ -96,7 +105,14 @@ export function parseArguments(words: readonly string[]): LabCommand {
     case "up":
       return {
         verb,
-        options: { suite, name: values.name, nodes: parseNodes(values.nodes) },
+        options: {
+          suite,
+          name: values.name,
+          nodes: parseNodes(values.nodes),
+          ...(values.stage !== undefined && {
+            stage: parseStage(values.stage),
+          }),
+        },
       };
     case "down":
       if (!values.all) return { verb, name };
@@ -126,6 +142,12 @@ function parseOptions(args: readonly string[]) {
 function parseSuite(text: string | undefined): Suite | undefined {
   if (text === undefined || isSuite(text)) return text;
   throw new UsageError(`--suite is ${suites.join(" or ")}, not "${text}".`);
+}
+
+function parseStage(text: string): Stage {
+  const stage = stages.find((known) => known === text);
+  if (stage) return stage;
+  throw new UsageError(`--stage is ${stages.join(", ")}, not "${text}".`);
 }
 
 function parseNodes(text: string | undefined): number | undefined {

@@ -18,46 +18,28 @@ import { withLock } from "./lock";
 import { basesDir } from "./paths";
 import type { Suite } from "./plan";
 import { withProgress } from "./progress";
-
-const packages = [
-  "systemd",
-  "systemd-sysv",
-  "dbus",
-  "iproute2",
-  "iputils-ping",
-  "procps",
-  "openssh-server",
-  "sudo",
-  "pacemaker",
-  "corosync",
-  "pcs",
-  "resource-agents",
-  "pacemaker-cli-utils",
-  "postfix",
-  "swaks",
-  "libnet-ssleay-perl",
-  "nginx-light",
-  "netcat-openbsd",
-  "nftables",
-  "libxml2-utils",
-];
+import { clusterRecipe, hookOption, type Recipe } from "./recipes";
 
 /** Half an hour is enough for a slow mirror; what takes longer is stuck. */
 const buildMs = 30 * 60_000;
 
-const recipe = join(__dirname, "recipe");
-const scripts = ["essential.sh", "customize.sh"];
-
 /** Changes whenever the base would come out differently (newer packages aside). */
-export function recipeHash(suite: Suite): string {
+export function recipeHash(suite: Suite, recipe = clusterRecipe): string {
+  const { packages, hooks } = recipe;
   const hash = createHash("sha256").update(JSON.stringify([suite, packages]));
-  for (const script of scripts) hash.update(readFileSync(join(recipe, script)));
+  for (const { script, args = [] } of hooks)
+    hash.update(readFileSync(script)).update(args.join(" "));
   return hash.digest("hex").slice(0, 12);
 }
 
+/** The name of a base without its hash. */
+const baseName = (suite: Suite, { prefix }: Recipe): string =>
+  `${prefix}${suite}`;
+
 /** Where the base of a suite stands, once it is built. */
-export function basePath(suite: Suite): string {
-  return join(basesDir(), `${suite}-${recipeHash(suite)}`);
+export function basePath(suite: Suite, recipe = clusterRecipe): string {
+  const name = `${baseName(suite, recipe)}-${recipeHash(suite, recipe)}`;
+  return join(basesDir(), name);
 }
 
 /** Returns the base of a suite, from the cache or freshly built. */
@@ -65,29 +47,32 @@ export async function ensureBase(
   suite: Suite,
   log: (line: string) => void,
   signal?: AbortSignal,
+  recipe = clusterRecipe,
 ): Promise<string> {
-  const base = basePath(suite);
+  const base = basePath(suite, recipe);
   if (existsSync(base)) return base;
+  const name = baseName(suite, recipe);
   const make = async () => {
     if (!existsSync(base)) {
-      removeLeftovers(suite);
-      log(`building the base of ${suite}, which takes a minute and is kept`);
-      await build(suite, base, log, signal);
+      removeLeftovers(name);
+      log(`building the base of ${name}, which takes a minute and is kept`);
+      await build(suite, recipe, log, signal);
     }
     return base;
   };
-  return withLock(`_base-${suite}`, make, { log, timeoutMs: buildMs, signal });
+  return withLock(`_base-${name}`, make, { log, timeoutMs: buildMs, signal });
 }
 
 /** Builds beside the cache's entries and renames at the end: an entry is whole or not there. */
 async function build(
   suite: Suite,
-  base: string,
+  recipe: Recipe,
   log: (line: string) => void,
   signal?: AbortSignal,
 ): Promise<void> {
   mkdirSync(basesDir(), { recursive: true, mode: 0o755 });
-  const dir = mkdtempSync(join(basesDir(), unfinished(suite)));
+  const name = baseName(suite, recipe);
+  const dir = mkdtempSync(join(basesDir(), unfinished(name)));
   try {
     const argv = [
       // Mounts and processes of its own: an interrupted build leaves only files behind.
@@ -95,36 +80,35 @@ async function build(
       ...["--pid", "--fork", "--kill-child", "--mount-proc"],
       ...["mmdebstrap", "--mode=root", "--variant=important"],
       "--format=directory",
-      `--include=${packages.join(",")}`,
-      `--essential-hook=${join(recipe, "essential.sh")}`,
-      `--customize-hook=${join(recipe, "customize.sh")}`,
+      `--include=${recipe.packages.join(",")}`,
+      ...recipe.hooks.map(hookOption),
       ...proxyOptions((await capture(["apt-config", "dump"])).stdout),
       suite,
       join(dir, "root"),
       ...(await debianMirror()),
     ];
-    await withProgress(`the base of ${suite}`, log, (onLine) =>
+    await withProgress(`the base of ${name}`, log, (onLine) =>
       // unshare itself holds back any milder signal while it waits; its end is the end of all processes in there.
       run(argv, { signal, killSignal: "SIGKILL", timeoutMs: buildMs, onLine }),
     );
-    renameSync(join(dir, "root"), base);
+    renameSync(join(dir, "root"), basePath(suite, recipe));
   } finally {
     rmSync(dir, { recursive: true, force: true });
   }
 }
 
-function unfinished(suite: Suite): string {
-  return `.building-${suite}-`;
+function unfinished(base: string): string {
+  return `.building-${base}-`;
 }
 
 /** Builds that were interrupted, and bases of older recipes that no running lab stands on. */
-function removeLeftovers(suite: Suite): void {
+function removeLeftovers(base: string): void {
   if (!existsSync(basesDir())) return;
   const mounts = unescaped(readFileSync("/proc/self/mountinfo", "utf8"));
   for (const name of readdirSync(basesDir())) {
     const path = join(basesDir(), name);
     const ours =
-      name.startsWith(unfinished(suite)) || name.startsWith(`${suite}-`);
+      name.startsWith(unfinished(base)) || name.startsWith(`${base}-`);
     if (ours && !mounts.includes(path)) {
       rmSync(path, { recursive: true, force: true });
     }

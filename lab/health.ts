@@ -2,7 +2,7 @@
 
 import { leaderOf } from "./cgroups";
 import { captureOnNode, portsOf } from "./containers";
-import type { NodePlan } from "./plan";
+import type { LabPlan, NodePlan } from "./plan";
 import { waitUntil, type WaitOptions } from "./wait";
 
 export interface ClusterView {
@@ -64,12 +64,12 @@ const services = new Map([
   [25, "Postfix"],
 ]);
 
-/** What a healthy lab still lacks, in words; undefined if nothing. */
-export async function findMissing(
+/** The first node that is down or does not listen on one of the ports, in words; undefined if there is none. */
+export function findSilentNode(
   lab: string,
   nodes: readonly NodePlan[],
-  ports: readonly number[] = [...services.keys()],
-): Promise<string | undefined> {
+  ports: readonly number[],
+): string | undefined {
   for (const node of nodes) {
     if (leaderOf(lab, node.name) === undefined) {
       return `${node.name} is down`;
@@ -80,6 +80,29 @@ export async function findMissing(
       return `${services.get(silent)} does not answer on ${node.name}`;
     }
   }
+  return undefined;
+}
+
+/** What a lab that is in use lacks. The nodes of a lab that came up without a cluster need only sshd. */
+export async function findMissingInUse({
+  name,
+  nodes,
+  stage,
+}: LabPlan): Promise<string | undefined> {
+  // Postfix may have been handed to the cluster, or stopped by a test: that is a matter for `reset`.
+  return stage
+    ? findSilentNode(name, nodes, [22])
+    : findMissing(name, nodes, [22, 2224]);
+}
+
+/** What a healthy lab still lacks, in words; undefined if nothing. */
+export async function findMissing(
+  lab: string,
+  nodes: readonly NodePlan[],
+  ports: readonly number[] = [...services.keys()],
+): Promise<string | undefined> {
+  const silent = findSilentNode(lab, nodes, ports);
+  if (silent !== undefined) return silent;
   // One after the other: while the first still waits, asking the others only slows them down.
   for (const node of nodes) {
     const view = await viewFrom(lab, node.name);

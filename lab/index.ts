@@ -3,6 +3,7 @@
 export { basePath } from "./base";
 export { labUp, prepareLabs, sshArgv, type Log } from "./up";
 export { labDown, labDownAtOnce } from "./down";
+export { rebuildMachine, waitBooted } from "./machines";
 export { labReset } from "./reset";
 export {
   cutNode,
@@ -18,4 +19,10 @@ export { labNames } from "./folder";
 export { labObstacles, obstaclesMessage, ObstaclesError } from "./host";
 export { inNamespace } from "./network";
 export { ownNamespace, relayTo, type Relay } from "./relay";
-export { planLab, suites, type LabOptions, type Suite } from "./plan";
+export {
+  planLab,
+  suites,
+  type LabOptions,
+  type Stage,
+  type Suite,
+} from "./plan";

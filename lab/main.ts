@@ -14,6 +14,7 @@ import { waitHealthy } from "./health";
 import { labObstacles, ObstaclesError } from "./host";
 import { requireLab, type Lab } from "./lab";
 import { withLock } from "./lock";
+import { waitBooted } from "./machines";
 import { inNamespace } from "./network";
 import { startNode } from "./nodes";
 import { labReset } from "./reset";
@@ -64,7 +65,9 @@ async function start(
   await withLock(lab.name, () => startNode(lab, command.node), { log });
   log(`waiting for ${command.node} to be online`);
   const started = lab.nodes.filter(({ name }) => name === command.node);
-  await waitHealthy(lab.name, started, { timeoutMs: 60_000 }, [22, 2224]);
+  await (lab.stage
+    ? waitBooted(lab, started)
+    : waitHealthy(lab.name, started, { timeoutMs: 60_000 }, [22, 2224]));
   log("online");
   return 0;
 }

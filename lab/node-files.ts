@@ -78,7 +78,7 @@ export async function writeNodeFiles(
 
   putMail(root, node);
   for (const home of ["root", "home/operator", "home/deploy"])
-    authorise(root, home, secrets);
+    authorise(root, home, secrets.publicKey);
   await allDone([makeHostKeys(root, node), setPassword(root)]);
 }
 
@@ -99,7 +99,7 @@ function putCluster(
 }
 
 /** Postfix as the package configures it for an Internet site, under the node's own name. */
-function putMail(root: string, node: NodePlan): void {
+export function putMail(root: string, node: NodePlan): void {
   const file = join(root, "etc/postfix/main.cf");
   const settings = readFileSync(file, "utf8").replace(
     /^myhostname\s*=.*$/m,
@@ -112,17 +112,20 @@ function putMail(root: string, node: NodePlan): void {
   });
 }
 
-function authorise(root: string, home: string, secrets: LabSecrets): void {
+export function authorise(root: string, home: string, publicKey: string): void {
   const { uid, gid } = statSync(join(root, home));
   const dir = join(root, home, ".ssh");
   mkdirSync(dir, { recursive: true, mode: 0o700 });
   chownSync(dir, uid, gid);
   const file = join(dir, "authorized_keys");
-  writeFileSync(file, secrets.publicKey, { mode: 0o600 });
+  writeFileSync(file, publicKey, { mode: 0o600 });
   chownSync(file, uid, gid);
 }
 
-async function makeHostKeys(root: string, node: NodePlan): Promise<void> {
+export async function makeHostKeys(
+  root: string,
+  node: NodePlan,
+): Promise<void> {
   await allDone(
     [["ed25519"], ["ecdsa", "-b", "256"], ["rsa", "-b", "2048"]].map(
       ([type, ...size]) =>

@@ -3,6 +3,13 @@
 export const suites = ["bookworm", "trixie"] as const;
 export type Suite = (typeof suites)[number];
 
+/**
+ * What the nodes have when the lab comes up. "cluster": they form a cluster. "installed": they have the packages, and each
+ * runs Debian's default one-node cluster. "bare": they have only a local source of the packages.
+ */
+export const stages = ["cluster", "installed", "bare"] as const;
+export type Stage = (typeof stages)[number];
+
 export const maxNodes = 9;
 export const networkPrefix = 24;
 export const clientName = "client";
@@ -20,6 +27,8 @@ export interface NodePlan {
 export interface LabPlan {
   name: string;
   suite: Suite;
+  /** Undefined stands for "cluster". */
+  stage?: Exclude<Stage, "cluster">;
   nodes: NodePlan[];
   /** The network namespace of the bridge and of the programs under test. */
   namespace: string;
@@ -29,6 +38,7 @@ export interface LabOptions {
   suite?: Suite;
   name?: string;
   nodes?: number;
+  stage?: Stage;
 }
 
 export function isSuite(text: string): text is Suite {
@@ -64,5 +74,9 @@ export function planLab(options: LabOptions = {}): LabPlan {
       namespace: namespaceOf(name, node),
     };
   });
-  return { name, suite, nodes, namespace: namespaceOf(name) };
+  const { stage = "cluster" } = options;
+  return {
+    ...{ name, suite, nodes, namespace: namespaceOf(name) },
+    ...(stage !== "cluster" && { stage }),
+  };
 }

@@ -14,6 +14,10 @@ import { nodeInterface } from "./plan";
 import { allDone, waitUntil } from "./wait";
 
 export async function labReset(lab: Lab): Promise<void> {
+  if (lab.stage)
+    throw new Error(
+      `Lab ${lab.name} came up without a cluster, and cannot be reset. Take it down and bring it up again.`,
+    );
   await withLock(lab.name, () => resetLab(lab));
 }
 

@@ -1,7 +1,7 @@
 /** What is up on this machine. */
 
 import { labNames } from "./folder";
-import { findMissing } from "./health";
+import { findMissingInUse } from "./health";
 import { describeLab, type Lab } from "./lab";
 
 export interface LabStatus {
@@ -21,7 +21,7 @@ export async function labStatus(name?: string): Promise<LabStatus[]> {
 async function statusOf(name: string): Promise<LabStatus> {
   const lab = describeLab(name);
   if (!lab) return { name, healthy: false, missing: "it is not up" };
-  const missing = await findMissing(name, lab.nodes, [22, 2224]);
+  const missing = await findMissingInUse(lab);
   return { name, lab, healthy: missing === undefined, missing };
 }
 
@@ -35,7 +35,7 @@ function oneText({ name, lab, healthy, missing }: LabStatus): string {
   if (!lab) return `${name}: ${health}`;
   return [
     `${name}: ${health}`,
-    `  suite      ${lab.suite}, pacemaker ${lab.versions.pacemaker}, pcs ${lab.versions.pcs}`,
+    `  suite      ${lab.suite}, ${lab.stage ? `started at the stage "${lab.stage}"` : `pacemaker ${lab.versions.pacemaker}, pcs ${lab.versions.pcs}`}`,
     `  nodes      ${lab.nodes.map((node) => `${node.name} ${node.address}`).join(", ")}`,
     `  namespace  ${lab.namespace} (${lab.clientAddress})`,
     `  key        ${lab.privateKeyPath}`,

@@ -14,10 +14,11 @@ import {
   refuseElsewhere,
   refuseForeign,
 } from "./folder";
-import { findMissing, waitHealthy } from "./health";
+import { findMissingInUse, waitHealthy } from "./health";
 import { installTools, labObstacles, ObstaclesError } from "./host";
 import { describeLab, type Lab } from "./lab";
 import { withLock } from "./lock";
+import { waitBooted, writeMachineFiles } from "./machines";
 import { inNamespace, makeNetwork } from "./network";
 import { makeSecrets, readHostKeys, writeNodeFiles } from "./node-files";
 import { baselineFile, labFile, nodePaths } from "./paths";
@@ -30,6 +31,7 @@ import {
   type LabPlan,
   type Suite,
 } from "./plan";
+import { bareRecipe, recipeOf } from "./recipes";
 import { allDone } from "./wait";
 
 export type Log = (line: string) => void;
@@ -82,6 +84,7 @@ function asItWas(options: LabOptions, there: Lab | undefined): LabOptions {
     name: options.name,
     suite: options.suite ?? there?.suite,
     nodes: options.nodes ?? there?.nodes.length,
+    stage: options.stage ?? there?.stage,
   };
 }
 
@@ -96,23 +99,22 @@ async function findFlaw(
       ? "the one that is there has not come up"
       : undefined;
   }
-  return (
-    mismatch(there, options) ??
-    // Postfix may have been handed to the cluster, or stopped by a test: that is a matter for `reset`.
-    (await findMissing(name, there.nodes, [22, 2224]))
-  );
+  return mismatch(there, options) ?? (await findMissingInUse(there));
 }
 
 /** What is asked for and is not so; what is not asked for counts as it is. */
 export function mismatch(
-  there: Pick<LabPlan, "suite" | "nodes">,
-  { suite, nodes }: LabOptions,
+  there: Pick<LabPlan, "suite" | "nodes" | "stage">,
+  { suite, nodes, stage }: LabOptions,
 ): string | undefined {
   if (suite !== undefined && suite !== there.suite) {
     return `it is one of ${there.suite}, and ${suite} is asked for`;
   }
   if (nodes !== undefined && nodes !== there.nodes.length) {
     return `its number of nodes is ${there.nodes.length}, and ${nodes} is asked for`;
+  }
+  if (stage !== undefined && stage !== (there.stage ?? "cluster")) {
+    return `it came up at another stage than "${stage}"`;
   }
   return undefined;
 }
@@ -122,7 +124,9 @@ async function build(
   log: Log,
   signal?: AbortSignal,
 ): Promise<Lab> {
-  const base = await ensureBase(plan.suite, log, signal);
+  const base = await ensureBase(plan.suite, log, signal, recipeOf(plan));
+  if (plan.stage === "installed")
+    await ensureBase(plan.suite, log, signal, bareRecipe);
   const dir = makeLabFolder(plan.name);
 
   log(`making ${plan.nodes.length} nodes of ${plan.suite} and their network`);
@@ -136,7 +140,9 @@ async function build(
     makeNetwork(plan),
     ...plan.nodes.map(async (node) => {
       const root = await mountRoot(plan.name, node.name, base);
-      await writeNodeFiles(root, plan, node, secrets);
+      await (plan.stage
+        ? writeMachineFiles(root, plan, node, secrets.publicKey)
+        : writeNodeFiles(root, plan, node, secrets));
     }),
   ]);
   const hostKeys = writeKnownHosts(plan, join(dir, "known_hosts"));
@@ -144,8 +150,12 @@ async function build(
   log("booting");
   signal?.throwIfAborted();
   await allDone(plan.nodes.map((node) => boot(plan.name, node)));
-  await waitFormed(plan, log, signal);
-  await settle(plan);
+  if (plan.stage) {
+    await waitBooted(plan, plan.nodes, signal);
+  } else {
+    await waitFormed(plan, log, signal);
+    await settle(plan);
+  }
 
   const lab: Lab = {
     ...plan,

@@ -1,0 +1,72 @@
+/** What goes into the base images: their packages, and the scripts that mmdebstrap runs. */
+
+import { join } from "node:path";
+
+import type { LabPlan } from "./plan";
+
+interface Hook {
+  readonly phase: "essential" | "customize";
+  readonly script: string;
+  /** Plain words that follow the path of the new root. */
+  readonly args?: readonly string[];
+}
+
+export interface Recipe {
+  /** The start of the base's folder name. */
+  readonly prefix: string;
+  readonly packages: readonly string[];
+  readonly hooks: readonly Hook[];
+}
+
+const script = (name: string): string => join(__dirname, "recipe", name);
+
+const systemPackages = [
+  ...["systemd", "systemd-sysv", "dbus", "iproute2", "iputils-ping"],
+  ...["procps", "openssh-server", "sudo"],
+];
+
+const clusterPackages = [
+  ...["pacemaker", "corosync", "pcs", "resource-agents"],
+  ...["pacemaker-cli-utils", "postfix"],
+];
+
+/** A machine with the cluster packages, Postfix and the tools of the tests. */
+export const clusterRecipe: Recipe = {
+  prefix: "",
+  packages: [
+    ...systemPackages,
+    ...clusterPackages,
+    ...["swaks", "libnet-ssleay-perl", "nginx-light", "netcat-openbsd"],
+    ...["nftables", "libxml2-utils"],
+  ],
+  hooks: [
+    { phase: "essential", script: script("essential.sh") },
+    { phase: "customize", script: script("customize.sh") },
+  ],
+};
+
+/** The folder of a bare machine's package source. */
+export const packageSource = "/srv/packages";
+
+/** A machine as a cloud provider delivers it: sshd and Python, and none of the cluster packages. */
+export const bareRecipe: Recipe = {
+  prefix: "bare-",
+  packages: [...systemPackages, "python3", "nftables"],
+  hooks: [
+    {
+      phase: "customize",
+      script: script("bare.sh"),
+      args: [...clusterPackages, "corosync-qdevice", "corosync-qnetd"],
+    },
+  ],
+};
+
+export const recipeOf = ({ stage }: Pick<LabPlan, "stage">): Recipe =>
+  stage === "bare" ? bareRecipe : clusterRecipe;
+
+/** Returns the option of mmdebstrap that runs a hook. A hook with arguments is a shell command. */
+export function hookOption({ phase, script, args }: Hook): string {
+  const quoted = `'${script.replaceAll("'", `'\\''`)}'`;
+  const command = args ? [quoted, '"$1"', ...args].join(" ") : script;
+  return `--${phase}-hook=${command}`;
+}
