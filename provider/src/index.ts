@@ -22,6 +22,16 @@ export {
   type SurvivalArgs,
 } from "./sdk/disruption";
 export {
+  Cluster,
+  type ClusterArgs,
+  type ClusterCredentials,
+  type ClusterNode,
+  type ClusterHostArgs,
+  type CorosyncOptions,
+  type QuorumDeviceArgs,
+  type TransportArgs,
+} from "./sdk/cluster";
+export {
   ClusterProperties,
   type ClusterPropertiesArgs,
 } from "./sdk/clusterProperties";

@@ -31,3 +31,4 @@ export const aclRole = handlersOf("aclRole");
 export const alert = handlersOf("alert");
 export const tag = handlersOf("tag");
 export const synchronizedFiles = handlersOf("synchronizedFiles");
+export const cluster = handlersOf("cluster");

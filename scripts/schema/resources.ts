@@ -43,18 +43,26 @@ export function resourceSpec(
     );
   const given = withMonitorsInput(declared);
   const own = checker.getPropertiesOfType(outputs);
-  // As an input it has the better words, and the type is the same.
-  const isInput = (name: string) => name in schemas;
+  // As an input it has the better words, and the type is the same. The exception is a list whose output extends it.
+  const isExtended = (name: string) =>
+    resourceTypeFor(type).type.declaredInputs !== undefined &&
+    own.some(
+      (one) =>
+        one.name === name && checker.isArrayType(checker.getTypeOfSymbol(one)),
+    );
+  const isInput = (name: string) => name in schemas && !isExtended(name);
   const shown = [
-    ...given.map((one) => ({
-      ...asOutput(one),
-      isRequired:
-        one.isRequired ||
-        own.some((it) => it.name === one.name && !types.mayBeMissing(it)),
-    })),
+    ...given
+      .filter(({ name }) => !isExtended(name))
+      .map((one) => ({
+        ...asOutput(one),
+        isRequired:
+          one.isRequired ||
+          own.some((it) => it.name === one.name && !types.mayBeMissing(it)),
+      })),
     ...own
       .filter(({ name }) => !isInput(name))
-      .map((one) => types.property(one, {})),
+      .map((one) => types.property(one, { secret: secrets(one.name) })),
   ];
   return {
     description,

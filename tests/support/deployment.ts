@@ -17,7 +17,7 @@ const urns = new WeakMap<object, string>();
 let current = { open: pool.openHost, deployment: create(pool.openHost) };
 
 function create(openHost: OpenHost, sink?: MessageSink): Deployment {
-  const transport = { openHost, readInSessions: pool.readInSessions };
+  const transport = { ...pool, openHost };
   return new Deployment({ transport, resourceTypes, sink });
 }
 

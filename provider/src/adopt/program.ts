@@ -46,17 +46,23 @@ const freeFormInputs =
  *
  * @param undeclared The objects that the program leaves out. They are listed in a comment at its end.
  * @param header Returns the text of the opening comment, given the secrets that the program reads.
+ * @param cluster The Cluster to declare first. All other resources then use its connection.
  */
 export function printProgram(
   sections: readonly ProgramSection[],
   undeclared: readonly Undeclared[],
   header: (secrets: readonly ConfigSecret[]) => string,
+  cluster?: Declaration,
 ): string {
   const statements = buildStatements(
     sections.flatMap(({ declarations }) => declarations),
   );
   const secrets: ConfigSecret[] = [];
-  const printStatement = createStatementPrinter(statements, secrets);
+  const printStatement = createStatementPrinter(
+    statements,
+    secrets,
+    cluster !== undefined,
+  );
   const sectionTexts = sections.flatMap(({ title, declarations }) => {
     const inSection = new Set(declarations);
     const sectionStatements = statements.filter(({ parts }) =>
@@ -79,6 +85,7 @@ export function printProgram(
     lineComment(header(secrets)),
     imports.join("\n"),
     ...(hasSecrets ? [`const config = new pulumi.Config();`] : []),
+    ...(cluster ? [printCluster(cluster)] : []),
     ...sectionTexts,
     ...(undeclaredComments.length > 0
       ? [
@@ -91,6 +98,28 @@ export function printProgram(
   ]
     .join("\n\n")
     .replace(/\n+$/, "\n");
+}
+
+const clusterVariable = "cluster";
+
+function printCluster({ id, inputs, left }: Declaration): string {
+  const toCode = (value: unknown): Code => {
+    if (Array.isArray(value)) return value.map(toCode);
+    if (typeof value === "string") return stringLiteral(value);
+    if (typeof value !== "object") return String(value);
+    return Object.fromEntries(
+      Object.entries(value as Inputs).map(([key, field]) => [
+        key,
+        toCode(field),
+      ]),
+    );
+  };
+  const args = [stringLiteral(id), toCode(inputs)];
+  return [
+    "// The cluster",
+    ...left.map(lineComment),
+    printNewStatement(clusterVariable, "pacemaker.Cluster", args),
+  ].join("\n");
 }
 
 /**
@@ -130,8 +159,12 @@ function splitIntoBlocks(statements: readonly Statement[]): Statement[][] {
 function createStatementPrinter(
   statements: readonly Statement[],
   secrets: ConfigSecret[],
+  hasCluster: boolean,
 ): (statement: Statement) => string {
   const allocateVariable = createNameAllocator();
+  const connection = hasCluster && {
+    connection: `${allocateVariable(clusterVariable)}.connection`,
+  };
   const allocateConfigKey = createNameAllocator();
   const referencedIds = findReferencedIds(statements);
   /** Maps the CIB id of each object printed so far to the expression that refers to it, such as `mail.group`. */
@@ -204,7 +237,7 @@ function createStatementPrinter(
     } = statement;
     const args = [
       stringLiteral(name),
-      toCode(inputs, statement),
+      { ...connection, ...(toCode(inputs, statement) as object) },
       ...(dependsOn.length > 0
         ? [{ dependsOn: dependsOn.map((id) => expressionsById.get(id)!) }]
         : []),

@@ -371,6 +371,7 @@ async function runStagingScript(
     commands,
     boundary,
     member.node,
+    cibXml.includes("<primitive "),
   );
 }
 

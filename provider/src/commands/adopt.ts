@@ -6,6 +6,7 @@ import {
   filterDeclarations,
   type AdoptedProgram,
 } from "../adopt";
+import { adoptCluster } from "../adopt/cluster";
 import { programHeader, type HeaderOptions } from "../adopt/header";
 import type { Declaration } from "../adopt/declaration";
 import { isHealthCheckDeclaration } from "../adopt/healthCheck";
@@ -47,7 +48,7 @@ import { resourceTypes } from "../resources/registry";
 import { Deployment } from "../session/deployment";
 
 export const adoptCommand = defineCommand({
-  usage: "[--out FILE [--force]] [CONNECTION] [ID...]",
+  usage: "[--cluster] [--out FILE [--force]] [CONNECTION] [ID...]",
   help: `adopt reads a cluster and writes a program that declares its current configuration, or
 only the objects that you name: "npx pulumi-pacemaker adopt --out index.ts". The program
 reads secrets from Pulumi config, and lists the commands that set them. Before writing,
@@ -58,12 +59,15 @@ output is redirected, it prints a program that throws.
   ID                   a resource, group, clone, constraint, tag, ... A resource
                        includes its group or clone, and the objects that refer only
                        to the selected resources
+  --cluster            also declare the cluster itself: its nodes and corosync's
+                       options. It needs root, or sudo, on every node
   --out FILE           write the program to FILE (default: standard output). If adopt
                        fails, FILE is left unchanged
   --force              replace FILE if it exists
 `,
   options: {
     ...connectionOptions,
+    cluster: { type: "boolean" },
     out: { type: "string" },
     force: { type: "boolean" },
   },
@@ -80,7 +84,7 @@ output is redirected, it prints a program that throws.
     const { program, changes } = await adopt(
       cli,
       connection,
-      ids,
+      { ids, withCluster: values.cluster === true },
       { identity, knownHosts, sshConfig },
       output,
     );
@@ -106,7 +110,7 @@ output is redirected, it prints a program that throws.
 async function adopt(
   cli: Cli,
   connection: Connection,
-  ids: readonly string[],
+  { ids, withCluster }: { ids: readonly string[]; withCluster: boolean },
   files: Omit<HeaderOptions, "hasChanges">,
   { err }: Output,
 ): Promise<{ program: string; changes: readonly string[] }> {
@@ -148,15 +152,21 @@ async function adopt(
       await withCrashReports(observation, selected),
     ),
   );
+  const cluster = withCluster ? await adoptCluster(session, node) : undefined;
   const changes = [
+    ...(cluster?.changes ?? []),
     ...inCluster,
     ...(await describeAgentChanges(session, result)),
   ];
-  const program = printProgram(result.sections, result.undeclared, (secrets) =>
-    programHeader(connection, secrets, trustedHostKeys, {
-      ...files,
-      hasChanges: changes.length > 0,
-    }),
+  const program = printProgram(
+    result.sections,
+    result.undeclared,
+    (secrets) =>
+      programHeader(connection, secrets, trustedHostKeys, {
+        ...files,
+        hasChanges: changes.length > 0,
+      }),
+    cluster?.declaration,
   );
   return { program, changes };
 }

@@ -21,7 +21,7 @@ function hostProblem(host: string): string | undefined {
   return undefined;
 }
 
-const hostSchema = z.string().superRefine((value, context) => {
+export const hostSchema = z.string().superRefine((value, context) => {
   const problem = hostProblem(value);
   if (problem) context.addIssue({ code: "custom", message: problem });
 });
@@ -130,5 +130,6 @@ export const connectionSchema: z.ZodType<Connection> = z
       return connectionSchema.optional();
     },
     sudo: z.boolean().optional(),
+    membershipId: z.string().optional(),
   })
   .superRefine(checkHostsAndKeys);

@@ -7,19 +7,21 @@ import {
 import { observe } from "../cluster/cibReader";
 import { PacemakerError } from "../common/errors";
 import { leaveAbandonedGroup } from "../operations/abandonedGroup";
+import { confirmNodeSetup } from "../operations/nodeSetup";
 import { providerText } from "../sdk/providerText";
 import type { ClusterSession } from "../session/clusterSession";
 import { errorWithoutStack, messageOf, toJson } from "./boundary";
 import { incomplete } from "./changedInputs";
-import type { HandlerContext } from "./context";
+import { setupKey, type HandlerContext } from "./context";
 import { waitsField } from "./orphanedWaits";
 import { reapplyDependents } from "./reapplyDependents";
-import type {
-  Applied,
-  Inputs,
-  Properties,
-  Request,
-  ResourceType,
+import {
+  IncompleteChangeError,
+  type Applied,
+  type Inputs,
+  type Properties,
+  type Request,
+  type ResourceType,
 } from "./resourceType";
 
 /** Applies the change. If the resource is left stopped for a dependent that Pulumi will not update, it applies that too. */
@@ -28,9 +30,22 @@ export function applyChange(
   type: ResourceType,
   inputs: Inputs,
   previous: Inputs | undefined,
+  urn: string | undefined,
 ): Promise<Applied<Properties>> {
   return session.pulumi.keepAliveDuring(async () => {
-    const applied = await type.apply({ session, inputs, previous });
+    const applied = await type
+      .apply({ session, inputs, previous, urn })
+      .catch((error: unknown) => {
+        if (!(error instanceof IncompleteChangeError)) throw error;
+        const state = { ...(previous ?? inputs), ...error.outputs };
+        throw partialError(type, state, messageOf(error.reason));
+      });
+    if (type.traits.setsUpNodes)
+      await confirmNodeSetup(
+        session,
+        setupKey(type, inputs),
+        (applied.outputs?.pendingNodes ?? []) as string[],
+      );
     if (previous && "group" in previous && !("group" in inputs))
       await leaveAbandonedGroup(session, inputs.resourceId);
     const isStaged =

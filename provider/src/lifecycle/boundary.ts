@@ -16,6 +16,10 @@ export function toJson(properties: object): Properties {
   return JSON.parse(JSON.stringify(properties)) as Properties;
 }
 
+/** Whether the error carries a state that Pulumi must store. */
+export const isPartialError = (error: unknown): boolean =>
+  error instanceof Error && "reasons" in error;
+
 /** Wraps a handler so that Pulumi prints only the message of an error, and no stack trace. */
 export function atBoundary<Arguments extends unknown[], Result>(
   handler: (...values: Arguments) => Promise<Result>,
@@ -24,8 +28,7 @@ export function atBoundary<Arguments extends unknown[], Result>(
     try {
       return await handler(...values);
     } catch (error) {
-      // A partial error carries the state that Pulumi must store.
-      if (error instanceof Error && "reasons" in error) throw error;
+      if (isPartialError(error)) throw error;
       throw Object.assign(errorWithoutStack(messageOf(error)), fieldsOf(error));
     }
   };

@@ -1,7 +1,7 @@
 /** Finds the inputs that differ between the state and the program, and whether the difference affects the cluster. */
 import { isDeepStrictEqual } from "node:util";
 import { holdsUnknown } from "./schema";
-import type { Properties, ResourceType } from "./resourceType";
+import type { Inputs, Properties, ResourceType } from "./resourceType";
 import { asInputs } from "./context";
 
 /** Inputs that control how the provider works. A change of only these inputs does not touch the cluster. */
@@ -23,10 +23,11 @@ export const incomplete = "incomplete";
 
 /** Returns the names of the inputs that differ, or that are unknown and so may differ. */
 export function changedInputs(
-  { inputNames }: ResourceType,
-  olds: Properties,
+  { inputNames, declaredInputs }: ResourceType,
+  state: Properties,
   news: Properties,
 ): string[] {
+  const olds = declaredInputs?.(state) ?? state;
   return inputNames.filter(
     (name) =>
       !restrictions.includes(name) &&
@@ -37,6 +38,19 @@ export function changedInputs(
 /** Whether any of the named inputs affects the cluster's configuration. */
 export function touchesCluster(names: readonly string[]): boolean {
   return names.some((name) => !providerOnlyInputs.includes(name));
+}
+
+/** Whether a node has joined the resource's Cluster since it was applied, and needs its files or its unit disabled. */
+export function hasNewNodes(
+  { traits }: ResourceType,
+  previous: Inputs,
+  { connection: { membershipId } }: Inputs,
+): boolean {
+  return (
+    traits.setsUpNodes === true &&
+    membershipId !== undefined &&
+    membershipId !== previous.connection.membershipId
+  );
 }
 
 /**

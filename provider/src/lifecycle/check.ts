@@ -15,7 +15,7 @@ import {
 } from "./context";
 import { pickKeptField } from "./keptResources";
 import { jumpHostRefusal } from "./jumpHosts";
-import { runPreflight } from "./preflight";
+import { previewFormation, runPreflight } from "./preflight";
 import { markChecked } from "./renames";
 import { recordReplaceOnChanges, recordReplacement } from "./replacements";
 import {
@@ -67,6 +67,14 @@ export async function check(
     previous,
   });
   if (conflict) return refused(conflict);
+
+  if (type.traits.formsCluster) {
+    // An existing Cluster is checked in `diff`, which has its recorded keys and nodes.
+    const isNew = Object.keys(previous).length === 0;
+    const refusal =
+      session && isNew && (await previewFormation(context, session, inputs));
+    return refusal ? refused(refusal) : result([]);
+  }
 
   const needsPreflight =
     !holdsUnknown(inputs) &&

@@ -29,3 +29,7 @@ export function sessionIfKnown(
 /** Identifies a resource's change to the batch window. */
 export const changeKey = ({ name }: ResourceType, inputs: Inputs): string =>
   `${name} ${inputs.resourceId}`;
+
+/** Identifies a resource that sets up nodes, in the marks of a Cluster. It is valid as a part of an id in the CIB. */
+export const setupKey = ({ name }: ResourceType, inputs: Inputs): string =>
+  `${name}-${inputs.resourceId}`;

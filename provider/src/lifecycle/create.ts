@@ -4,7 +4,7 @@ import { observeShared } from "../cluster/cibReader";
 import { recordChangeStart } from "../cluster/transaction/batchWindow";
 import { enforceMaxDisruption } from "../preview/disruption/preApplyGate";
 import { applyChange, finishChange, partialError } from "./apply";
-import { messageOf, withoutHiddenInputs } from "./boundary";
+import { isPartialError, messageOf, withoutHiddenInputs } from "./boundary";
 import { asInputs, changeKey, type HandlerContext } from "./context";
 import { confirmOwner } from "./renames";
 import { predecessorOf } from "./replacements";
@@ -14,7 +14,7 @@ export async function create(
   context: HandlerContext,
   news: Properties,
 ): Promise<{ id: string; outs: Properties }> {
-  const { deployment, type } = context;
+  const { deployment, type, urn } = context;
   const inputs = asInputs(withoutHiddenInputs(news));
   const id = inputs.resourceId;
   const session = deployment.session(inputs.connection);
@@ -27,19 +27,24 @@ export async function create(
     await enforceMaxDisruption(session, type, { inputs });
 
   // An adopted resource may stay stopped if it was stopped before, unless it is adopted in order to change it. Files do
-  // not need the CIB, and are delivered even if Pacemaker is not running.
+  // not need the CIB, and are delivered even if Pacemaker is not running. A Cluster has no CIB yet.
+  const { managesFiles, formsCluster } = type.traits;
   const stoppedBefore =
-    inputs.adopt === "update" || type.traits.managesFiles
+    inputs.adopt === "update" || managesFiles || formsCluster
       ? []
       : findStoppedMembers(await observeShared(session), id);
-  const applied = await applyChange(session, type, inputs, undefined).catch(
-    (error: unknown) => {
-      // If the object was created, it must get into the state, or no destroy would remove it.
-      throw journal.created.has(id)
-        ? partialError(type, inputs, messageOf(error))
-        : error;
-    },
-  );
+  const applied = await applyChange(
+    session,
+    type,
+    inputs,
+    undefined,
+    urn,
+  ).catch((error: unknown) => {
+    // If the object was created, it must get into the state, or no destroy would remove it.
+    throw journal.created.has(id) && !isPartialError(error)
+      ? partialError(type, inputs, messageOf(error))
+      : error;
+  });
   confirmOwner(context, inputs);
 
   const rollBack = async (): Promise<string> => {

@@ -1,11 +1,12 @@
 /** Pulumi's `delete`, which is also the first half of a replacement. */
 import { isSameCluster, userOf, type Connection } from "../common/connection";
 import { trackDelete } from "../operations/deleteOrder";
+import { withdrawNodeSetup } from "../operations/nodeSetup";
 import { enforceMaxDisruption } from "../preview/disruption/preApplyGate";
 import type { ClusterSession } from "../session/clusterSession";
 import type { Deployment } from "../session/deployment";
 import { withoutHiddenInputs } from "./boundary";
-import { asInputs, type HandlerContext } from "./context";
+import { asInputs, setupKey, type HandlerContext } from "./context";
 import { holdDependentsOnReplace } from "./holdDependents";
 import { isRenamed } from "./renames";
 import { successorOf } from "./replacements";
@@ -17,7 +18,10 @@ export async function deleteResource(
 ): Promise<void> {
   const { deployment, type, urn } = context;
   const stored = asInputs(withoutHiddenInputs(properties));
-  const session = currentSession(deployment, stored.connection);
+  // The connection of a Cluster has the keys of all its nodes, which that of another resource may lack.
+  const session = type.traits.formsCluster
+    ? deployment.session(stored.connection)
+    : currentSession(deployment, stored.connection);
   const state = { ...stored, connection: session.connection };
   const id = state.resourceId;
   if (isRenamed(context, state)) return;
@@ -36,6 +40,8 @@ export async function deleteResource(
     await session.pulumi.keepAliveDuring(() =>
       type.delete({ session, state, urn, isRollback: false }),
     );
+    if (type.traits.setsUpNodes && next?.resourceId !== id)
+      await withdrawNodeSetup(session, setupKey(type, state));
   });
 }
 

@@ -9,7 +9,7 @@ import { asInputs, sessionIfKnown, type HandlerContext } from "./context";
 import { hasKeptChanged, warnOfUnrecordedKept } from "./keptResources";
 import { hasDroppedConstraints } from "./orphanedWaits";
 import { hasStaleActiveNode, needsReconcile } from "./pendingWork";
-import { runPreflight } from "./preflight";
+import { previewFormation, runPreflight } from "./preflight";
 import { confirmOwner } from "./renames";
 import { isReplacedOn, recordReplacement } from "./replacements";
 import {
@@ -96,12 +96,20 @@ interface Difference {
  * @param session undefined while any input is unknown
  */
 async function previewResource(
-  { deployment, type }: HandlerContext,
+  context: HandlerContext,
   session: ClusterSession | undefined,
   { inputs, previous, changed, isReplacement }: Difference,
 ): Promise<void> {
+  const { deployment, type } = context;
   const { pulumi } = deployment;
   if (pulumi.previewWasShown()) return;
+  if (type.traits.formsCluster) {
+    const isChanged = changed.length > 0 || isUnfinished(type, previous);
+    if (!session || !isChanged || isRefresh(session)) return;
+    const refusal = await previewFormation(context, session, inputs, previous);
+    if (refusal) throw errorWithoutStack(messageOf(refusal));
+    return;
+  }
   const isShown = !pulumi.isForCliPreview();
   const hasWork = isUnfinished(type, previous) || touchesCluster(changed);
   if (session && hasWork && isShown && !isRefresh(session))

@@ -3,13 +3,15 @@ import {
   preflightTimeoutOf,
   findPreflightError,
 } from "../cluster/preflight/preflight";
+import { asPacemakerError } from "../cluster/nodes/nodeSet";
 import { trackMemberCheck } from "../cluster/transaction/changes";
 import type { PacemakerError } from "../common/errors";
 import type { ClusterSession } from "../session/clusterSession";
-import { asInputs } from "./context";
+import { asInputs, type HandlerContext } from "./context";
 import { allowPendingFiles } from "./providedFiles";
 import { predecessorOf } from "./replacements";
 import type { Inputs, Properties, ResourceType } from "./resourceType";
+import { holdsUnknown } from "./schema";
 
 /**
  * Returns the reason why the cluster does not allow the change. If no node answers, it warns and returns undefined.
@@ -35,4 +37,23 @@ export function runPreflight(
   );
   trackMemberCheck(session, inputs, refusal);
   return refusal;
+}
+
+/**
+ * Runs the preflight check of a type that forms the cluster. It has its own time limits, and does not need a cluster that
+ * answers. An update skips it, because `apply` starts with the same checks.
+ *
+ * @param previous the state, or undefined for a new resource
+ */
+export async function previewFormation(
+  { type, urn }: HandlerContext,
+  session: ClusterSession,
+  inputs: Inputs,
+  previous?: Inputs,
+): Promise<PacemakerError | undefined> {
+  if (holdsUnknown(inputs) || session.pulumi.engine?.isUpdating())
+    return undefined;
+  return type
+    .preflight({ session, inputs, previous, urn })
+    .then(() => undefined, asPacemakerError);
 }

@@ -14,10 +14,11 @@ export async function read(
   const current = await type.read({ session, state });
   if (current === undefined) return {};
   const props = toJson({ ...state, ...current });
+  const declared = type.declaredInputs?.(props) ?? props;
   const inputs = Object.fromEntries(
     type.inputNames
-      .filter((name) => props[name] !== undefined)
-      .map((name) => [name, props[name]]),
+      .filter((name) => declared[name] !== undefined)
+      .map((name) => [name, declared[name]]),
   );
   return { id, props, inputs };
 }

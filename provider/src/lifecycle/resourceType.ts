@@ -29,6 +29,8 @@ export interface Request<Given> {
 
 export interface ChangeRequest<Given, Previous> extends Request<Given> {
   readonly previous: Previous;
+  /** Undefined in a dry run, and if Pulumi's request did not reveal it. */
+  readonly urn?: string | undefined;
 }
 
 export interface StateRequest<State> {
@@ -54,6 +56,16 @@ export interface Applied<Outputs> {
   readonly outputs?: Outputs;
   /** The cluster status before the change, to find resources that the change has stopped. */
   readonly statusBefore?: ClusterStatus;
+}
+
+/** Thrown by `apply` if it has done a part of the change. The outputs are stored, so that the next run can finish it. */
+export class IncompleteChangeError extends Error {
+  constructor(
+    readonly reason: unknown,
+    readonly outputs: Properties,
+  ) {
+    super();
+  }
 }
 
 /** The handlers of a resource type. The functions in lifecycle/ call them with the steps that all types share. */
@@ -135,6 +147,8 @@ export interface NodeInputs {
 export interface TypeFacts<Given> {
   /** False if `resourceId` is not an id in the CIB, so that a resource of another type may have the same one. */
   readonly hasCibId?: false;
+  /** For a type with outputs that extend the inputs of the same name: returns the state with the inputs as declared. */
+  readonly declaredInputs?: (state: Properties) => Properties;
   /** The section of the CIB that holds the settings, if the resource has no element of its own. */
   readonly cibSection?: string;
   /** Returns the settings that only one resource may declare, in words: "the property stonith-enabled". */

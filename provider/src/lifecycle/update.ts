@@ -5,9 +5,15 @@ import { markClean } from "../operations/restore";
 import { enforceMaxDisruption } from "../preview/disruption/preApplyGate";
 import type { ClusterSession } from "../session/clusterSession";
 import { applyChange, awaitReady, finishChange, partialError } from "./apply";
-import { messageOf, toJson, withoutHiddenInputs } from "./boundary";
+import {
+  isPartialError,
+  messageOf,
+  toJson,
+  withoutHiddenInputs,
+} from "./boundary";
 import {
   changedInputs,
+  hasNewNodes,
   incomplete,
   isUnfinished,
   touchesCluster,
@@ -28,13 +34,15 @@ export async function update(
   olds: Properties,
   news: Properties,
 ): Promise<{ outs: Properties }> {
-  const { deployment, type } = context;
+  const { deployment, type, urn } = context;
   const inputs = asInputs(withoutHiddenInputs(news));
   const previous = asInputs(withoutHiddenInputs(olds));
   const session = deployment.session(inputs.connection);
   recordChangeStart(session, changeKey(type, inputs));
   await releaseDroppedHolds(session, previous, inputs);
   const hasWork =
+    type.traits.formsCluster === true ||
+    hasNewNodes(type, previous, inputs) ||
     isUnfinished(type, previous) ||
     needsReconcile(session, type, inputs) ||
     touchesCluster(changedInputs(type, previous, inputs));
@@ -43,13 +51,13 @@ export async function update(
 
   await enforceMaxDisruption(session, type, { inputs, previous });
   const { pushCount } = session.cibCache;
-  const applied = await applyChange(session, type, inputs, previous).catch(
+  const applied = await applyChange(session, type, inputs, previous, urn).catch(
     (error: unknown) => {
       const isPartlyDone =
         session.cibCache.pushCount !== pushCount ||
         error instanceof HalfAppliedError;
       // The old state is marked incomplete, so that the next update finishes the change or reverts it.
-      throw isPartlyDone
+      throw isPartlyDone && !isPartialError(error)
         ? partialError(type, previous, messageOf(error))
         : error;
     },

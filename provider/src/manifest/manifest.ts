@@ -103,7 +103,10 @@ export function buildManifest(
   all: readonly Declaration[] = local,
 ): Manifest {
   const inCluster = local.filter(hasId);
-  const inProgram = all.filter(hasId);
+  // The name of a Cluster is no id, and may equal that of a group.
+  const inProgram = all
+    .filter(hasId)
+    .filter(({ traits }) => !traits.formsCluster);
   const types = new Map(inProgram.map(({ id, type }) => [id, type]));
   const inCib = inProgram.filter(({ traits }) => !traits.managesFiles);
   const groups = all.filter(({ traits }) => traits.container === "group");

@@ -9,6 +9,10 @@ export type TraitInputs = Readonly<Record<string, unknown>>;
 export interface Traits {
   /** Whether the resource manages files on the nodes instead of an object in the CIB. */
   readonly managesFiles?: boolean;
+  /** Whether it manages the cluster itself, which may not exist yet. It is not simulated, and every input is a change. */
+  readonly formsCluster?: boolean;
+  /** Whether it changes each node, so that a node which joins a Cluster must run nothing until it has been applied there. */
+  readonly setsUpNodes?: boolean;
   /** Whether it stays stopped until the constraints and the clone that the program declares for it exist. */
   readonly waitsForConstraints?: boolean;
   /** Whether it contains other resources. */
@@ -34,7 +38,9 @@ const asList = (value: unknown): readonly unknown[] =>
 /** For objects that no other resource refers to, such as cluster properties and alerts. */
 export const settingsTraits: Traits = {};
 
-export const filesTraits: Traits = { managesFiles: true };
+export const filesTraits: Traits = { managesFiles: true, setsUpNodes: true };
+
+export const clusterTraits: Traits = { formsCluster: true };
 
 export const primitiveTraits: Traits = { waitsForConstraints: true };
 
@@ -46,6 +52,7 @@ export const addressTraits: Traits = {
 export const systemdUnitTraits: Traits = {
   ...primitiveTraits,
   exclusiveInput: "unit",
+  setsUpNodes: true,
 };
 
 export const groupTraits: Traits = {

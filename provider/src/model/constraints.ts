@@ -67,7 +67,8 @@ export function asTemporaryConstraint({
   // "pcs resource relocate run" removes its own constraints, unless it is interrupted.
   if (id.startsWith("pcs-relocate-"))
     return { by: "operator", end: "pcs resource relocate clear" };
-  if (isHold(id)) return { by: "provider", end: `pcs constraint delete ${id}` };
+  if (isHold(id) || id.startsWith(joiningBanPrefix))
+    return { by: "provider", end: `pcs constraint delete ${id}` };
   return isDrbdFenceConstraint(id) ? { by: "DRBD" } : undefined;
 }
 
@@ -76,6 +77,9 @@ export function asTemporaryConstraint({
  * it stands in for.
  */
 export const holdIdPattern = /^pulumi-(deleting|waiting)-[0-9a-f]{8}-(.+)$/;
+
+/** The start of the id of a ban that keeps resources off a new node. See nodeSetup.ts. */
+export const joiningBanPrefix = "pulumi-joining-";
 
 export const isHold = (id: string): boolean => holdIdPattern.test(id);
 

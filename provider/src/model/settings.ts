@@ -52,11 +52,24 @@ export function parseSettingSet(element: XmlElement): SettingSet {
  */
 export const bootstrapPropertySetId = "cib-bootstrap-options";
 
-/** Returns the cluster property sets, highest precedence first. */
+/** The id of the property set that holds our marks for the whole cluster. Pacemaker ignores their names. */
+export const clusterMarksSetId = "pulumi-cluster-marks";
+
+const propertySetElements = (cib: Cib): XmlElement[] =>
+  children(child(configurationOf(cib), "crm_config"), "cluster_property_set");
+
+/** Returns our marks for the whole cluster, by name. */
+export function clusterMarks(cib: Cib): Readonly<Record<string, string>> {
+  const set = propertySetElements(cib).find(
+    ({ attributes }) => attributes.id === clusterMarksSetId,
+  );
+  return set ? parseSettingSet(set).values : {};
+}
+
+/** Returns the cluster property sets without the set of our marks, highest precedence first. */
 export function propertySets(cib: Cib): SettingSet[] {
-  const sets = children(
-    child(configurationOf(cib), "crm_config"),
-    "cluster_property_set",
+  const sets = propertySetElements(cib).filter(
+    ({ attributes }) => attributes.id !== clusterMarksSetId,
   );
   const isBootstrapSet = ({ attributes }: XmlElement) =>
     attributes.id === bootstrapPropertySetId;

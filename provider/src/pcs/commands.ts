@@ -333,6 +333,14 @@ export function setProperties(
   return ["property", "set", ...assignments(values)];
 }
 
+/** Creates an empty set of cluster properties. */
+export function createPropertySet(id: string): PcsCommand {
+  return [
+    ...[cibadminWord, "--create", "--scope", "crm_config", "--xml-text"],
+    `<cluster_property_set id="${escapeXml(id)}"/>`,
+  ];
+}
+
 /** Sets values in an attribute set that is a direct child of a configuration section, such as `crm_config`. */
 export function modifySectionSet(
   section: string,

@@ -37,6 +37,11 @@ export async function readImportedState(
 ): Promise<Properties> {
   const { traits, normalize, importPrimitive, importedOutputs } =
     resourceTypeFor(className).type;
+  if (traits.formsCluster)
+    throw new PacemakerError(
+      "validation",
+      `${id}: a ${className} cannot be imported. Declare it as it is, and "pulumi up" adopts it. "npx pulumi-pacemaker adopt --cluster" shows its inputs.`,
+    );
   if (traits.managesFiles)
     throw new PacemakerError(
       "validation",

@@ -383,6 +383,14 @@ async function simulateOperation(
       ...(verb === "same" ? {} : { elsewhere: hostsOf(given) ?? [] }),
     };
   const isUnchanged = !hasWork({ type, verb, inputs, previous });
+  if (type.traits.formsCluster)
+    return verb === "same"
+      ? { outcome: "unchanged" }
+      : {
+          outcome: "not looked at",
+          why: 'it changes the nodes of the cluster, which "pulumi preview" describes',
+          unseen: "stop",
+        };
   if (type.traits.managesFiles)
     return isUnchanged
       ? { outcome: "unchanged" }

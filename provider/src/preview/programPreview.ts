@@ -133,7 +133,9 @@ function warmUpIfNeeded(
   checked: CheckedResource,
 ): void {
   const { connection } = checked.inputs;
-  const isWork = toOperations([checked]).some(changesCluster);
+  const isWork =
+    !checked.type.traits.formsCluster &&
+    toOperations([checked]).some(changesCluster);
   if (
     deployment.expectedResourceCount > 0 &&
     isWork &&
@@ -163,7 +165,7 @@ async function previewIfComplete(
   >();
   for (const resource of checked) {
     const session = sessionIfKnown(deployment, resource.inputs);
-    if (!session) continue;
+    if (!session || resource.type.traits.formsCluster) continue;
     const here = clusters.get(session.nodes.key)?.here ?? [];
     here.push(resource);
     clusters.set(session.nodes.key, { session, here });

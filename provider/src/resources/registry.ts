@@ -8,6 +8,7 @@ import { postfixConfiguration } from "./files/postfixConfiguration";
 import { clusterProperties } from "./settings/clusterProperties";
 import { operationDefaults, resourceDefaults } from "./settings/defaults";
 import { nodeAttributes } from "./settings/nodeAttributes";
+import { cluster } from "./cluster/cluster";
 import { clone } from "./clone";
 import { locationConstraint } from "./constraints/location";
 import { colocationConstraint } from "./constraints/colocation";
@@ -25,6 +26,7 @@ export const resourceTypes: ResourceTypes = new Map(
     aclRole,
     alert,
     clone,
+    cluster,
     clusterProperties,
     colocationConstraint,
     floatingIp,

@@ -48,6 +48,11 @@ export interface ConnectionArgs {
    * rights than the user has.
    */
   sudo?: pulumi.Input<boolean | undefined>;
+  /**
+   * A `Cluster` sets this in its `connection` output, and changes it when a node joins. Files and systemd units are
+   * then applied to the new node. Default: none.
+   */
+  membershipId?: pulumi.Input<string | undefined>;
 }
 
 const secretFields = ["privateKey", "privateKeyPassword", "password"];

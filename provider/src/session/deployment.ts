@@ -15,7 +15,10 @@ import type { Pool } from "../ssh/pool";
 import { ClusterSession, type SharedClusterState } from "./clusterSession";
 
 /** How a deployment reaches the nodes: an SSH connection pool, or a fake in tests. */
-export type Transport = Pick<Pool, "openHost" | "readInSessions">;
+export type Transport = Pick<
+  Pool,
+  "openHost" | "presentedKey" | "readInSessions"
+>;
 
 export interface DeploymentOptions {
   readonly transport: Transport;

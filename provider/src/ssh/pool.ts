@@ -19,6 +19,7 @@ import { hostKeyAlgorithms, keyTypeOfBlob } from "./hostKey";
 import { loadSshCredentials, type SshCredentials } from "./identity";
 import { createPooledLink, type PooledLink } from "./link";
 import { createPasswordGuard, type PasswordGuard } from "./passwords";
+import { fetchHostKey } from "./presentedKeys";
 import { createHostExec } from "./run";
 import {
   loadHostTrust,
@@ -33,6 +34,8 @@ export interface Pool {
    * Returns a handle for running commands on a node. Connects first, unless the pool already has a connection to it.
    */
   openHost(connection: Connection, address: string): Promise<Host>;
+  /** Returns the public key line of the key that a host presents, without verifying it and without logging in. */
+  presentedKey(connection: Connection, address: string): Promise<string>;
   /** Opens a byte stream to an ssh server, through the connection's jump host if it has one. */
   wireTo(connection: Connection, endpoint: Endpoint): Promise<Wire>;
   /** Closes every connection, and clears the cached failures and password results. */
@@ -286,6 +289,15 @@ export function createPool(timeouts: SshTimeouts = DEFAULT_SSH_TIMEOUTS): Pool {
     };
   }
 
+  async function presentedKey(
+    connection: Connection,
+    address: string,
+  ): Promise<string> {
+    const endpoint = endpointOf(connection, address);
+    const openWire = () => wireTo(connection, endpoint);
+    return (await fetchHostKey(endpoint, timeouts, openWire)).line;
+  }
+
   async function closeAll(): Promise<void> {
     const openEntries = [...entries.values()];
     entries.clear();
@@ -301,7 +313,7 @@ export function createPool(timeouts: SshTimeouts = DEFAULT_SSH_TIMEOUTS): Pool {
     readSessionsEnabled = true;
   }
 
-  return { openHost, wireTo, closeAll, readInSessions };
+  return { openHost, presentedKey, wireTo, closeAll, readInSessions };
 }
 
 /** Builds the error that is cached for a host that stopped responding. */

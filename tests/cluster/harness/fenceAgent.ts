@@ -10,7 +10,7 @@ export const fenceAgent = {
 };
 
 /** Switches a node off by ssh, as a power switch would. With `broken`, it says that it could not. */
-const agent = `#!/usr/bin/python3
+export const fenceAgentText = `#!/usr/bin/python3
 import subprocess, sys
 given = dict(line.strip().split("=", 1) for line in sys.stdin if "=" in line) if "-o" not in sys.argv else {"action": sys.argv[sys.argv.index("-o") + 1]}
 action, node = given.get("action", "reboot"), given.get("port") or given.get("plug") or given.get("nodename")
@@ -42,7 +42,7 @@ sys.exit(0)
 export async function installFenceAgent(lab: Lab): Promise<void> {
   for (const { name } of lab.nodes)
     for (const [path, mode, text] of [
-      [`/usr/sbin/${fenceAgent.name}`, "755", agent],
+      [`/usr/sbin/${fenceAgent.name}`, "755", fenceAgentText],
       ["/root/fence_lab.key", "600", readFileSync(lab.privateKeyPath, "utf8")],
     ] as const) {
       const script = `cat >${path} && chmod ${mode} ${path}`;

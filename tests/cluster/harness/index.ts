@@ -1,11 +1,12 @@
 /** What the tests on a real cluster share. */
 export { linesInLogs, watchArguments } from "./arguments";
 export * from "./cluster";
-export { fenceAgent, installFenceAgent } from "./fenceAgent";
+export { fenceAgent, fenceAgentText, installFenceAgent } from "./fenceAgent";
 export { hotUnits, servesHot } from "./hot";
 export {
   bringUp,
   freshLab,
+  freshMachines,
   isFullRun,
   onFileCluster,
   onLab,

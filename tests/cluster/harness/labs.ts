@@ -6,7 +6,15 @@ import {
   describe,
   type TestContext,
 } from "node:test";
-import { labReset, labUp, suites, type Lab, type Suite } from "../../../lab";
+import {
+  labDown,
+  labReset,
+  labUp,
+  suites,
+  type Lab,
+  type Stage,
+  type Suite,
+} from "../../../lab";
 import { FileCluster, restoreLiveCluster } from "./fileCluster";
 import { InProcessHost } from "./inProcess";
 import type { TestLab } from "./project";
@@ -147,4 +155,19 @@ export async function freshLab(t: TestContext, suite: Suite): Promise<Lab> {
   t.after(finish);
   await reset();
   return lab;
+}
+
+/** New machines that form no cluster. They cannot be reset, so each test gets its own, which end with it. */
+export async function freshMachines(
+  t: TestContext,
+  suite: Suite,
+  stage: Exclude<Stage, "cluster">,
+  nodes: number,
+): Promise<Lab> {
+  const name = testLabName("machines");
+  await labDown(name);
+  t.after(() => labDown(name));
+  return timed("lab boot", () =>
+    labUp({ suite, name, nodes, stage }, console.log),
+  );
 }

@@ -51,6 +51,7 @@ export interface ProjectOptions {
 export interface RunSettings {
   timeoutSeconds?: number;
   onStart?: (pid: number) => void;
+  onOutput?: (output: string) => void;
 }
 
 export interface StateResource {

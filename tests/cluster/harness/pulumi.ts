@@ -42,6 +42,8 @@ export interface RunOptions {
   timeoutSeconds: number;
   /** Called once the process runs: for tests that interrupt it. */
   onStart?: (pid: number) => void;
+  /** Called with all standard output so far, whenever it grows. */
+  onOutput?: (output: string) => void;
 }
 
 /** Runs a command in the lab's network, in a process group of its own, to its end or to the bound. */
@@ -67,7 +69,10 @@ export function runInLab(
     }
     let stdout = "";
     let stderr = "";
-    child.stdout.setEncoding("utf8").on("data", (text) => (stdout += text));
+    child.stdout.setEncoding("utf8").on("data", (text) => {
+      stdout += text;
+      options.onOutput?.(stdout);
+    });
     child.stderr.setEncoding("utf8").on("data", (text) => (stderr += text));
     const limit = setTimeout(() => {
       stderr += `\nended by the test: it ran for ${options.timeoutSeconds} s`;

@@ -224,12 +224,21 @@ function runnerLines(
   ];
 }
 
-/** Parses the output of a staging script. */
+/** Whether a word of a command removes a property: an empty value for pcs, or an XPath for cibadmin. */
+const isPropertyRemoval = (word: string): boolean =>
+  word.endsWith("=") || word.startsWith("//");
+
+/**
+ * Parses the output of a staging script.
+ *
+ * @param hasResources whether the CIB had any primitive before the change
+ */
 export function parseStagingOutput(
   output: string,
   commands: readonly PcsCommand[],
   boundary: string,
   node: string,
+  hasResources = true,
 ): StagingResult {
   const refuse = (text: string) =>
     new PacemakerError(
@@ -287,9 +296,11 @@ export function parseStagingOutput(
       ),
     };
   // Fencing may briefly have no device while the only device is replaced, and running resources are not affected. But a
-  // change that sets the fencing property needs a device first.
+  // change that sets the fencing property needs a device first. A cluster without resources may return to the default,
+  // which is how it was installed.
   const setsFencing = commands
     .flat()
+    .filter((word) => hasResources || !isPropertyRemoval(word))
     .some((word) =>
       propertyNames("stonith-enabled").some((name) => word.includes(name)),
     );

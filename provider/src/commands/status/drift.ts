@@ -69,8 +69,8 @@ async function compareResource(
     ...{ name, resourceId: String(stored.resourceId) },
     ...(hasUnfinishedWork ? { unfinishedOn: unfinishedNodes(stored) } : {}),
   };
-  // Files are compared by `pulumi refresh`, which records the differences in the state.
-  if (resourceType.traits.managesFiles)
+  // Files and machines are compared by `pulumi refresh`, which records the differences in the state.
+  if (resourceType.traits.managesFiles || resourceType.traits.formsCluster)
     return hasUnfinishedWork ? [{ ...summary, inputs: [] }] : [];
   try {
     const read = await resourceType.read({

@@ -62,7 +62,8 @@ export async function enforceMaxDisruption(
   const isLimited =
     hasDisruptionLimit(operations) ||
     limitsOfOtherResources(session, [resourceId]).length > 0;
-  if (!isLimited || type.traits.managesFiles) return;
+  if (!isLimited || type.traits.managesFiles || type.traits.formsCluster)
+    return;
   const batch = session.preview.gateBatch ?? openBatch(session);
   const change: BatchedChange = { resourceChange, operations };
   batch.changes.push(change);

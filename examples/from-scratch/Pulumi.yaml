@@ -1,0 +1,15 @@
+name: from-scratch
+description: From machines with only an operating system to Postfix behind a floating address
+runtime: nodejs
+config:
+  ip:
+    type: string
+    description: The address at which Postfix answers, such as 192.0.2.25
+  cidrNetmask:
+    type: integer
+    description: The length of its network prefix, in bits
+    default: 24
+  withoutFencing:
+    type: boolean
+    description: Run without a fencing device. Only for a trial, because a lost node may go on serving
+    default: false

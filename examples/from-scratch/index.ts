@@ -1,0 +1,50 @@
+import * as pulumi from "@pulumi/pulumi";
+import * as pacemaker from "pulumi-pacemaker";
+
+interface Fencing {
+  /** The package that has the agent, such as "fence-agents". */
+  package: string;
+  agent: string;
+  options: Record<string, string | number | boolean>;
+  /** By node: its plug, or its id at the cloud provider. */
+  plugs: Record<string, string | number>;
+}
+
+const config = new pulumi.Config();
+const device = config.getBoolean("withoutFencing")
+  ? undefined
+  : config.requireObject<Fencing>("fencing");
+
+// The hosts come from `pacemaker:connection`. A program that creates the machines passes their addresses instead.
+const cluster = new pacemaker.Cluster("mail", {
+  trustOnFirstUse: true,
+  packages: ["postfix", ...(device ? [device.package] : [])],
+});
+const { connection } = cluster;
+
+const fencing = device
+  ? new pacemaker.StonithDevice("power", {
+      connection,
+      agent: device.agent,
+      options: pulumi.secret(device.options),
+      hosts: device.plugs,
+    })
+  : new pacemaker.ClusterProperties("no-fencing", {
+      connection,
+      properties: { "stonith-enabled": false },
+    });
+
+const smtp = new pacemaker.SmtpStack(
+  "smtp",
+  {
+    connection,
+    ip: config.require("ip"),
+    cidrNetmask: config.requireNumber("cidrNetmask"),
+    healthCheck: {},
+  },
+  { dependsOn: fencing },
+);
+
+export const nodes = cluster.nodes;
+export const activeNode = smtp.activeNode;
+export const endpoint = smtp.endpoint;

@@ -1,0 +1,77 @@
+/** Declares a running cluster as a Cluster, for `adopt --cluster`. */
+import { inspectMachine } from "../cluster/machines/scripts";
+import type { ClusterNode } from "../cluster/nodes/nodeSet";
+import { PacemakerError } from "../common/errors";
+import { CorosyncConf } from "../model/corosync/conf";
+import { toOptionInputs } from "../model/corosync/options";
+import { versionedPrograms } from "../model/machine";
+import {
+  findDrift,
+  findUndeclaredOptions,
+  formatDrift,
+} from "../operations/formation/drift";
+import { planNodes, surveyCluster } from "../operations/formation/survey";
+import type { ClusterSpec } from "../plan/formation/spec";
+import type { ClusterSession } from "../session/clusterSession";
+import type { Declaration } from "./declaration";
+
+/** Returns the declaration, and a message for each reason why `pulumi up` would not take the cluster over as it is. */
+export async function adoptCluster(
+  session: ClusterSession,
+  { host }: ClusterNode,
+): Promise<{ declaration: Declaration; changes: string[] }> {
+  const { facts } = await inspectMachine(host, versionedPrograms);
+  const conf = new CorosyncConf(facts.conf ?? "");
+  const { clusterName, device } = conf;
+  if (clusterName === undefined)
+    throw new PacemakerError(
+      "conflict",
+      `${host.label}: it runs Debian's default cluster, or one without a name, which cannot be adopted. Run "adopt" without --cluster.`,
+      host.address,
+    );
+  const options = toOptionInputs(findUndeclaredOptions(new Map(), conf));
+  const startOnBoot = facts.enabledUnits.has("pacemaker");
+  const spec: ClusterSpec = {
+    ...{ connection: session.connection, clusterName, startOnBoot, ...options },
+    trustOnFirstUse: false,
+  };
+  const survey = await surveyCluster({ session, spec, urn: clusterName });
+  const [failure] = survey.failures.values();
+  if (failure) throw failure;
+  const nodes = await planNodes(survey);
+  const quorumDevice = device && {
+    connection: { hosts: [device.address] },
+    algorithm: device.algorithm,
+  };
+  const drift = findDrift(
+    { ...survey, spec: { ...spec, quorumDevice } },
+    conf,
+    nodes,
+  );
+  const notes = device
+    ? [
+        `Complete the connection of the quorum device ${device.address} with its user, key and host key.`,
+      ]
+    : [];
+  return {
+    declaration: {
+      kind: "cluster",
+      id: clusterName,
+      inputs: {
+        nodes,
+        ...options,
+        ...(quorumDevice && { quorumDevice }),
+        ...(!startOnBoot && { startOnBoot }),
+      },
+      left: notes,
+    },
+    changes: [
+      ...(Object.keys(drift).length > 0
+        ? [
+            `${clusterName} would be refused, because its nodes differ from the program:\n${formatDrift(drift)}`,
+          ]
+        : []),
+      ...notes,
+    ],
+  };
+}

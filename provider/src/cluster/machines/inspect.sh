@@ -1,0 +1,68 @@
+#!/bin/sh
+# Prints facts about a machine, one "name value" on each line. model/machine.ts parses them. It changes nothing, and
+# needs none of the cluster packages. The arguments are packages to look for.
+set -eu
+PATH=$PATH:/usr/sbin:/sbin
+conf=/etc/corosync/corosync.conf
+state=/var/lib/pulumi-pacemaker/cluster
+
+echo "clock $(date +%s.%N)"
+echo "host-name $(uname -n)"
+interfaces=$(ip -o address show)
+printf '%s\n' "$interfaces" | sed -n 's|.* inet6\{0,1\} \([^/ ]*\).*|address \1|p'
+
+is_default_conf=false
+if command -v apt-get >/dev/null; then
+  echo "package-manager apt"
+  # shellcheck disable=SC2016 # dpkg-query expands these fields.
+  installed=$(dpkg-query --show --showformat '${db:Status-Status} ${Package} ${Version}\n' -- "$@" 2>/dev/null |
+    sed -n 's/^installed //p')
+  # shellcheck disable=SC2016
+  if [ -f $conf ] && dpkg-query --show --showformat '${Conffiles}\n' corosync 2>/dev/null |
+    grep -qF "$conf $(md5sum <$conf | cut -d' ' -f1)"; then
+    is_default_conf=true
+  fi
+elif command -v dnf >/dev/null; then
+  echo "package-manager dnf"
+  installed=$(rpm --query --queryformat 'installed %{NAME} %{VERSION}\n' -- "$@" | sed -n 's/^installed //p')
+else
+  installed=
+fi
+printf '%s\n' "$installed" | sed -n 's/^\([^ ]*\) .*/installed \1/p'
+for program in pacemaker corosync pcs; do
+  version=$(printf '%s\n' "$installed" | sed -n "s/^$program //p")
+  if [ -z "$version" ] && command -v apt-cache >/dev/null; then
+    version=$(apt-cache policy $program 2>/dev/null | sed -n 's/^ *Candidate: //p')
+  fi
+  echo "version-$program $version"
+done
+
+key=
+if [ -f $conf ] && ! $is_default_conf; then
+  echo "conf $(base64 -w0 <$conf)"
+  key=$(sed -n 's/^[[:space:]]*keyfile:[[:space:]]*//p' $conf)
+fi
+key=${key:-/etc/corosync/authkey}
+if [ -f "$key" ]; then
+  digest=$(sha256sum <"$key" | cut -d' ' -f1)
+  echo "key-digest $digest"
+  # The owner counts only for the key that it was recorded with, and not for a cluster that was set up later by hand.
+  if [ -f $state/owner ]; then sed -n "s/^$digest /owner /p" $state/owner; fi
+fi
+if [ -f $state/pending ]; then echo "pending $(cat $state/pending)"; fi
+
+for unit in corosync pacemaker corosync-qdevice sbd; do
+  if systemctl is-active --quiet $unit; then echo "active $unit"; fi
+  for link in /etc/systemd/system/*.wants/"$unit.service" /etc/systemd/system/*.requires/"$unit.service"; do
+    if [ -L "$link" ]; then echo "enabled $unit"; fi
+  done
+done
+if systemctl is-active --quiet corosync-qdevice && corosync-quorumtool -s | grep -q ' A,V,.*(local)'; then
+  echo "device-vote yes"
+fi
+
+cib=
+if ! systemctl is-active --quiet pacemaker || ! cib=$(timeout 10 cibadmin --query --scope resources 2>/dev/null); then
+  if [ -f /var/lib/pacemaker/cib/cib.xml ]; then cib=$(cat /var/lib/pacemaker/cib/cib.xml); fi
+fi
+printf '%s\n' "$cib" | grep -oE '<(primitive|bundle) [^>]*' | sed 's/.* id="\([^"]*\)".*/resource \1/'

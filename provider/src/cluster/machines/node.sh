@@ -1,0 +1,177 @@
+#!/bin/sh
+# Configures the cluster stack on one machine. The first argument names the action. Keys and passwords arrive on stdin.
+set -eu
+PATH=$PATH:/usr/sbin:/sbin
+# Debian's systemctl would also update the SysV links, which is slow and fails for corosync-qdevice.
+export SYSTEMCTL_SKIP_SYSV=1
+conf=/etc/corosync/corosync.conf
+state=/var/lib/pulumi-pacemaker/cluster
+cibs=/var/lib/pacemaker/cib
+
+temporary=$(mktemp -d)
+trap 'rm -rf "$temporary"' EXIT
+
+# An action of a killed run may still be running.
+lock() {
+  exec 9>/run/pulumi-pacemaker-cluster.lock
+  flock 9
+}
+
+key_file() {
+  file=$(sed -n 's/^[[:space:]]*keyfile:[[:space:]]*//p' "$1")
+  echo "${file:-/etc/corosync/authkey}"
+}
+
+set_pending() {
+  mkdir -p $state
+  echo "$1" >$state/pending
+}
+
+# put BASE64 PATH MODE OWNER
+put() {
+  [ -n "$1" ] || return 0
+  (umask 077 && printf '%s' "$1" | base64 -d >"$2.pulumi-new")
+  chown "$4" "$2.pulumi-new"
+  chmod "$3" "$2.pulumi-new"
+  sync "$2.pulumi-new"
+  mv "$2.pulumi-new" "$2"
+}
+
+start() {
+  systemctl start "$@" && return
+  for unit in "$@"; do journalctl --no-pager --output cat --lines 8 --unit "$unit" >&2; done
+  return 1
+}
+
+# Ends a cluster that has no resources. A clean stop would first wait up to 20 s for the election of a DC.
+kill_empty_cluster() {
+  processes=$(pgrep '^(corosync$|pacemaker)' || true)
+  systemctl stop --no-block pacemaker corosync
+  systemctl kill --signal=KILL pacemaker corosync 2>/dev/null || true
+  systemctl stop pacemaker corosync
+  systemctl reset-failed pacemaker corosync 2>/dev/null || true
+  for process in $processes; do
+    [ -d "/proc/$process" ] || rm -rf /dev/shm/qb-"$process"-* /dev/shm/qb-*-"$process"-blackbox-*
+  done
+}
+
+action=$1
+shift
+case $action in
+# resolve NAME: prints the addresses of a host name.
+resolve)
+  getent ahosts "$1" | cut -d' ' -f1 | uniq
+  ;;
+# render CLUSTER NODE addr=ADDRESS...: prints the corosync.conf that pcs writes for a new cluster.
+render)
+  pcs cluster setup "$@" --corosync_conf "$temporary/corosync.conf" >&2
+  cat "$temporary/corosync.conf"
+  ;;
+# check: fails if corosync rejects the configuration on stdin.
+check)
+  cat >"$temporary/corosync.conf"
+  if [ ! -f "$(key_file "$temporary/corosync.conf")" ]; then
+    head -c 256 /dev/urandom >"$temporary/key"
+    printf 'totem {\nkeyfile: %s\n}\n' "$temporary/key" >>"$temporary/corosync.conf"
+  fi
+  corosync -t -c "$temporary/corosync.conf" >&2
+  ;;
+# keys: prints the keys of corosync and of Pacemaker Remote. A missing key is an empty line.
+keys)
+  for file in "$(key_file $conf)" /etc/pacemaker/authkey; do
+    if [ -f "$file" ]; then base64 -w0 <"$file"; fi
+    echo
+  done
+  ;;
+# configure STEP OWNER: replaces an empty cluster, or none, by ours. corosync.conf comes last, and marks it as complete.
+configure)
+  read -r corosync_key && read -r pacemaker_key && read -r cib && read -r text
+  lock
+  set_pending "$1"
+  kill_empty_cluster
+  rm -f $conf $cibs/* $state/owner
+  printf '%s' "$text" | base64 -d >"$temporary/corosync.conf"
+  key=$(key_file "$temporary/corosync.conf")
+  put "$corosync_key" "$key" 400 root:root
+  [ -d /etc/pacemaker ] || install -d -m 750 -g haclient /etc/pacemaker
+  put "$pacemaker_key" /etc/pacemaker/authkey 640 root:haclient
+  put "$cib" $cibs/cib.xml 600 hacluster:haclient
+  if [ -n "$2" ]; then echo "$(sha256sum <"$key" | cut -d' ' -f1) $2" >$state/owner; fi
+  put "$text" $conf 644 root:root
+  ;;
+empty-cib)
+  cibadmin --empty
+  ;;
+# write STEP: replaces corosync.conf, and keeps the previous file.
+write)
+  read -r text
+  lock
+  set_pending "$1"
+  if ! printf '%s' "$text" | base64 -d | cmp -s - $conf; then
+    cp -p $conf $conf.pulumi-old
+    put "$text" $conf "$(stat -c %a $conf)" root:root
+  fi
+  ;;
+reload)
+  corosync-cfgtool -R >&2
+  ;;
+finish)
+  rm -f $state/pending
+  ;;
+start)
+  start "$@"
+  ;;
+# start-on-boot true|false UNIT...
+start-on-boot)
+  wanted=$1
+  shift
+  for unit in "$@"; do
+    if systemctl is-enabled --quiet "$unit"; then
+      "$wanted" || systemctl disable "$unit"
+    elif "$wanted"; then
+      systemctl enable "$unit"
+    fi
+  done
+  ;;
+restart)
+  systemctl stop "$@"
+  systemctl reset-failed "$@" 2>/dev/null || true
+  start "$@"
+  ;;
+stop | disable)
+  systemctl "$action" "$@"
+  ;;
+# release UNIT...: stops and disables those of the units that exist.
+release)
+  for unit in "$@"; do
+    if systemctl cat -- "$unit" >/dev/null 2>&1; then
+      systemctl stop -- "$unit"
+      if systemctl is-enabled --quiet -- "$unit" && [ ! -L "/etc/systemd/system/$unit" ]; then systemctl disable -- "$unit"; fi
+    fi
+  done
+  ;;
+# not-enabled UNIT...: prints those of the units that do not start at boot.
+not-enabled)
+  for unit in "$@"; do systemctl is-enabled --quiet -- "$unit" 2>/dev/null || echo "$unit"; done
+  ;;
+# start-pcsd: sets the password of hacluster to the line on stdin, and starts pcsd.
+start-pcsd)
+  sed 's/^/hacluster:/' | chpasswd
+  systemctl is-enabled --quiet pcsd || systemctl enable pcsd
+  start pcsd
+  ;;
+# authenticate NODE addr=ADDRESS...: pcs reads the password from stdin, and sends the tokens to all nodes.
+authenticate)
+  pcs host auth "$@" -u hacluster >&2
+  ;;
+destroy)
+  lock
+  if command -v pcs >/dev/null; then pcs cluster destroy >&2; fi
+  systemctl disable corosync-qdevice 2>/dev/null || true
+  rm -rf $state $conf.pulumi-old
+  rmdir /var/lib/pulumi-pacemaker 2>/dev/null || true
+  ;;
+*)
+  exit 64
+  ;;
+esac

@@ -1,0 +1,122 @@
+/** Runs the scripts of this folder on a machine, as root. */
+import { PacemakerError } from "../../common/errors";
+import { readNodeScript } from "../../common/nodeScripts";
+import { indent } from "../../common/reporter";
+import { parseMachineFacts, type MachineFacts } from "../../model/machine";
+import type { ExecOptions, ExecResult, Host } from "../../ssh";
+
+/** A machine that answers ssh. */
+export interface Machine {
+  readonly host: Host;
+  /** They are read again after packages are installed. */
+  facts: MachineFacts;
+}
+
+/** Long enough for Pacemaker to shut down. */
+const actionTimeoutSeconds = 300;
+
+const readingActions = [
+  "resolve",
+  "render",
+  "check",
+  "keys",
+  "not-enabled",
+  "empty-cib",
+];
+
+export function execScript(
+  host: Host,
+  script: string,
+  args: readonly string[],
+  options: ExecOptions,
+): Promise<ExecResult> {
+  return host.exec(
+    ["/bin/sh", "-c", readNodeScript(__dirname, script), "sh", ...args],
+    { rights: "root", ...options },
+  );
+}
+
+/** Returns the output of a script, or throws if it has failed. */
+export function outputOf(
+  host: Host,
+  step: string,
+  { code, stdout, stderr }: ExecResult,
+): string {
+  if (code === 0) return stdout;
+  throw new PacemakerError(
+    "cluster",
+    `${host.label}: the step "${step}" failed with exit code ${code}:\n${indent(stderr || "no output")}\n` +
+      `Fix the cause and run this again.`,
+    host.address,
+  );
+}
+
+/** @param packages the packages of which to report whether they are installed */
+export async function inspectMachine(
+  host: Host,
+  packages: readonly string[],
+): Promise<Machine> {
+  const startedAt = Date.now();
+  const result = await execScript(host, "inspect.sh", packages, {
+    reads: true,
+    timeoutSeconds: 60,
+  });
+  const output = outputOf(host, "inspect", result);
+  return { host, facts: parseMachineFacts(output, startedAt, Date.now()) };
+}
+
+/**
+ * Runs an action of node.sh, and returns its output.
+ *
+ * @param input the lines for its stdin. Secrets go here.
+ */
+export async function runAction(
+  { host }: Pick<Machine, "host">,
+  [action = "", ...args]: readonly string[],
+  input: readonly string[] = [],
+): Promise<string> {
+  const result = await execScript(host, "node.sh", [action, ...args], {
+    stdin: input.map((line) => `${line}\n`).join(""),
+    reads: readingActions.includes(action),
+    timeoutSeconds: actionTimeoutSeconds,
+  });
+  return outputOf(host, action, result);
+}
+
+/** Runs an action of certificates.sh. Its input and its output are in base64. */
+export async function runCertificateAction(
+  { host }: Machine,
+  action: string,
+  clusterName: string,
+  stdin = "",
+): Promise<string> {
+  const result = await execScript(
+    host,
+    "certificates.sh",
+    [action, clusterName],
+    { stdin, timeoutSeconds: actionTimeoutSeconds },
+  );
+  return outputOf(host, action, result);
+}
+
+export const toBase64 = (text: string): string =>
+  Buffer.from(text).toString("base64");
+
+/** Like `Promise.all`, but waits for all of the work before it throws, so that nothing still changes a machine. */
+export async function allFinished<Result>(
+  work: readonly Promise<Result>[],
+): Promise<Result[]> {
+  await Promise.allSettled(work);
+  return Promise.all(work);
+}
+
+/** Runs the same action of node.sh on several machines at once. */
+export async function runActionOnAll(
+  machines: readonly Machine[],
+  action: readonly string[],
+  input?: readonly string[],
+): Promise<void> {
+  await allFinished(
+    machines.map((machine) => runAction(machine, action, input)),
+  );
+}

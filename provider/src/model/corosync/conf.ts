@@ -1,0 +1,187 @@
+/** Reads and changes the nodes, the options and the quorum device in corosync.conf. */
+import { allOptions, maxLinks, type Option } from "./options";
+import {
+  addSection,
+  ensureSection,
+  parseCorosyncConf,
+  printCorosyncConf,
+  removeSections,
+  sectionsAt,
+  setValue,
+  valueIn,
+  type Section,
+} from "./syntax";
+
+export interface CorosyncNode {
+  readonly name: string;
+  readonly id: number;
+  /** One for each link. */
+  readonly addresses: readonly string[];
+  readonly votes: number;
+}
+
+export interface CorosyncDevice {
+  /** The address at which the nodes reach corosync-qnetd. */
+  readonly address: string;
+  readonly algorithm: string;
+}
+
+/** The TCP port of corosync-qnetd. */
+export const qnetdPort = 5403;
+
+const firstLinkPort = 5405;
+
+const ringKeys = [...Array(maxLinks).keys()].map((link) => `ring${link}_addr`);
+
+/** The content of a corosync.conf. It is immutable: each change returns a new one. */
+export class CorosyncConf {
+  private readonly root: Section;
+
+  /** @throws SyntaxError if the text is not valid. */
+  constructor(readonly text: string) {
+    this.root = parseCorosyncConf(text);
+  }
+
+  get clusterName(): string | undefined {
+    return valueIn(sectionsAt(this.root, "totem"), "cluster_name");
+  }
+
+  get nodes(): CorosyncNode[] {
+    return sectionsAt(this.root, "nodelist", "node").map((section) => ({
+      name: nameOf(section),
+      id: Number(valueIn([section], "nodeid")),
+      addresses: ringKeys.flatMap((key) => valueIn([section], key) ?? []),
+      votes: Number(valueIn([section], "quorum_votes") ?? 1),
+    }));
+  }
+
+  node(name: string): CorosyncNode | undefined {
+    return this.nodes.find((node) => node.name === name);
+  }
+
+  get device(): CorosyncDevice | undefined {
+    const net = sectionsAt(this.root, "quorum", "device", "net");
+    const address = valueIn(net, "host");
+    const algorithm = valueIn(net, "algorithm") ?? "ffsplit";
+    return address === undefined ? undefined : { address, algorithm };
+  }
+
+  /** The options that are set, by their path in the inputs. */
+  get options(): Map<string, string> {
+    return new Map(
+      allOptions.flatMap((option) => {
+        const value = valueIn(sectionsOf(this.root, option), option.key);
+        return value === undefined ? [] : [[option.path, value] as const];
+      }),
+    );
+  }
+
+  get isTwoNode(): boolean {
+    return valueIn(sectionsAt(this.root, "quorum"), "two_node") === "1";
+  }
+
+  /** Adds a node with the lowest free id, or sets the addresses of the node with this name. */
+  withNode(name: string, addresses: readonly string[]): CorosyncConf {
+    return this.edited((root) => {
+      const node =
+        sectionsAt(root, "nodelist", "node").find(
+          (section) => nameOf(section) === name,
+        ) ?? addSection(ensureSection(root, "nodelist"), "node");
+      for (const [link, key] of ringKeys.entries())
+        setValue(node, key, addresses[link]);
+      setValue(node, "name", name);
+      if (this.node(name)) return;
+      let id = 1;
+      while (this.nodes.some((other) => other.id === id)) id += 1;
+      setValue(node, "nodeid", String(id));
+    });
+  }
+
+  withoutNode(name: string): CorosyncConf {
+    return this.edited((root) => {
+      for (const list of sectionsAt(root, "nodelist"))
+        removeSections(
+          list,
+          sectionsAt(list, "node").filter((node) => nameOf(node) === name),
+        );
+    });
+  }
+
+  /** @param device undefined removes the device */
+  withDevice(device: CorosyncDevice | undefined): CorosyncConf {
+    return this.edited((root) => {
+      for (const quorum of sectionsAt(root, "quorum"))
+        removeSections(quorum, sectionsAt(quorum, "device"));
+      if (!device) return;
+      const section = addSection(ensureSection(root, "quorum"), "device");
+      setValue(section, "model", "net");
+      // With lms, corosync derives the votes from the number of nodes.
+      if (device.algorithm === "ffsplit") setValue(section, "votes", "1");
+      const net = addSection(section, "net");
+      setValue(net, "algorithm", device.algorithm);
+      setValue(net, "host", device.address);
+    });
+  }
+
+  /** @param values by path. Undefined removes an option. */
+  withOptions(values: ReadonlyMap<string, string | undefined>): CorosyncConf {
+    return this.edited((root) => {
+      for (const option of allOptions.filter(({ path }) => values.has(path))) {
+        const value = values.get(option.path);
+        const sections = sectionsOf(root, option);
+        if (sections.length === 0 && value !== undefined)
+          sections.push(addSectionFor(root, option));
+        for (const section of sections) setValue(section, option.key, value);
+      }
+    });
+  }
+
+  /** Applies a change. As pcs does, it sets `two_node` if the change makes it apply, and removes it in the reverse case. */
+  private edited(change: (root: Section) => void): CorosyncConf {
+    const root = parseCorosyncConf(this.text);
+    change(root);
+    const needsTwoNode = new CorosyncConf(printCorosyncConf(root)).needsTwoNode;
+    if (needsTwoNode !== this.needsTwoNode)
+      setValue(
+        ensureSection(root, "quorum"),
+        "two_node",
+        needsTwoNode ? "1" : undefined,
+      );
+    return new CorosyncConf(printCorosyncConf(root));
+  }
+
+  private get needsTwoNode(): boolean {
+    return (
+      this.nodes.length === 2 &&
+      !this.device &&
+      this.options.get("quorum.auto_tie_breaker") !== "1"
+    );
+  }
+}
+
+/** Returns the UDP port of a link. */
+export function linkPort(
+  options: ReadonlyMap<string, string>,
+  link: number,
+): number {
+  const port = options.get(`transport.links[${link}].mcastport`);
+  return Number(port ?? firstLinkPort + link);
+}
+
+/** A node without a name is known by its first address. */
+const nameOf = (node: Section): string =>
+  valueIn([node], "name") ?? valueIn([node], "ring0_addr") ?? "";
+
+function sectionsOf(root: Section, { section, link }: Option): Section[] {
+  if (section !== "interface") return sectionsAt(root, section);
+  return sectionsAt(root, "totem", "interface").filter(
+    (candidate) => Number(valueIn([candidate], "linknumber") ?? 0) === link,
+  );
+}
+
+function addSectionFor(root: Section, { section, link }: Option): Section {
+  if (section !== "interface") return addSection(root, section);
+  const added = addSection(ensureSection(root, "totem"), "interface");
+  setValue(added, "linknumber", String(link));
+  return added;
+}

@@ -1,0 +1,91 @@
+/** Parses what cluster/machines/inspect.sh reports about a machine, which may or may not be a cluster node. */
+
+export const versionedPrograms = ["pacemaker", "corosync", "pcs"] as const;
+
+export type Versions = Partial<
+  Record<(typeof versionedPrograms)[number], string>
+>;
+
+/** A step that was begun on a machine. Its name stays in a file there until the step is complete. */
+export type PendingStep = "form" | "join" | "reload" | "restart";
+
+export interface MachineFacts {
+  readonly hostName: string;
+  /** The least and the most by which its clock can be ahead of ours, in seconds. */
+  readonly clockOffset: readonly [number, number];
+  /** The addresses of its interfaces. */
+  readonly addresses: readonly string[];
+  readonly packageManager: "apt" | "dnf" | undefined;
+  readonly installedPackages: ReadonlySet<string>;
+  /** The installed versions, or else those that apt would install. */
+  readonly versions: Versions;
+  /** The text of corosync.conf. Undefined if there is none, or if it is the file of Debian's package. */
+  readonly conf: string | undefined;
+  /** A digest of corosync's key. Empty if there is no key. */
+  readonly keyDigest: string;
+  /** The ids of the primitives in its copy of the CIB. */
+  readonly resources: readonly string[];
+  /** The URN of the Cluster that created the cluster with this key. */
+  readonly owner: string | undefined;
+  readonly pending: PendingStep | undefined;
+  /** Among the units of the cluster stack. */
+  readonly activeUnits: ReadonlySet<string>;
+  readonly enabledUnits: ReadonlySet<string>;
+  /** Whether a quorum device gives its vote to this node. */
+  readonly hasDeviceVote: boolean;
+}
+
+/**
+ * @param output lines that consist of a name and a value
+ * @param startedAt when the script was sent, in milliseconds since the epoch
+ * @param endedAt when its output arrived
+ */
+export function parseMachineFacts(
+  output: string,
+  startedAt: number,
+  endedAt: number,
+): MachineFacts {
+  const lines = output.split("\n");
+  const all = (name: string): string[] =>
+    lines
+      .filter((line) => line.startsWith(`${name} `))
+      .map((line) => line.slice(name.length + 1).trim());
+  const one = (name: string): string | undefined => all(name)[0];
+  const decoded = (name: string): string | undefined => {
+    const value = one(name);
+    return value === undefined
+      ? undefined
+      : Buffer.from(value, "base64").toString();
+  };
+  const clock = Number(one("clock"));
+  return {
+    hostName: one("host-name") ?? "",
+    clockOffset: [clock - endedAt / 1000, clock - startedAt / 1000],
+    addresses: all("address"),
+    packageManager: one("package-manager") as MachineFacts["packageManager"],
+    installedPackages: new Set(all("installed")),
+    versions: Object.fromEntries(
+      versionedPrograms.flatMap((program) => {
+        // Debian's versions may have an epoch in front.
+        const [, version] =
+          /^(?:\d+:)?(\d+(?:\.\d+)*)/.exec(one(`version-${program}`) ?? "") ??
+          [];
+        return version === undefined ? [] : [[program, version]];
+      }),
+    ),
+    conf: decoded("conf"),
+    keyDigest: one("key-digest") ?? "",
+    resources: all("resource"),
+    owner: decoded("owner"),
+    pending: one("pending") as PendingStep | undefined,
+    activeUnits: new Set(all("active")),
+    enabledUnits: new Set(all("enabled")),
+    hasDeviceVote: one("device-vote") === "yes",
+  };
+}
+
+/** The packages of a cluster node. */
+export function stackPackages({ packageManager }: MachineFacts): string[] {
+  const tools = packageManager === "apt" ? ["pacemaker-cli-utils"] : [];
+  return [...versionedPrograms, "resource-agents", ...tools];
+}

@@ -1,0 +1,116 @@
+/** Starts the cluster stack on machines, gives them a new corosync.conf, and waits for the nodes. */
+import {
+  runAction,
+  runActionOnAll,
+  toBase64,
+  type Machine,
+} from "../../cluster/machines/scripts";
+import { readPartitionStatus } from "../../cluster/nodes/nodeSet";
+import { PacemakerError } from "../../common/errors";
+import { poll, pollNeverEnds } from "../../common/poll";
+import type { CorosyncConf } from "../../model/corosync/conf";
+import type { ClusterStatus } from "../../model/status";
+import type { PlannedNode } from "../../plan/formation/spec";
+import { sessionOn, type Survey } from "./survey";
+import type { ClusterSession } from "../../session/clusterSession";
+
+/** The cluster while it is being changed. Each step keeps this up to date. */
+export interface LiveCluster {
+  readonly survey: Survey;
+  conf: CorosyncConf;
+  /** By node name: the machines that answer ssh. */
+  readonly members: Map<string, Machine>;
+  /** The names of the members on which the cluster stack runs. */
+  readonly running: Set<string>;
+}
+
+const onlineTimeoutSeconds = 180;
+
+export const runningMachines = ({ members, running }: LiveCluster): Machine[] =>
+  [...running].map((name) => members.get(name)!);
+
+export const liveSession = (cluster: LiveCluster): ClusterSession =>
+  sessionOn(cluster.survey, runningMachines(cluster));
+
+/** Gives the file to all members, and makes corosync reload it. A run that is killed in between leaves a mark on them. */
+export async function reloadConf(
+  cluster: LiveCluster,
+  conf: CorosyncConf,
+): Promise<void> {
+  const machines = [...cluster.members.values()];
+  await runActionOnAll(machines, ["write", "reload"], [toBase64(conf.text)]);
+  await runAction(runningMachines(cluster)[0]!, ["reload"]);
+  cluster.conf = conf;
+  await runActionOnAll(machines, ["finish"]);
+}
+
+/** Waits until the nodes are online in a partition with quorum, as seen from the first of them. */
+export async function waitUntilOnline(
+  { survey, members }: LiveCluster,
+  names: readonly string[],
+): Promise<ClusterStatus> {
+  const [node = ""] = names;
+  const awaited = `${names.join(", ")} to be online with quorum`;
+  for await (const round of poll({ intervalMs: 200 })) {
+    const status = await readPartitionStatus({
+      host: members.get(node)!.host,
+      node,
+    }).catch((error: unknown) => {
+      // Pacemaker's tools fail in various ways while its daemons start.
+      const isStarting =
+        error instanceof PacemakerError &&
+        ["quorum", "cluster"].includes(error.kind);
+      if (!isStarting) throw error;
+      return undefined;
+    });
+    const missing = describeMissing(node, status, names);
+    if (status && missing === undefined) return status;
+    if (round.isPast(onlineTimeoutSeconds))
+      throw new PacemakerError(
+        "timeout",
+        `${survey.spec.clusterName}: the nodes did not come online within ${onlineTimeoutSeconds} s: ${missing}. ` +
+          `See "corosync-cfgtool -s" and "journalctl -u corosync -u pacemaker" on them, and run this again.`,
+      );
+    if (round.isProgressDue())
+      survey.session.reporter.progress(
+        awaited,
+        round.elapsedMs() / 1000,
+        onlineTimeoutSeconds,
+        missing ?? "",
+      );
+  }
+  return pollNeverEnds();
+}
+
+function describeMissing(
+  viewer: string,
+  status: ClusterStatus | undefined,
+  names: readonly string[],
+): string | undefined {
+  if (!status) return `Pacemaker does not answer on ${viewer}`;
+  if (status.dc === undefined) return "no DC is elected";
+  const offline = names.filter(
+    (name) =>
+      !status.nodes.some(
+        (node) => node.name === name && node.online && !node.pending,
+      ),
+  );
+  if (offline.length > 0) return `${offline.join(", ")} has not joined`;
+  return status.quorate ? undefined : "the partition has no quorum";
+}
+
+/** Lets pcs on every node reach pcsd on these nodes, so that an operator's `pcs cluster` commands work. */
+export async function authenticatePcs(
+  { survey }: LiveCluster,
+  from: Machine,
+  nodes: readonly PlannedNode[],
+  password: string,
+): Promise<void> {
+  const machines = nodes.map(({ host }) => survey.machines.get(host)!);
+  await runActionOnAll(machines, ["start-pcsd"], [password]);
+  const hosts = nodes.flatMap(({ name, addresses }) => [
+    name,
+    `addr=${addresses[0]}`,
+  ]);
+  await runAction(from, ["authenticate", ...hosts], [password]);
+}

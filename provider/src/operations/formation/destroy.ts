@@ -1,0 +1,89 @@
+/** Takes down a cluster that a Cluster has created. The packages stay. */
+import { isDownError } from "../../cluster/machines/reach";
+import { runActionOnAll, type Machine } from "../../cluster/machines/scripts";
+import { readPartitionStatus } from "../../cluster/nodes/nodeSet";
+import { PacemakerError } from "../../common/errors";
+import { surveyCluster, type ClusterRequest, type Survey } from "./survey";
+
+/** @throws PacemakerError (conflict) if the cluster still has resources, or nodes that the state does not know. */
+export async function destroyCluster(request: ClusterRequest): Promise<void> {
+  const { session, spec, record } = request;
+  const leave = (): void =>
+    session.reporter.warn(
+      spec.clusterName,
+      `the cluster keeps running, because this resource did not create it. "pcs cluster destroy --all" takes it down.`,
+    );
+  if (!record?.isCreated) return leave();
+  const survey = await surveyCluster({
+    ...request,
+    spec: { ...spec, quorumDevice: undefined },
+  });
+  const errors = [...survey.failures.values()];
+  const failure =
+    survey.machines.size === 0
+      ? errors[0]
+      : errors.find((error) => !isDownError(error));
+  if (failure) throw failure;
+
+  const configured = [...survey.members.keys(), ...survey.leftovers].map(
+    (host) => survey.machines.get(host)!,
+  );
+  // The cluster may have been taken down and set up again by hand.
+  if (configured.some(({ facts }) => facts.owner !== undefined)) {
+    assertUnused(survey, configured);
+    await assertSilentNodesOffline(survey, configured);
+    await runActionOnAll(configured, ["destroy"]);
+  } else if (configured.length > 0) return leave();
+  if (errors.length > 0)
+    session.reporter.warn(
+      spec.clusterName,
+      `${[...survey.failures.keys()].join(", ")} is down and keeps the cluster's configuration. Run "pcs cluster destroy" on it when it is back.`,
+    );
+}
+
+const runsPacemaker = ({ facts }: Machine): boolean =>
+  facts.activeUnits.has("pacemaker");
+
+function assertUnused(
+  { spec, record, conf }: Survey,
+  machines: readonly Machine[],
+): void {
+  // The CIB on the disk of a stopped node may be out of date.
+  const current = machines.some(runsPacemaker)
+    ? machines.filter(runsPacemaker)
+    : machines;
+  const resources = new Set(current.flatMap(({ facts }) => facts.resources));
+  if (resources.size > 0)
+    throw new PacemakerError(
+      "conflict",
+      `${spec.clusterName}: the cluster cannot be taken down, because it still has the resources ${[...resources].join(", ")}. ` +
+        `Delete them first, or set retainOnDelete to keep the cluster. Nothing was changed.`,
+    );
+  const unknown = (conf?.nodes ?? []).filter(
+    ({ name }) => !record?.nodes.some((node) => node.name === name),
+  );
+  if (unknown.length > 0)
+    throw new PacemakerError(
+      "conflict",
+      `${spec.clusterName}: the cluster cannot be taken down, because it has the node ${unknown.map(({ name }) => name).join(", ")}, which the state does not know. ` +
+        `Add its host to hosts and run "pulumi up", or remove it with "pcs cluster node remove". Nothing was changed.`,
+    );
+}
+
+/** Throws the ssh error of a host whose node is online, because that node would go on running alone. */
+async function assertSilentNodesOffline(
+  { record, failures }: Survey,
+  machines: readonly Machine[],
+): Promise<void> {
+  const running = machines.find(runsPacemaker);
+  if (!running || failures.size === 0) return;
+  const { nodes } = await readPartitionStatus({
+    host: running.host,
+    node: running.host.address,
+  });
+  for (const { host, name } of record?.nodes ?? []) {
+    const failure = failures.get(host);
+    if (failure && nodes.some((node) => node.name === name && node.online))
+      throw failure;
+  }
+}

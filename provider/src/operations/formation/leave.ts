@@ -1,0 +1,199 @@
+/** Removes a node from a running cluster, after moving its resources to the other nodes. */
+import { waitFor } from "../../cluster/await/wait";
+import { waitTimeoutSeconds } from "../../cluster/await/timeout";
+import { observe, type Observation } from "../../cluster/cibReader";
+import { runAction } from "../../cluster/machines/scripts";
+import { runClusterCommand } from "../../cluster/nodes/nodeSet";
+import { simulate } from "../../cluster/simulate";
+import { transact } from "../../cluster/transaction/transact";
+import { PacemakerError } from "../../common/errors";
+import { diagnoseNotStopped } from "../../diagnosis/explain";
+import { isFencingDevice, type Cib } from "../../model/cib";
+import type { CorosyncConf } from "../../model/corosync/conf";
+import { withNodesInStandby } from "../../model/hypotheticalCluster";
+import { joiningBans, removeBans } from "../../model/nodeSetup";
+import {
+  parseSimulatedOutcome,
+  parseSimulatedStatus,
+} from "../../model/simulatedStatus";
+import type { ClusterStatus } from "../../model/status";
+import { setNodeAttribute } from "../../pcs/commands";
+import type { Step } from "../../plan/formation/steps";
+import {
+  assertNoMailStranded,
+  findSystemdUnitName,
+} from "../../postfix/remote/strandedMail";
+import type { ClusterSession } from "../../session/clusterSession";
+import { stopTimeoutSeconds } from "../stop";
+import { liveSession, reloadConf, type LiveCluster } from "./daemons";
+import { memberMachines, sessionOn, type Survey } from "./survey";
+
+/**
+ * Refuses to remove a node that has queued mail, that may still run resources although it is lost, or whose resources
+ * cannot run on the nodes that stay.
+ */
+export async function checkLeavingNodes(
+  survey: Survey,
+  session: ClusterSession,
+  observation: Observation,
+  steps: readonly Step[],
+): Promise<void> {
+  const { clusterName } = survey.spec;
+  const leaving = steps.flatMap((step) =>
+    step.kind === "remove" ? step.node : [],
+  );
+  if (leaving.length === 0) return;
+  const { member, cib, status, fullXml } = observation;
+  const simulation = await simulate(
+    member,
+    withNodesInStandby(fullXml, leaving),
+    {
+      execute: true,
+    },
+  );
+  const unclean = parseSimulatedStatus(simulation).nodes.find(
+    ({ name, unclean, online }) => unclean && !online && leaving.includes(name),
+  );
+  if (unclean && status.fencing)
+    throw new PacemakerError(
+      "conflict",
+      `${clusterName}: ${unclean.name} is lost and has not been fenced, so it may still run resources. Make sure that it is off, ` +
+        `run "pcs stonith confirm ${unclean.name}", and run this again.`,
+    );
+  const outcome = parseSimulatedOutcome(simulation);
+  const stuck = servicesOn(status, cib, leaving).filter((id) => {
+    const nodes = (outcome.get(id) ?? []).flatMap((instance) => instance.nodes);
+    return nodes.length === 0 || nodes.some((node) => leaving.includes(node));
+  });
+  if (stuck.length > 0)
+    throw new PacemakerError(
+      "conflict",
+      `${clusterName}: ${stuck.join(", ")} cannot move from ${leaving.join(", ")} to a node that stays. ` +
+        `Check its constraints and failures with "npx pulumi-pacemaker explain", or add the new nodes in a run of their own first.`,
+    );
+  for (const node of leaving) await assertNoMailOn(survey, cib, node);
+  const silent = leaving.filter((node) => !memberMachines(survey).has(node));
+  if (silent.length > 0)
+    session.reporter.warn(
+      clusterName,
+      `${silent.join(", ")} cannot be cleaned up, because it does not answer as a node. If the machine comes back, run "pcs cluster destroy" ` +
+        `on it, and deliver any mail that is queued there.`,
+    );
+}
+
+/** Returns the resources that are active on the nodes, without fencing devices. */
+function servicesOn(
+  status: ClusterStatus,
+  cib: Cib,
+  nodes: readonly string[],
+): string[] {
+  return [...status.resources.values()]
+    .filter((resource) => resource.nodes.some((node) => nodes.includes(node)))
+    .map(({ id }) => id)
+    .filter((id) => !isFencingDevice(cib.primitives.get(id)));
+}
+
+async function assertNoMailOn(
+  survey: Survey,
+  cib: Cib,
+  node: string,
+): Promise<void> {
+  const machine = memberMachines(survey).get(node);
+  if (!machine) return;
+  const { clusterName, strandedMail } = survey.spec;
+  for (const id of cib.primitives.keys())
+    await assertNoMailStranded(
+      sessionOn(survey, [machine]),
+      clusterName,
+      findSystemdUnitName(cib, id) ?? "",
+      strandedMail,
+    );
+}
+
+/** @param conf the corosync.conf without the node */
+export async function removeNode(
+  cluster: LiveCluster,
+  node: string,
+  isOnline: boolean,
+  conf: CorosyncConf,
+): Promise<void> {
+  const machine = cluster.members.get(node);
+  cluster.members.delete(node);
+  cluster.running.delete(node);
+  if (isOnline) await drain(cluster, node);
+  if (machine) await runAction(machine, ["destroy"]);
+  await reloadConf(cluster, conf);
+  await forgetNode(cluster, node);
+}
+
+/** Puts the node in standby, and waits until its resources run elsewhere. If that fails, the standby ends. */
+async function drain(cluster: LiveCluster, node: string): Promise<void> {
+  const session = liveSession(cluster);
+  const { cib, status } = await transact(session, `drain ${node}`, () => [
+    setNodeAttribute(node, "standby", "on"),
+  ]);
+  const moving = servicesOn(status, cib, [node]);
+  const wasInStandby = status.nodes.some(
+    ({ name, standby }) => name === node && standby,
+  );
+  try {
+    await waitFor(session, {
+      description: `the resources of ${node} to move to other nodes`,
+      resources: moving,
+      timeoutSeconds: waitTimeoutSeconds(cib, moving, stopTimeoutSeconds, [
+        "stop",
+        "start",
+      ]),
+      reached: (now) =>
+        (servicesOn(now, cib, [node]).length === 0 &&
+          moving.every((id) => now.resources.get(id)?.active)) ||
+        undefined,
+      untilSettled: true,
+      explain: (now) => diagnoseNotStopped(now, cib, moving),
+    });
+    // Postfix may have accepted more mail until it stopped.
+    await assertNoMailOn(cluster.survey, cib, node);
+  } catch (error) {
+    if (!wasInStandby)
+      await transact(session, `end the standby of ${node}`, () => [
+        setNodeAttribute(node, "standby", ""),
+      ]).catch(() => undefined);
+    throw error;
+  }
+}
+
+/** Removes a node that is no longer in corosync.conf from Pacemaker. It is safe to repeat. */
+export async function forgetNode(
+  cluster: LiveCluster,
+  node: string,
+): Promise<void> {
+  const session = liveSession(cluster);
+  const isListed = (status: ClusterStatus, isCounted = (_: boolean) => true) =>
+    status.nodes.some(({ name, online }) => name === node && isCounted(online));
+  const wait = (
+    description: string,
+    reached: (status: ClusterStatus) => boolean,
+  ) =>
+    waitFor(session, {
+      ...{
+        description,
+        resources: [],
+        timeoutSeconds: 60,
+        idleGraceMs: 60_000,
+      },
+      reached: (status) => reached(status) || undefined,
+      explain: () => [],
+    });
+  await wait(`${node} to be offline`, (status) => !isListed(status, Boolean));
+  await transact(session, `remove ${node}`, ({ cib }) =>
+    removeBans(joiningBans(cib).filter((ban) => ban.node === node)),
+  );
+  const { member, status } = await observe(session);
+  if (!isListed(status)) return;
+  await runClusterCommand(
+    member,
+    ["/usr/sbin/crm_node", "--force", "--remove", node],
+    { reads: false },
+  );
+  await wait(`Pacemaker to remove ${node}`, (now) => !isListed(now));
+}

@@ -1,0 +1,228 @@
+/** Plans a change of a Cluster, and runs every check that is possible before a machine is touched. */
+import { observe } from "../../cluster/cibReader";
+import { missingPackages } from "../../cluster/machines/packages";
+import { checkPorts } from "../../cluster/machines/ports";
+import { runAction, type Machine } from "../../cluster/machines/scripts";
+import { PacemakerError } from "../../common/errors";
+import type { CorosyncConf } from "../../model/corosync/conf";
+import { declaredOptions } from "../../model/corosync/options";
+import { stackPackages } from "../../model/machine";
+import {
+  checkClocks,
+  checkNodes,
+  checkVersions,
+} from "../../plan/formation/checks";
+import type { PlannedNode } from "../../plan/formation/spec";
+import { planSteps, type Step } from "../../plan/formation/steps";
+import { findDrift, formatDrift } from "./drift";
+import { checkLeavingNodes } from "./leave";
+import { assertRestartable } from "./restart";
+import {
+  declaredDevice,
+  devicePackage,
+  deviceServerPackage,
+  memberMachines,
+  planNodes,
+  sessionOn,
+  type Survey,
+} from "./survey";
+
+export interface Preparation {
+  readonly nodes: readonly PlannedNode[];
+  /** The nodes whose machines have to be configured and started. In a new cluster, that is all of them. */
+  readonly joining: readonly PlannedNode[];
+  /** Empty for a new cluster. */
+  readonly steps: readonly Step[];
+  /** By machine: the packages to install. */
+  readonly installs: ReadonlyMap<Machine, readonly string[]>;
+  /** False if the ports can be checked only after the installation. */
+  readonly arePortsChecked: boolean;
+}
+
+/** @throws PacemakerError if the change is not possible. Every declared host that is needed must have answered. */
+export async function prepareChange(survey: Survey): Promise<Preparation> {
+  const { spec, conf, machines, members, foreign } = survey;
+  for (const host of spec.connection.hosts)
+    if (foreign.has(host))
+      throw new PacemakerError(
+        "conflict",
+        `${host}: it belongs to another cluster: ${foreign.get(host)}. If that cluster is no longer needed, run "pcs cluster destroy" on the machine.`,
+        host,
+      );
+  const nodes = await planNodes(survey);
+  checkNodes(nodes);
+  const joining = nodes.filter(({ host }) => {
+    const facts = machines.get(host)?.facts;
+    return facts && (!members.has(host) || facts.pending === "join");
+  });
+  const steps = conf ? await planExisting(survey, conf, nodes, joining) : [];
+  const installs = planInstalls(survey, nodes, joining);
+  const arePortsChecked = await checkMachines(survey, {
+    nodes,
+    joining,
+    steps,
+  });
+  return { nodes, joining, steps, installs, arePortsChecked };
+}
+
+/** Checks clocks, versions and ports. Returns false if the ports cannot be checked before the installation. */
+export function checkMachines(
+  survey: Survey,
+  { nodes, joining, steps }: Pick<Preparation, "nodes" | "joining" | "steps">,
+): Promise<boolean> {
+  const { spec, conf, machines, deviceMachine } = survey;
+  const answering = nodes.filter(({ host }) => machines.has(host));
+  const factsOf = (some: readonly PlannedNode[]) =>
+    new Map(some.map(({ host }) => [host, machines.get(host)!.facts]));
+  const versionsOf = (some: readonly PlannedNode[]) =>
+    new Map([...factsOf(some)].map(([host, facts]) => [host, facts.versions]));
+  if (joining.length > 0) checkClocks(factsOf(answering));
+  checkVersions(
+    versionsOf(joining),
+    new Map(
+      [...memberMachines(survey).values()].map(({ host, facts }) => [
+        host.address,
+        facts.versions,
+      ]),
+    ),
+  );
+  const restarts = steps.some(({ kind }) => kind === "restart");
+  const needsDevice =
+    joining.length > 0 || steps.some(({ kind }) => kind === "add device");
+  return checkPorts({
+    peers: answering.map((node) => ({
+      ...node,
+      machine: machines.get(node.host)!,
+      isNew: restarts || joining.includes(node),
+    })),
+    options: (steps.at(-1)?.conf ?? conf)?.options ?? declaredOptions(spec),
+    deviceAddress:
+      needsDevice && deviceMachine ? declaredDevice(spec)?.address : undefined,
+  });
+}
+
+async function planExisting(
+  survey: Survey,
+  conf: CorosyncConf,
+  nodes: readonly PlannedNode[],
+  joining: readonly PlannedNode[],
+): Promise<Step[]> {
+  const { spec, formerSpec } = survey;
+  const members = memberMachines(survey);
+  assertIsDeclaredCluster(survey, conf, nodes);
+  const session = sessionOn(survey, members.values());
+  const observation = await observe(session);
+  const online = new Set(
+    observation.status.nodes
+      .filter((node) => node.online)
+      .map(({ name }) => name),
+  );
+  const steps = planSteps({
+    ...{ clusterName: spec.clusterName, conf, online, nodes },
+    isDeviceVoting: [...members.values()].some(
+      ({ facts }) => facts.hasDeviceVote,
+    ),
+    joining: new Set(joining.map(({ name }) => name)),
+    device: declaredDevice(spec),
+    options: declaredOptions(spec),
+    formerOptions: [...declaredOptions(formerSpec ?? {}).keys()],
+  });
+  if (steps.length === 0) return steps;
+
+  const silent = conf.nodes.find(
+    ({ name }) => online.has(name) && !members.has(name),
+  );
+  if (silent)
+    throw new PacemakerError(
+      "conflict",
+      `${spec.clusterName}: the node ${silent.name} is online, but none of the hosts that answer ssh is that node. ` +
+        `It needs the new corosync.conf: make it reachable, or switch it off.`,
+    );
+  const [reference] = [...members.values()];
+  const usesSbd = reference!.facts.enabledUnits.has("sbd");
+  if (usesSbd && steps.some(({ kind }) => kind !== "reload"))
+    throw new PacemakerError(
+      "conflict",
+      `${spec.clusterName}: the cluster uses sbd, which a Cluster does not manage. Make this change with pcs, and then declare it.`,
+    );
+  if (steps.some(({ kind }) => kind === "restart"))
+    assertRestartable(spec.clusterName, observation);
+  for (const step of steps.filter((one) => "changes" in one))
+    await runAction(reference!, ["check"], [step.conf.text]);
+  await checkLeavingNodes(survey, session, observation, steps);
+  const mayRebalance =
+    joining.length > 0 &&
+    observation.cib.primitives.size > 0 &&
+    !observation.cib.text.includes('name="resource-stickiness"');
+  if (mayRebalance)
+    survey.session.reporter.warn(
+      spec.clusterName,
+      `no resource-stickiness is set, so Pacemaker may move running resources to the new node. To prevent that, first ` +
+        `declare ResourceDefaults with "resource-stickiness".`,
+    );
+  return steps;
+}
+
+/** Refuses a cluster that has nodes which the program has never declared, and an adoption that would change it. */
+function assertIsDeclaredCluster(
+  survey: Survey,
+  conf: CorosyncConf,
+  nodes: readonly PlannedNode[],
+): void {
+  const { spec, record } = survey;
+  const known = [...nodes, ...(record?.nodes ?? [])].map(({ name }) => name);
+  const unknown = conf.nodes.filter(({ name }) => !known.includes(name));
+  if (unknown.length > 0)
+    throw new PacemakerError(
+      "conflict",
+      `${spec.clusterName}: the cluster on these hosts also has the node ${unknown.map(({ name }) => name).join(", ")}, which the program does not declare. ` +
+        `Add its host to hosts, or remove it with "pcs cluster node remove".`,
+    );
+  if (record || spec.adopt === "update" || isOwned(survey)) return;
+  const drift = findDrift(survey, conf, nodes);
+  if (Object.keys(drift).length > 0)
+    throw new PacemakerError(
+      "conflict",
+      `${spec.clusterName}: the cluster exists, but differs from its declaration:\n${formatDrift(drift)}\n` +
+        `Declare it as it is ("npx pulumi-pacemaker adopt --cluster" writes that), or set adopt: "update" to change it.`,
+    );
+}
+
+/** Whether the nodes name this resource as the creator of their cluster. A killed run leaves no other record. */
+export function isOwned(survey: Survey): boolean {
+  return [...memberMachines(survey).values()].some(
+    ({ facts }) => facts.owner === survey.urn,
+  );
+}
+
+function planInstalls(
+  { spec, machines, deviceMachine }: Survey,
+  nodes: readonly PlannedNode[],
+  joining: readonly PlannedNode[],
+): Map<Machine, string[]> {
+  const wanted = nodes.flatMap((node): [Machine, string[]][] => {
+    const machine = machines.get(node.host);
+    if (!machine) return [];
+    const packages = [
+      ...(joining.includes(node) ? stackPackages(machine.facts) : []),
+      ...(spec.quorumDevice ? [devicePackage] : []),
+      ...(spec.packages ?? []),
+    ];
+    return [[machine, packages]];
+  });
+  if (deviceMachine) wanted.push([deviceMachine, [deviceServerPackage]]);
+  const installs = wanted
+    .map(
+      ([machine, packages]) =>
+        [machine, missingPackages(machine, packages)] as const,
+    )
+    .filter(([, packages]) => packages.length > 0);
+  for (const [{ host, facts }] of installs)
+    if (!facts.packageManager)
+      throw new PacemakerError(
+        "conflict",
+        `${host.address}: it has neither apt nor dnf, so a Cluster cannot install packages there. Use Debian or a RHEL-like system.`,
+        host.address,
+      );
+  return new Map(installs);
+}

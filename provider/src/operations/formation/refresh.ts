@@ -1,0 +1,78 @@
+/** Reads the machines of a Cluster for `pulumi refresh`. */
+import { observe } from "../../cluster/cibReader";
+import { isDownError } from "../../cluster/machines/reach";
+import { declaredOptions } from "../../model/corosync/options";
+import { joiningBans } from "../../model/nodeSetup";
+import type { ClusterRecord } from "../../plan/formation/spec";
+import { recordNodes } from "./converge";
+import { findDrift, findUndeclaredOptions, formatDrift } from "./drift";
+import {
+  memberMachines,
+  sessionOn,
+  surveyCluster,
+  type ClusterRequest,
+  type Survey,
+} from "./survey";
+
+export interface Refreshed {
+  readonly record: ClusterRecord;
+  readonly drift: Record<string, string[]> | undefined;
+  readonly undeclaredOptions: Record<string, string> | undefined;
+}
+
+/** Returns undefined if every machine answers and none is a node any more. */
+export async function refreshCluster(
+  request: ClusterRequest,
+): Promise<Refreshed | undefined> {
+  const { session, spec } = request;
+  const record = request.record!;
+  const survey = await surveyCluster(request);
+  const { conf, failures, leftovers } = survey;
+  const nodeFailures = record.nodes.flatMap(
+    ({ host }) => failures.get(host) ?? [],
+  );
+  // A changed key is reported as drift, because a refresh that fails would block the declaration of the rebuilt machine.
+  const failure = nodeFailures.find(
+    (error) => !conf || !(error.kind === "trust" || isDownError(error)),
+  );
+  if (failure) throw failure;
+  if (!conf)
+    return leftovers.size === 0
+      ? undefined
+      : { record, drift: undefined, undeclaredOptions: undefined };
+
+  const drift = findDrift(survey, conf, record.nodes);
+  const undeclared = findUndeclaredOptions(declaredOptions(spec), conf);
+  const hasDrift = Object.keys(drift).length > 0;
+  if (hasDrift)
+    session.reporter.warn(
+      spec.clusterName,
+      `the nodes are not as declared:\n${formatDrift(drift)}\n"pulumi up" restores them, or says what you have to decide.`,
+    );
+  if (undeclared.size > 0)
+    session.reporter.warn(
+      spec.clusterName,
+      `corosync.conf has options that the program does not declare: ${[...undeclared].map((pair) => pair.join("=")).join(", ")}. They are left as they are.`,
+    );
+  await warnOfWaitingNodes(survey);
+  return {
+    record: { ...record, nodes: recordNodes(survey, conf, record.nodes) },
+    drift: hasDrift ? drift : undefined,
+    undeclaredOptions:
+      undeclared.size > 0 ? Object.fromEntries(undeclared) : undefined,
+  };
+}
+
+async function warnOfWaitingNodes(survey: Survey): Promise<void> {
+  const session = sessionOn(survey, memberMachines(survey).values());
+  // A cluster that is stopped still exists.
+  const observation = await observe(session).catch(() => undefined);
+  for (const { id, node, awaited } of observation
+    ? joiningBans(observation.cib)
+    : [])
+    session.reporter.warn(
+      survey.spec.clusterName,
+      `${node} runs nothing until ${awaited} has set it up. Run "pulumi up" in the stack that has this resource. If none has it ` +
+        `any more, run "pcs constraint delete ${id}".`,
+    );
+}

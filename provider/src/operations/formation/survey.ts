@@ -1,0 +1,253 @@
+/** Connects to the machines of a Cluster and finds out what they are. It changes nothing. */
+import { isIP } from "node:net";
+import {
+  isDownError,
+  reachHost,
+  withHosts,
+} from "../../cluster/machines/reach";
+import {
+  allFinished,
+  inspectMachine,
+  runAction,
+  type Machine,
+} from "../../cluster/machines/scripts";
+import type { Connection } from "../../common/connection";
+import { PacemakerError } from "../../common/errors";
+import type { CorosyncDevice } from "../../model/corosync/conf";
+import { versionedPrograms } from "../../model/machine";
+import { chooseLocalAddress } from "../../plan/formation/checks";
+import {
+  identifyCluster,
+  type Identification,
+} from "../../plan/formation/identify";
+import type {
+  ClusterRecord,
+  ClusterSpec,
+  PlannedNode,
+  TrustedKeys,
+} from "../../plan/formation/spec";
+import type { ClusterSession } from "../../session/clusterSession";
+
+/** The Cluster that a handler works on. */
+export interface ClusterRequest {
+  /** Its connection has no recorded keys. Use `sessionOn` to reach the cluster. */
+  readonly session: ClusterSession;
+  readonly urn: string;
+  readonly spec: ClusterSpec;
+  /** Both are undefined for a new resource. */
+  readonly formerSpec?: ClusterSpec | undefined;
+  readonly record?: ClusterRecord | undefined;
+}
+
+export interface Survey extends ClusterRequest, Identification {
+  /** By host: the declared and the former hosts that answer. */
+  readonly machines: Map<string, Machine>;
+  /** By host: why it cannot be used. This includes the host of the quorum device. */
+  readonly failures: ReadonlyMap<string, PacemakerError>;
+  readonly deviceMachine: Machine | undefined;
+  readonly trustedKeys: TrustedKeys;
+}
+
+/** How long a new machine may take to boot. */
+const bootTimeoutSeconds = 300;
+
+export const devicePackage = "corosync-qdevice";
+export const deviceServerPackage = "corosync-qnetd";
+
+/** Returns the packages whose state a Cluster needs to know. */
+export const packagesOfInterest = ({
+  packages = [],
+}: ClusterSpec): string[] => [
+  ...[...versionedPrograms, "resource-agents", "pacemaker-cli-utils"],
+  ...[devicePackage, deviceServerPackage, ...packages],
+];
+
+/** @param waitsForBoot whether to wait for hosts that the state does not know, or that are declared as rebuilt */
+export async function surveyCluster(
+  request: ClusterRequest,
+  { waitsForBoot = false } = {},
+): Promise<Survey> {
+  const { session, spec, record, urn } = request;
+  const failures = new Map<string, PacemakerError>();
+  const trustedKeys: TrustedKeys = {};
+  const inspect = async (
+    connection: Connection,
+    address: string,
+    machineId: string | undefined,
+    isDeclared = true,
+  ): Promise<Machine | undefined> => {
+    const stored = record?.trustedKeys[address];
+    const isRebuilt =
+      machineId !== undefined && machineId !== stored?.machineId;
+    const known = isRebuilt ? undefined : stored;
+    if (stored) trustedKeys[address] = stored;
+    try {
+      const { host, key } = await reachHost(session, {
+        ...{ connection, address, recordedKey: known?.key },
+        trustOnFirstUse: spec.trustOnFirstUse && isDeclared,
+        waitSeconds:
+          waitsForBoot && isDeclared && !known ? bootTimeoutSeconds : 0,
+      });
+      trustedKeys[address] = { key, machineId: machineId ?? known?.machineId };
+      return await inspectMachine(host, packagesOfInterest(spec));
+    } catch (error) {
+      if (!(error instanceof PacemakerError)) throw error;
+      failures.set(address, error);
+      return undefined;
+    }
+  };
+
+  const { connection, quorumDevice: device } = spec;
+  const formerHosts = (record?.nodes ?? []).map(({ host }) => host);
+  const hosts = [...new Set([...connection.hosts, ...formerHosts])];
+  const [deviceMachine, ...inspected] = await allFinished([
+    device
+      ? inspect(
+          device.connection,
+          device.connection.hosts[0]!,
+          device.machineId,
+        )
+      : Promise.resolve(undefined),
+    ...hosts.map((host) =>
+      inspect(
+        connection,
+        host,
+        spec.nodes?.find((node) => node.host === host)?.machineId,
+        connection.hosts.includes(host),
+      ),
+    ),
+  ]);
+  const machines = new Map(
+    inspected.flatMap((machine) =>
+      machine ? [[machine.host.address, machine] as const] : [],
+    ),
+  );
+  const facts = new Map([...machines].map(([host, one]) => [host, one.facts]));
+  return {
+    ...request,
+    ...identifyCluster(spec.clusterName, facts, record, urn),
+    ...{ machines, failures, deviceMachine, trustedKeys },
+  };
+}
+
+/** Returns the error of the first declared host that a change cannot do without. A node that is merely down is tolerated. */
+export function findBlockingFailure({
+  spec,
+  record,
+  conf,
+  failures,
+  trustedKeys,
+}: Survey): PacemakerError | undefined {
+  const deviceHosts = spec.quorumDevice?.connection.hosts ?? [];
+  const isInService = (host: string): boolean =>
+    deviceHosts.includes(host)
+      ? host in (record?.trustedKeys ?? {})
+      : record?.nodes.some(
+          (node) => node.host === host && conf?.node(node.name),
+        ) === true;
+  // Without any node that answers, the cluster may still run on a former host, and must not be formed a second time.
+  const needed =
+    !conf && record?.membershipId !== undefined ? Object.keys(trustedKeys) : [];
+  return [...spec.connection.hosts, ...deviceHosts, ...needed]
+    .map((host) => ({ host, error: failures.get(host) }))
+    .find(
+      ({ host, error }) =>
+        error && !(conf && isDownError(error) && isInService(host)),
+    )?.error;
+}
+
+/** Returns the machines of the cluster's nodes that answer, by node name. */
+export function memberMachines({
+  members,
+  machines,
+}: Survey): Map<string, Machine> {
+  // A machine may be listed under a former host too. The declared hosts come first, and so have to be set last.
+  return new Map(
+    [...members]
+      .reverse()
+      .map(([host, name]) => [name, machines.get(host)!] as const),
+  );
+}
+
+/** Returns a session for the cluster through these machines. */
+export function sessionOn(
+  { session, spec, trustedKeys }: Survey,
+  machines: Iterable<Machine>,
+): ClusterSession {
+  const hosts = [...machines].map(({ host }) => host.address).sort();
+  return session.deployment.session(
+    withHosts(spec.connection, hosts, (host) => trustedKeys[host]?.key),
+  );
+}
+
+/**
+ * Returns the name and the addresses of each declared host. What the program leaves out stays as it is in the cluster.
+ *
+ * @throws PacemakerError (conflict) if a node would be renamed, or if an address cannot work.
+ */
+export function planNodes(survey: Survey): Promise<PlannedNode[]> {
+  return allFinished(
+    survey.spec.connection.hosts.map((host) => planNode(survey, host)),
+  );
+}
+
+async function planNode(survey: Survey, host: string): Promise<PlannedNode> {
+  const { spec, record, conf, members, machines } = survey;
+  const machine = machines.get(host);
+  const declared = spec.nodes?.find((node) => node.host === host);
+  const recorded = record?.nodes.find((node) => node.host === host);
+  const present = machine ? members.get(host) : recorded?.name;
+  const name = declared?.name ?? present ?? machine!.facts.hostName;
+  if (present !== undefined && present !== name)
+    throw new PacemakerError(
+      "conflict",
+      `${host}: it is the node ${present}, and cannot be renamed to ${name}. Remove it from hosts, run "pulumi up", and add it again.`,
+      host,
+    );
+  const isSameNode = present !== undefined || recorded?.name === name;
+  const current = isSameNode ? conf?.node(name)?.addresses : undefined;
+  if (!machine)
+    return { host, name, addresses: current ?? recorded!.addresses };
+  const given = declared?.addresses ?? current ?? [await sshAddress(machine)];
+  const addresses = given.map(async (address, link) =>
+    present !== undefined && address === current?.[link]
+      ? address
+      : chooseLocalAddress(
+          host,
+          address,
+          await resolveOn(machine, address),
+          machine.facts,
+        ),
+  );
+  return { host, name, addresses: await Promise.all(addresses) };
+}
+
+/**
+ * Returns the IP address at which ssh reaches the machine. A host name is not resolved there, because on Debian a
+ * machine's own name is 127.0.1.1.
+ */
+async function sshAddress({ host }: Machine): Promise<string> {
+  if (isIP(host.address)) return host.address;
+  const { stdout } = await host.exec(["/usr/bin/printenv", "SSH_CONNECTION"], {
+    reads: true,
+  });
+  return stdout.split(" ")[2] ?? host.address;
+}
+
+async function resolveOn(machine: Machine, address: string): Promise<string[]> {
+  if (isIP(address)) return [address];
+  const output = await runAction(machine, ["resolve", address]);
+  return output.split("\n").filter((line) => isIP(line) !== 0);
+}
+
+/** Returns the quorum device as corosync.conf has to have it. */
+export function declaredDevice({
+  quorumDevice: device,
+}: ClusterSpec): CorosyncDevice | undefined {
+  return (
+    device && {
+      address: device.address ?? device.connection.hosts[0]!,
+      algorithm: device.algorithm,
+    }
+  );
+}

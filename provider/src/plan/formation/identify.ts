@@ -1,0 +1,136 @@
+/** Decides which machines are nodes of the declared cluster, and which corosync.conf is the cluster's. */
+import { isDeepStrictEqual } from "node:util";
+import { PacemakerError } from "../../common/errors";
+import { CorosyncConf, type CorosyncNode } from "../../model/corosync/conf";
+import type { MachineFacts } from "../../model/machine";
+import type { ClusterRecord } from "./spec";
+
+export interface Identification {
+  /** Undefined if the cluster has to be formed. */
+  readonly conf: CorosyncConf | undefined;
+  /** By host: its node name, if the machine is configured as a node of `conf`. */
+  readonly members: ReadonlyMap<string, string>;
+  /** The hosts that have this cluster's configuration, but are not nodes: removed earlier, or half set up. */
+  readonly leftovers: ReadonlySet<string>;
+  /** By host: why the machine belongs to another cluster. */
+  readonly foreign: ReadonlyMap<string, string>;
+}
+
+/**
+ * @param machines by host, for those that answer
+ * @param urn the Cluster's URN, by which it recognizes what a killed run has left
+ */
+export function identifyCluster(
+  clusterName: string,
+  machines: ReadonlyMap<string, MachineFacts>,
+  record: ClusterRecord | undefined,
+  urn: string,
+): Identification {
+  const configured = [...machines].flatMap(([host, facts]) =>
+    facts.conf === undefined
+      ? []
+      : [{ host, facts, conf: parseConf(host, facts.conf) }],
+  );
+  const named = configured.filter(
+    ({ conf }) => conf.clusterName === clusterName,
+  );
+  const owned = named.filter(
+    ({ facts: { owner } }) =>
+      owner === urn || (owner !== undefined && record?.isCreated === true),
+  );
+  // A formation that was interrupted starts again, unless the cluster has been put to use since.
+  const isHalfFormed =
+    owned.some(({ facts }) => facts.pending === "form") &&
+    owned.every(({ facts }) => facts.resources.length === 0);
+  const reference = isHalfFormed ? undefined : chooseReference(named, record);
+  const ours = reference
+    ? named.filter(({ facts }) => facts.keyDigest === reference.facts.keyDigest)
+    : owned;
+
+  const members = new Map<string, string>();
+  for (const { host, facts, conf } of ours) {
+    const recorded = record?.nodes.find((node) => node.host === host);
+    const own = findOwnNode(conf, facts, recorded?.name);
+    const listed = own && reference?.conf.node(own.name);
+    // Another machine may have taken over the name of a node that was removed while it was down.
+    if (
+      listed &&
+      (recorded || isDeepStrictEqual(own.addresses, listed.addresses))
+    )
+      members.set(host, listed.name);
+  }
+  const leftovers = new Set(
+    ours.map(({ host }) => host).filter((host) => !members.has(host)),
+  );
+  const foreign = new Map<string, string>();
+  for (const [host, facts] of machines) {
+    if (members.has(host) || leftovers.has(host)) continue;
+    const conf = configured.find((machine) => machine.host === host)?.conf;
+    const reason = describeOtherCluster(conf, facts);
+    if (reason !== undefined) foreign.set(host, reason);
+  }
+  return { conf: reference?.conf, members, leftovers, foreign };
+}
+
+interface ConfiguredMachine {
+  readonly host: string;
+  readonly facts: MachineFacts;
+  readonly conf: CorosyncConf;
+}
+
+/** Prefers the nodes that the state knows to be up to date, and among them the file that most of them have. */
+function chooseReference(
+  named: readonly ConfiguredMachine[],
+  record: ClusterRecord | undefined,
+): ConfiguredMachine | undefined {
+  const current = named.filter(({ host }) =>
+    record?.nodes.some(
+      (node) => node.host === host && !record.pendingNodes?.includes(node.name),
+    ),
+  );
+  const candidates = current.length > 0 ? current : named;
+  const support = ({ conf, facts }: ConfiguredMachine): number =>
+    candidates.filter((other) => other.conf.text === conf.text).length +
+    (facts.activeUnits.has("pacemaker") ? 0.5 : 0);
+  return [...candidates].sort((a, b) => support(b) - support(a))[0];
+}
+
+function findOwnNode(
+  { nodes }: CorosyncConf,
+  { addresses, hostName }: MachineFacts,
+  recordedName: string | undefined,
+): CorosyncNode | undefined {
+  const shortName = (name: string): string => name.split(".")[0]!;
+  return (
+    nodes.find((node) =>
+      node.addresses.some((one) => addresses.includes(one)),
+    ) ??
+    nodes.find(({ name }) => name === recordedName) ??
+    nodes.find(({ name }) => name === hostName) ??
+    nodes.find(({ name }) => shortName(name) === shortName(hostName))
+  );
+}
+
+/** Returns undefined for a machine without a cluster, or with Debian's default cluster as long as that is empty. */
+function describeOtherCluster(
+  conf: CorosyncConf | undefined,
+  { resources }: MachineFacts,
+): string | undefined {
+  if (conf)
+    return `its corosync.conf names the cluster "${conf.clusterName ?? ""}" with the nodes ${conf.nodes.map(({ name }) => name).join(", ")}`;
+  return resources.length > 0
+    ? `its CIB has the resources ${resources.join(", ")}`
+    : undefined;
+}
+
+function parseConf(host: string, text: string): CorosyncConf {
+  try {
+    return new CorosyncConf(text);
+  } catch (error) {
+    throw new PacemakerError(
+      "conflict",
+      `${host}: /etc/corosync/corosync.conf cannot be parsed: ${(error as Error).message}. Correct or remove the file.`,
+      host,
+    );
+  }
+}

@@ -1,0 +1,227 @@
+/** Plans the changes to an existing cluster as a series of steps, each of which keeps quorum. */
+import { isDeepStrictEqual } from "node:util";
+import { PacemakerError } from "../../common/errors";
+import type { CorosyncConf, CorosyncDevice } from "../../model/corosync/conf";
+import { allOptions, setupDefaults } from "../../model/corosync/options";
+import type { PlannedNode } from "./spec";
+
+export interface StepsRequest {
+  readonly clusterName: string;
+  readonly conf: CorosyncConf;
+  /** The names of the nodes that are online. */
+  readonly online: ReadonlySet<string>;
+  /** Whether the quorum device gives its vote now. */
+  readonly isDeviceVoting: boolean;
+  readonly nodes: readonly PlannedNode[];
+  /** The names of the declared nodes whose machines have yet to be configured and started. */
+  readonly joining: ReadonlySet<string>;
+  readonly device: CorosyncDevice | undefined;
+  readonly options: ReadonlyMap<string, string>;
+  /** The paths of the options that the program declared before. */
+  readonly formerOptions: readonly string[];
+}
+
+/** `conf` is the corosync.conf after the step. */
+export type Step = { readonly conf: CorosyncConf } & (
+  | {
+      readonly kind: "remove";
+      readonly node: string;
+      readonly isOnline: boolean;
+    }
+  | { readonly kind: "join"; readonly node: string }
+  | { readonly kind: "remove device" | "add device" }
+  | { readonly kind: "reload" | "restart"; readonly changes: readonly string[] }
+);
+
+/**
+ * Nodes that are offline leave first, because their votes count against quorum. Nodes that are online leave last, so that
+ * their replacements already vote.
+ *
+ * @throws PacemakerError (conflict) if a step would lose quorum, or needs a node that is offline.
+ */
+export function planSteps(request: StepsRequest): Step[] {
+  const planner = new Planner(request);
+  const { conf, nodes, joining, device, online } = request;
+  const declared = (name: string) => nodes.find((node) => node.name === name);
+  const leaving = conf.nodes.filter(
+    ({ name, addresses }) =>
+      !declared(name) ||
+      // Another machine takes over the name.
+      (joining.has(name) &&
+        !isDeepStrictEqual(declared(name)?.addresses, addresses)),
+  );
+  const leavingFirst = leaving
+    .filter(({ name }) => !online.has(name) || declared(name))
+    .sort((a, b) => Number(online.has(a.name)) - Number(online.has(b.name)));
+  const hasOtherDevice = !isDeepStrictEqual(conf.device, device);
+
+  for (const { name } of leavingFirst) planner.remove(name);
+  // A rebuilt machine that keeps its place in corosync.conf is offline until it joins, which later steps may not allow.
+  const rejoining = nodes.filter(
+    ({ name }) => joining.has(name) && planner.conf.node(name),
+  );
+  for (const node of rejoining) planner.join(node);
+  if (hasOtherDevice && conf.device) planner.setDevice(undefined);
+  planner.reconfigure();
+  for (const node of nodes)
+    if (joining.has(node.name) && !rejoining.includes(node)) planner.join(node);
+  for (const node of leaving)
+    if (!leavingFirst.includes(node)) planner.remove(node.name);
+  if (hasOtherDevice && device) planner.setDevice(device);
+  return planner.steps;
+}
+
+/** Follows the configuration and the votes from step to step. */
+class Planner {
+  readonly steps: Step[] = [];
+  conf: CorosyncConf;
+  private readonly online: Set<string>;
+  private isDeviceVoting: boolean;
+
+  constructor(private readonly request: StepsRequest) {
+    this.conf = request.conf;
+    this.online = new Set(request.online);
+    this.isDeviceVoting = request.isDeviceVoting;
+  }
+
+  remove(node: string): void {
+    // The node stops before the others get the new configuration.
+    const isOnline = this.online.delete(node);
+    this.assertQuorum(`removing ${node}`);
+    this.add({
+      kind: "remove",
+      node,
+      isOnline,
+      conf: this.conf.withoutNode(node),
+    });
+    this.assertQuorum(`removing ${node}`);
+  }
+
+  join({ name, addresses }: PlannedNode): void {
+    const conf = this.conf.node(name)
+      ? this.conf
+      : this.conf.withNode(name, addresses);
+    // The others get the new configuration before the node starts.
+    this.add({ kind: "join", node: name, conf });
+    this.assertQuorum(`adding ${name}`);
+    this.online.add(name);
+  }
+
+  setDevice(device: CorosyncDevice | undefined): void {
+    const action = `${device ? "adding" : "removing"} the quorum device`;
+    this.assertAllOnline(action);
+    this.isDeviceVoting = false;
+    this.assertQuorum(action);
+    this.add({
+      kind: device ? "add device" : "remove device",
+      conf: this.conf.withDevice(device),
+    });
+    this.assertQuorum(action);
+  }
+
+  /** Changes the options, and the addresses of the nodes that stay. */
+  reconfigure(): void {
+    const { options, formerOptions, nodes } = this.request;
+    const current = this.conf.options;
+    const wanted = new Map<string, string | undefined>([
+      ...formerOptions.map((path) => [path, setupDefaults[path]] as const),
+      ...options,
+    ]);
+    const changed = allOptions.filter(
+      ({ path }) => wanted.has(path) && wanted.get(path) !== current.get(path),
+    );
+    const moved = nodes.filter(({ name, addresses }) => {
+      const listed = this.conf.node(name);
+      return listed && !isDeepStrictEqual(listed.addresses, addresses);
+    });
+    if (changed.length + moved.length === 0) return;
+    const changes = [
+      ...changed.map(
+        ({ path }) => `${path} to ${wanted.get(path) ?? "its default"}`,
+      ),
+      ...moved.map(
+        ({ name, addresses }) =>
+          `the addresses of ${name} to ${addresses.join(", ")}`,
+      ),
+    ];
+    const needsRestart =
+      moved.length > 0 || changed.some(({ isReloaded }) => !isReloaded);
+    if (needsRestart) this.assertAllOnline("restarting corosync");
+    // A node that has the old encryption cannot talk to the others when it comes back.
+    if (changed.some(({ group }) => group === "crypto"))
+      this.assertAllOnline("changing the encryption");
+    this.add({
+      kind: needsRestart ? "restart" : "reload",
+      changes,
+      conf: moved.reduce(
+        (conf, { name, addresses }) => conf.withNode(name, addresses),
+        this.conf.withOptions(wanted),
+      ),
+    });
+  }
+
+  private add(step: Step): void {
+    this.steps.push(step);
+    this.conf = step.conf;
+  }
+
+  private offlineNodes(): string[] {
+    return this.conf.nodes
+      .map(({ name }) => name)
+      .filter((name) => !this.online.has(name));
+  }
+
+  private assertAllOnline(action: string): void {
+    const offline = this.offlineNodes();
+    if (offline.length > 0)
+      throw new PacemakerError(
+        "conflict",
+        `${this.request.clusterName}: ${action} needs every node, but ${offline.join(", ")} is offline. Start it, or remove it from hosts.`,
+      );
+  }
+
+  private assertQuorum(action: string): void {
+    const { nodes, device, isTwoNode } = this.conf;
+    const sum = (counted: typeof nodes): number =>
+      counted.reduce((total, { votes }) => total + votes, 0);
+    const deviceVotes = !device
+      ? 0
+      : device.algorithm === "lms"
+        ? nodes.length - 1
+        : 1;
+    const expected = sum(nodes) + deviceVotes;
+    const needed = isTwoNode ? 1 : Math.floor(expected / 2) + 1;
+    const present =
+      sum(nodes.filter(({ name }) => this.online.has(name))) +
+      (this.isDeviceVoting ? deviceVotes : 0);
+    if (present >= needed) return;
+    throw new PacemakerError(
+      "conflict",
+      `${this.request.clusterName}: ${action} would lose quorum, which stops all services: it needs ${needed} of ${expected} votes, and ${present} would be present. ` +
+        `Without ${this.offlineNodes().join(", ") || "the quorum device"}, too few votes remain. First start the nodes that are offline, or remove them from hosts.`,
+    );
+  }
+}
+
+/** Returns what a step will do, as the end of a sentence that starts with "this change will". */
+export function describeStep(step: Step): string {
+  switch (step.kind) {
+    case "remove":
+      return step.isOnline
+        ? `move all resources off ${step.node}, and remove it from the cluster`
+        : `remove ${step.node}, which is offline, from the cluster`;
+    case "join":
+      return `add ${step.node} to the cluster`;
+    case "add device":
+      return `set up the quorum device at ${step.conf.device?.address}`;
+    case "remove device":
+      return "remove the quorum device";
+    case "reload":
+      return `set ${step.changes.join(", ")}, without a restart`;
+    case "restart":
+      return (
+        `set ${step.changes.join(", ")}. Corosync cannot reload that, so it restarts on all nodes in maintenance mode: ` +
+        `the services keep running, but do not fail over meanwhile`
+      );
+  }
+}

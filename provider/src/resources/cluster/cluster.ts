@@ -1,0 +1,153 @@
+/** The Cluster resource type: the machines, their packages, and corosync's configuration. */
+import { isDownError } from "../../cluster/machines/reach";
+import { PacemakerError } from "../../common/errors";
+import { define } from "../../lifecycle/define";
+import {
+  IncompleteChangeError,
+  type Properties,
+} from "../../lifecycle/resourceType";
+import { holdsUnknown } from "../../lifecycle/schema";
+import { clusterTraits } from "../../manifest/traits";
+import {
+  convergeCluster,
+  findRestarting,
+  UnfinishedClusterError,
+} from "../../operations/formation/converge";
+import { destroyCluster } from "../../operations/formation/destroy";
+import {
+  prepareChange,
+  type Preparation,
+} from "../../operations/formation/prepare";
+import { refreshCluster } from "../../operations/formation/refresh";
+import {
+  findBlockingFailure,
+  surveyCluster,
+  type ClusterRequest,
+  type Survey,
+} from "../../operations/formation/survey";
+import { describeStep } from "../../plan/formation/steps";
+import type { ClusterSession } from "../../session/clusterSession";
+import { clusterSchema } from "./schema";
+import { recordOf, specOf, toOutputs, withDeclaredInputs } from "./state";
+
+export const cluster = define<Properties>()({
+  name: "cluster",
+  schema: clusterSchema,
+  traits: clusterTraits,
+  hasCibId: false,
+  declaredInputs: withDeclaredInputs,
+
+  // The id follows the cluster's name. A new Pulumi name with the old `clusterName` therefore replaces nothing.
+  normalize(inputs: Properties): Properties {
+    const clusterName = inputs.clusterName ?? inputs.resourceId;
+    return { ...inputs, clusterName, resourceId: clusterName };
+  },
+
+  validate({ inputs: { clusterName }, previous: { clusterName: former } }) {
+    const isRenamed =
+      former !== undefined &&
+      former !== clusterName &&
+      !holdsUnknown(clusterName);
+    return Promise.resolve(
+      isRenamed
+        ? new PacemakerError(
+            "validation",
+            `${String(former)}: a cluster cannot be renamed. Set clusterName to "${String(former)}", which is independent of the Pulumi name.`,
+          )
+        : undefined,
+    );
+  },
+
+  async preflight({ session, inputs, previous, urn }) {
+    const survey = await surveyCluster(
+      toRequest(session, urn, inputs, previous),
+    );
+    const { clusterName } = survey.spec;
+    const failure = findBlockingFailure(survey);
+    if (failure && !isDownError(failure)) throw failure;
+    if (failure)
+      return session.reporter.warn(
+        clusterName,
+        `the machines will be checked when they answer: ${failure.message}`,
+      );
+    const actions = findRestarting(survey)
+      ? ["finish the interrupted restart of corosync"]
+      : describeChange(survey, await prepareChange(survey));
+    for (const action of actions)
+      session.reporter.preview(clusterName, `this change will ${action}.`);
+  },
+
+  // `preflight` describes the change.
+  previewChange: () => Promise.resolve(),
+
+  isUnfinished: ({ pendingNodes, drift }) =>
+    pendingNodes !== undefined || drift !== undefined,
+
+  async apply({ session, inputs, previous, urn }) {
+    const request = toRequest(session, urn, inputs, previous);
+    try {
+      const record = await convergeCluster(request);
+      return { existed: true, outputs: toOutputs(request.spec, record) };
+    } catch (error) {
+      if (!(error instanceof UnfinishedClusterError)) throw error;
+      const outputs = toOutputs(
+        request.formerSpec ?? request.spec,
+        error.record,
+      );
+      throw new IncompleteChangeError(error.reason, outputs);
+    }
+  },
+
+  // `apply` waits for the nodes after each of its steps.
+  awaitReady: () => Promise.resolve({}),
+
+  placedResources: () => [],
+
+  async read({ session, state }) {
+    const request = toRequest(session, undefined, state, state);
+    const refreshed = await refreshCluster(request);
+    if (!refreshed) return undefined;
+    const { record, ...findings } = refreshed;
+    return {
+      ...state,
+      ...(toOutputs(request.spec, record) as object),
+      ...findings,
+    };
+  },
+
+  delete: ({ session, state, urn }) =>
+    destroyCluster(toRequest(session, urn, state, state)),
+});
+
+function toRequest(
+  session: ClusterSession,
+  urn: string | undefined,
+  inputs: object,
+  previous: object | undefined,
+): ClusterRequest {
+  const spec = specOf(inputs);
+  return {
+    ...{ session, spec, urn: urn ?? spec.clusterName },
+    formerSpec: previous && specOf(previous),
+    record: recordOf(previous),
+  };
+}
+
+/** Returns the ends of sentences that start with "this change will". */
+function describeChange(
+  { conf, record }: Survey,
+  { nodes, steps, installs }: Preparation,
+): string[] {
+  const listed = nodes
+    .map(({ name, addresses }) => `${name} (${addresses.join(", ")})`)
+    .join(", ");
+  return [
+    ...[...installs].map(
+      ([{ host }, packages]) =>
+        `install ${packages.join(", ")} on ${host.address}`,
+    ),
+    ...(conf ? [] : [`form a cluster of ${listed}`]),
+    ...(conf && !record ? ["take over the existing cluster"] : []),
+    ...steps.map(describeStep),
+  ];
+}
