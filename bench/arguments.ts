@@ -9,6 +9,7 @@ export const parts = [
   "smtp",
   "scale",
   "clusters",
+  "formation",
   "placement",
   "writers",
   "preview",
@@ -50,6 +51,7 @@ results.svg and the tables of docs/measurements.md.
                      smtp             up and destroy of an SmtpStack, beside pcs and Ansible
                      scale            many addresses (slow)
                      clusters         many clusters in one program (slow)
+                     formation        from machines without a cluster to a greeting, beside pcs; a power cut (slow)
                      placement        whether Postfix ever runs without its address
                      writers          whether concurrent writers lose changes (slow)
                      preview          a preview of new addresses

@@ -1,4 +1,5 @@
 /** The ratios and the goals. Both sides of a ratio were measured in the same run. */
+import { formationFigures } from "./formationFigures";
 import type { Figures } from "./measure";
 import { outageFigure, recoveryFigure } from "./outages";
 import { largeSize, sizeCommands, sizeFigure, smallSize } from "./size/measure";
@@ -49,6 +50,11 @@ const killOverPlanned = (standby: "cold" | "hot"): Derived => ({
 });
 
 export const ratios = {
+  formation: ratio(
+    "machines without a cluster to the first greeting: `pulumi up` over pcs by hand",
+    formationFigures.ours,
+    formationFigures.byHand,
+  ),
   rawPatch: ratio(
     "SmtpStack: the provider's part over one raw CIB patch, to the first greeting",
     "ours, first handler to 220",
@@ -157,6 +163,7 @@ export const goals: readonly Goal[] = [
     ),
     atMost: 5,
   },
+  { ...ratios.formation, atMost: 0.6 },
   { ...ratios.rawPatch, atMost: 2 },
   { ...ratios.manyRawPatch, atMost: 2 },
   { ...ratios.noChange, atMost: 1.5 },

@@ -19,6 +19,7 @@ import {
 import { endRunning } from "../tests/cluster/harness/pulumi";
 import { measureClusters } from "./clusters";
 import { measureOutages, shortTimeoutsWay } from "./failover";
+import { formationWays } from "./formation";
 import { describeMachine, thisMachine } from "./machine";
 import { inTurns, load, type Figures } from "./measure";
 import { placementWays } from "./placement";
@@ -49,7 +50,7 @@ interface Bench {
 
 /** What is measured on the lab of three nodes. Each returns what could not be measured, and why. */
 const work: Record<
-  Exclude<Part, "clusters" | "size">,
+  Exclude<Part, "clusters" | "formation" | "size">,
   (bench: Bench) => Promise<string[]>
 > = {
   smtp: async ({ options, lab, figures, cleanUp }) =>
@@ -141,7 +142,7 @@ async function measure(
   try {
     machine = thisMachine(suite, lab.versions);
     for (const wanted of options.only)
-      if (wanted !== "clusters" && wanted !== "size")
+      if (wanted !== "clusters" && wanted !== "formation" && wanted !== "size")
         await part(
           wanted,
           (save) => work[wanted]({ options, lab, figures, cleanUp, save }),
@@ -156,6 +157,10 @@ async function measure(
       measureClusters(
         ...([suite, clusters, rounds, figures, cleanUp, say] as const),
       ),
+    );
+  if (options.only.includes("formation"))
+    await part("formation", () =>
+      inTurns(formationWays(suite, cleanUp), rounds, figures, say),
     );
   print(figures);
 }
@@ -192,7 +197,7 @@ function takeDownOnSignals(
       endRunning();
       say(`${signal}: taking down what is up`);
       const ours = labNames().filter((name) =>
-        /^bench-(bookworm|trixie|c\d+)$/.test(name),
+        /^bench-(bookworm|trixie|machines|c\d+)$/.test(name),
       );
       for (const name of options.keep ? [] : ours) labDownAtOnce(name, signal);
       for (const clean of cleanUp) clean();

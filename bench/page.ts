@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { format, resolveConfig } from "prettier";
 import { suites, type Suite } from "../lab";
 import { parts, type Part } from "./arguments";
+import { formationFigures } from "./formationFigures";
 import { goals, ratios, sizeRatios, type Derived } from "./goals";
 import { describeMachine } from "./machine";
 import { shown, type Figures } from "./measure";
@@ -57,6 +58,7 @@ function tablesOf(all: FiguresBySuite): Record<string, string> {
       [["token and consensus timeouts together", tokenFigure]],
     ),
     smtp: smtpTables(figures),
+    formation: formationTables(all),
     scale: scaleTables(figures),
     clusters: clustersTables(figures),
     safety: safetyTable(figures),
@@ -120,6 +122,30 @@ function smtpTables(figures: Figures): string {
       ansibleToEnd,
     ]),
   ].join("\n\n");
+}
+
+function formationTables(all: FiguresBySuite): string {
+  const row = (label: string, name: string): string[] => [
+    label,
+    ...suites.map((suite) => medianCell(all[suite], name)),
+  ];
+  const { ours, byHand, defaultToken, shortToken } = formationFigures;
+  return table(
+    ["seconds", ...suites.map((suite) => releases[suite])],
+    [
+      row("to the first greeting, `pulumi up --skip-preview`", ours),
+      row("to the first greeting, by hand with pcs", byHand),
+      [
+        "ratio of these two, median of the rounds",
+        ...suites.map(
+          (suite) =>
+            ratios.formation.measured(all[suite])?.toFixed(2) ?? missing,
+        ),
+      ],
+      row("no greeting after a power cut, default token", defaultToken),
+      row("the same with `totem: { token: 1000 }`", shortToken),
+    ],
+  );
 }
 
 function scaleTables(figures: Figures): string {

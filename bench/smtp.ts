@@ -78,7 +78,7 @@ rm "$f" "$f.old"
 }
 
 /** Measures from here to the first 220, and, where the work itself is longer, to its end. */
-async function timed(
+export async function timed(
   lab: Lab,
   name: string,
   work: () => Promise<void>,

@@ -1,7 +1,7 @@
 // Shows that it works, on a real cluster on this machine: npm run demo [-- --down | pulumi ARGS...]
 import { cacheRoot, ensurePulumi } from "./cli";
-import { REPO } from "./cli/places";
 import { parseDemo, usage, UsageError } from "./demo/arguments";
+import { showOnNode } from "./demo/cluster";
 import { Interrupted } from "./demo/program";
 import { heading, say, seconds, stopwatch } from "./demo/screen";
 import {
@@ -27,6 +27,7 @@ import {
   labUp,
   ObstaclesError,
   type Lab,
+  type Stage,
   type Suite,
 } from "../lab";
 import { passThrough } from "../lab/command";
@@ -36,7 +37,7 @@ const labName = "demo";
 
 const cleanUp = `Remove every trace of the demo:  npm run demo -- --down`;
 
-async function tour(wanted: Suite | undefined): Promise<void> {
+async function tour(wanted: Suite | undefined, stage: Stage): Promise<void> {
   const interrupt = new AbortController();
   for (const name of ["SIGINT", "SIGTERM", "SIGHUP"] as const)
     process.on(name, () => interrupt.abort(new Interrupted(name)));
@@ -49,8 +50,19 @@ async function tour(wanted: Suite | undefined): Promise<void> {
     heading(title);
   };
   try {
-    begin("A cluster of three nodes on this machine");
-    const lab = await bringUp(wanted, figures, signal);
+    begin(
+      stage === "bare"
+        ? "Three bare machines on this machine"
+        : "A cluster of three nodes on this machine",
+    );
+    const lab = await bringUp(wanted, stage, figures, signal);
+    if (stage === "bare" && !stackExists(lab))
+      await showOnNode(
+        lab,
+        lab.nodes[0]!.name,
+        "dpkg-query --show pacemaker corosync pcs postfix 2>&1 || true",
+        signal,
+      );
 
     begin("The Pulumi CLI");
     const log = stopwatch();
@@ -63,10 +75,11 @@ async function tour(wanted: Suite | undefined): Promise<void> {
     const known = stackExists(lab);
     await configure(stack, signal);
     say(
-      `The program: ${REPO}/index.ts. Its configuration, with the connection to the nodes and what they are pinned to:\n` +
+      `The program: ${stack.project}/index.ts. Its configuration, with the connection to the nodes:\n` +
         `${stack.configFile}\n`,
     );
-    await endStandby(lab, signal);
+    // Bare machines have no cluster to ask yet.
+    if (stage !== "bare") await endStandby(lab, signal);
     // The cluster may have been reset, or worked on by hand, since the state was written.
     if (known)
       await pulumi(stack, ["refresh", "--yes", "--skip-preview"], signal);
@@ -106,6 +119,7 @@ async function tour(wanted: Suite | undefined): Promise<void> {
 
 async function bringUp(
   wanted: Suite | undefined,
+  stage: Stage,
   figures: [string, string][],
   signal: AbortSignal,
 ): Promise<Lab> {
@@ -113,7 +127,7 @@ async function bringUp(
   let wasUp = false;
   const log = stopwatch();
   const lab = await labUp(
-    { name: labName, suite: wanted },
+    { name: labName, suite: wanted, stage },
     (line) => {
       wasUp ||= line.endsWith("is up already");
       log(line);
@@ -122,9 +136,10 @@ async function bringUp(
   );
   if (!wasUp) figures.push(["lab up", seconds(Date.now() - started)]);
   const nodes = lab.nodes.map(({ name, address }) => `${name} ${address}`);
-  say(
-    `\n${nodes.join(", ")}; Debian ${lab.suite}, Pacemaker ${lab.versions.pacemaker}, pcs ${lab.versions.pcs}`,
-  );
+  const versions = lab.stage
+    ? ""
+    : `, Pacemaker ${lab.versions.pacemaker}, pcs ${lab.versions.pcs}`;
+  say(`\n${nodes.join(", ")}; Debian ${lab.suite}${versions}`);
   return lab;
 }
 
@@ -169,7 +184,7 @@ async function throughToPulumi(argv: readonly string[]): Promise<number> {
     throw new Error(`The demo is not up. Bring it up with: npm run demo`);
   const { bin } = await ensurePulumi((line) => console.error(line));
   const stack = stackOn(lab, bin);
-  process.chdir(REPO);
+  process.chdir(stack.project);
   return passThrough(pulumiArgv(stack, argv), stack.env);
 }
 
@@ -187,7 +202,7 @@ async function main(): Promise<number> {
       say(usage);
       return 0;
     case "tour":
-      await tour(command.suite);
+      await tour(command.suite, command.fromScratch ? "bare" : "cluster");
       return 0;
     case "down":
       await down();

@@ -2,7 +2,7 @@ import { isSuite, suites, type Suite } from "../../lab/plan";
 
 export type DemoCommand =
   | { verb: "help" }
-  | { verb: "tour"; suite?: Suite }
+  | { verb: "tour"; suite?: Suite; fromScratch?: true }
   | { verb: "down" }
   | { verb: "pulumi"; argv: string[] };
 
@@ -13,6 +13,8 @@ export const usage = `Usage: npm run demo [-- WHAT]
   (nothing)            bring up a cluster, run the program at the top of this repository on it, and show that it works
   --suite ${suites.join("|")}
                        the nodes' Debian: ${suites[0]}, or what is up already, unless told
+  --from-scratch       start from machines without the cluster packages, and run examples/from-scratch. It may be
+                       combined with --suite
   --down               remove every trace of it
   pulumi ARGS...       the Pulumi CLI on the demo's stack: preview, up, refresh, destroy, stack, config, ...`;
 
@@ -23,7 +25,17 @@ export function parseDemo(
 ): DemoCommand {
   const [first, second, ...more] = words;
   if (first === "pulumi") return { verb: "pulumi", argv: words.slice(1) };
-  const kept = ["down", "suite"].find((name) => env[`npm_config_${name}`]);
+  if (words.includes("--from-scratch")) {
+    const rest = parseDemo(
+      words.filter((word) => word !== "--from-scratch"),
+      {},
+    );
+    if (rest.verb === "tour") return { ...rest, fromScratch: true };
+    throw new UsageError(`The demo does not know "${words.join(" ")}".`);
+  }
+  const kept = ["down", "suite", "from-scratch"].find(
+    (name) => env[`npm_config_${name.replace("-", "_")}`],
+  );
   if (first === undefined && kept !== undefined)
     throw new UsageError(
       `npm has kept --${kept} for itself: write "npm run demo -- --${kept}".`,

@@ -1,5 +1,5 @@
 /**
- * The root program's stack on the demo's lab. State, configuration and Pulumi's home lie in the lab's own folder, so that
+ * The stack of the root program, or of examples/from-scratch, on the demo's lab. State, configuration and Pulumi's home lie in the lab's own folder, so that
  * they end when the cluster does that they describe, and the checkout stays clean.
  */
 
@@ -16,6 +16,8 @@ export interface Stack {
   readonly lab: Lab;
   /** The folder of the Pulumi CLI. */
   readonly bin: string;
+  /** The folder of the program. */
+  readonly project: string;
   readonly dir: string;
   readonly configFile: string;
   readonly env: NodeJS.ProcessEnv;
@@ -31,6 +33,7 @@ export function stackOn(lab: Lab, bin: string): Stack {
   return {
     lab,
     bin,
+    project: lab.stage ? join(REPO, "examples/from-scratch") : REPO,
     dir,
     configFile: configFileOf(lab),
     env: {
@@ -81,10 +84,10 @@ export async function configure(
   stack: Stack,
   signal: AbortSignal,
 ): Promise<void> {
-  const { lab, dir } = stack;
+  const { lab, dir, project } = stack;
   mkdirSync(dir, { recursive: true, mode: 0o700 });
   // "stack init" and "config" write beside the project's file: a copy of it keeps that out of the checkout.
-  copyFileSync(join(REPO, "Pulumi.yaml"), join(dir, "Pulumi.yaml"));
+  copyFileSync(join(project, "Pulumi.yaml"), join(dir, "Pulumi.yaml"));
   const pulumi = async (
     argv: readonly string[],
     cwd: string,
@@ -100,15 +103,19 @@ export async function configure(
       );
   };
   if (!stackExists(lab)) await pulumi(["stack", "init", stackName], dir);
-  await pulumi(["stack", "select", stackName], REPO);
+  await pulumi(["stack", "select", stackName], project);
   const plain = [
     `ip=${lab.floatingAddress}`,
     `cidrNetmask=${lab.cidrNetmask}`,
     `pacemaker:connection.user=${lab.user}`,
     ...lab.hosts.flatMap((host, index) => [
       `pacemaker:connection.hosts[${index}]=${host}`,
-      `pacemaker:connection.hostKeys["${host}"]=${lab.hostKeys[host]}`,
+      // The keys of new machines are not known.
+      ...(lab.stage
+        ? []
+        : [`pacemaker:connection.hostKeys["${host}"]=${lab.hostKeys[host]}`]),
     ]),
+    ...(lab.stage ? ["withoutFencing=true"] : []),
   ];
   const stackOption = ["--stack", stackName];
   await pulumi(

@@ -2,7 +2,6 @@
 
 import { execOnNode, type Lab } from "../../lab";
 import { waitUntil } from "../../lab/wait";
-import { REPO } from "../cli/places";
 import {
   nodeOf,
   readEpoch,
@@ -26,7 +25,7 @@ export async function pulumi(
   prompt("$", `npm run demo -- pulumi ${argv.join(" ")}`);
   const started = Date.now();
   const code = await runOnTerminal(pulumiArgv(stack, argv), {
-    cwd: REPO,
+    cwd: stack.project,
     env: stack.env,
     timeoutMs: 10 * 60_000,
     signal,
