@@ -4,6 +4,7 @@ import type { Declared, Field, Kind, NamedType } from "./declared";
 /** The classes by what they are for, in the order in which a reader meets them. */
 const topics: Readonly<Record<string, readonly string[]>> = {
   "A whole service": ["SmtpStack"],
+  "The cluster itself": ["Cluster"],
   "What runs on the cluster": [
     "FloatingIp",
     "SystemdResource",

@@ -10,6 +10,7 @@ export const STANDARD_CLUSTER_TESTS: readonly string[] = [
   "everyType", // each resource type is created, updated, refreshed and deleted; a replacement
   "smtp-stack", // the main job with a failover, on Debian 12 and 13
   "commands/adopted", // adoption
+  "formation/life", // a Cluster is formed, serves mail, and is destroyed
   "life/golden", // an upgrade from each stored state
   "package", // the installs from a git URL and from the tarball
   "life/engine", // a killed run

@@ -7,7 +7,7 @@ export type Versions = Partial<
 >;
 
 /** A step that was begun on a machine. Its name stays in a file there until the step is complete. */
-export type PendingStep = "form" | "join" | "reload" | "restart";
+export type PendingStep = "form" | "join" | "leave" | "reload" | "restart";
 
 export interface MachineFacts {
   readonly hostName: string;
@@ -25,6 +25,8 @@ export interface MachineFacts {
   readonly keyDigest: string;
   /** The ids of the primitives in its copy of the CIB. */
   readonly resources: readonly string[];
+  /** Whether its copy of the CIB has `maintenance-mode` set. */
+  readonly isInMaintenance: boolean;
   /** The URN of the Cluster that created the cluster with this key. */
   readonly owner: string | undefined;
   readonly pending: PendingStep | undefined;
@@ -76,6 +78,7 @@ export function parseMachineFacts(
     conf: decoded("conf"),
     keyDigest: one("key-digest") ?? "",
     resources: all("resource"),
+    isInMaintenance: one("maintenance") === "yes",
     owner: decoded("owner"),
     pending: one("pending") as PendingStep | undefined,
     activeUnits: new Set(all("active")),

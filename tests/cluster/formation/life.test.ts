@@ -3,7 +3,9 @@ import { test } from "node:test";
 import {
   banner,
   failedWith,
+  fenceAgent,
   freshMachines,
+  installFenceAgent,
   linesInLogs,
   nothingChanged,
   onEveryNode,
@@ -34,6 +36,7 @@ for (const suite of suitesOr("bookworm"))
     );
     const project = await projectOf(t, lab, program);
 
+    await installFenceAgent(lab);
     const { output } = succeeded(await project.up());
     assert.match(output, /fencing is enabled and there is no fencing device/);
     assert.match(await banner(lab), /^220 node-0/);
@@ -85,11 +88,11 @@ for (const suite of suitesOr("bookworm"))
     await shell(
       lab,
       "node-01",
-      "pcs resource create other ocf:pacemaker:Dummy",
+      `pcs stonith create other ${fenceAgent.name} switch=lab password=${fenceAgent.password}`,
     );
     failedWith(await project.destroy(), "it still has the resources other");
     await assertNodes(lab, namesOf(1, 2));
-    await shell(lab, "node-01", "pcs resource delete other");
+    await shell(lab, "node-01", "pcs stonith delete other");
     succeeded(await project.destroy());
     await onEveryNode(
       lab,

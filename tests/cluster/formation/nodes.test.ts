@@ -200,10 +200,19 @@ new pacemaker.SynchronizedFiles("notes", {
     );
     project.writeProgram(programOf([2], 'strandedMail: "leave"'));
     failedWith(await project.up(), "pinned cannot move from node-01");
-    await shell(lab, "node-01", "pcs resource delete pinned");
+    await shell(
+      lab,
+      "node-01",
+      `pcs resource delete pinned; pcs resource create db ocf:pacemaker:Stateful promotable
+      cibadmin --create --scope constraints --xml-text '<rsc_location id="replica" rsc="db-clone" role="Promoted" node="node-02" score="-INFINITY"/>'
+      until crm_mon -1 | grep -q 'Promoted: . node-01'; do sleep 0.2; done; crm_resource --wait`,
+    );
+    failedWith(await project.preview(), "db cannot move from node-01");
+    await shell(lab, "node-01", "pcs constraint delete replica");
     succeeded(await project.up([], long));
     await assertNodes(lab, namesOf(2));
     assert.equal(await banner(lab), "220 node-02.lab.example declared");
+    assert.equal((await statuses(lab, "node-02")).get("db")?.role, "Promoted");
     assert.deepEqual((await statuses(lab, "node-02")).get("smtp_ip")?.nodes, [
       "node-02",
     ]);
@@ -253,7 +262,7 @@ new pacemaker.SynchronizedFiles("notes", {
     project.writeProgram(programOf(`${declared}, totem: { token: 4000 }`));
     assert.match(
       succeeded(await project.up([], long)).output,
-      /is down and does not have this change/,
+      /is down and may lack this change/,
     );
     await startNode(lab, `node-0${down}`);
     await waitBooted(lab, [lab.nodes[down - 1]!]);

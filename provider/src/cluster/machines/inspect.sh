@@ -51,7 +51,7 @@ if [ -f "$key" ]; then
 fi
 if [ -f $state/pending ]; then echo "pending $(cat $state/pending)"; fi
 
-for unit in corosync pacemaker corosync-qdevice sbd; do
+for unit in corosync pacemaker corosync-qdevice sbd pacemaker_remote; do
   if systemctl is-active --quiet $unit; then echo "active $unit"; fi
   for link in /etc/systemd/system/*.wants/"$unit.service" /etc/systemd/system/*.requires/"$unit.service"; do
     if [ -L "$link" ]; then echo "enabled $unit"; fi
@@ -62,7 +62,8 @@ if systemctl is-active --quiet corosync-qdevice && corosync-quorumtool -s | grep
 fi
 
 cib=
-if ! systemctl is-active --quiet pacemaker || ! cib=$(timeout 10 cibadmin --query --scope resources 2>/dev/null); then
+if ! systemctl is-active --quiet pacemaker || ! cib=$(timeout 10 cibadmin --query --scope configuration 2>/dev/null); then
   if [ -f /var/lib/pacemaker/cib/cib.xml ]; then cib=$(cat /var/lib/pacemaker/cib/cib.xml); fi
 fi
+if printf '%s\n' "$cib" | grep -qE 'name="maintenance-mode" value="(true|on|yes|y|1)"'; then echo "maintenance yes"; fi
 printf '%s\n' "$cib" | grep -oE '<(primitive|bundle) [^>]*' | sed 's/.* id="\([^"]*\)".*/resource \1/'

@@ -8,7 +8,7 @@ log=$(mktemp)
 trap 'rm -f "$log"' EXIT
 
 fail() {
-  if grep -qE 'Could not get lock|lock was locked by another process|is locked by another process' "$log"; then exit 75; fi
+  if grep -qE 'Could not get lock|(was|is) locked by ' "$log"; then exit 75; fi
   tail -n 20 "$log" >&2
   exit 1
 }

@@ -22,9 +22,14 @@ key_file() {
   echo "${file:-/etc/corosync/authkey}"
 }
 
+# A pending restart includes a reload, so a reload neither replaces nor finishes it.
+is_covered_by_restart() {
+  [ "$1" = reload ] && grep -qsx restart $state/pending
+}
+
 set_pending() {
   mkdir -p $state
-  echo "$1" >$state/pending
+  is_covered_by_restart "$1" || echo "$1" >$state/pending
 }
 
 # put BASE64 PATH MODE OWNER
@@ -67,10 +72,10 @@ render)
   pcs cluster setup "$@" --corosync_conf "$temporary/corosync.conf" >&2
   cat "$temporary/corosync.conf"
   ;;
-# check: fails if corosync rejects the configuration on stdin.
+# check [new]: fails if corosync rejects the configuration on stdin. A new cluster does not have its key yet.
 check)
   cat >"$temporary/corosync.conf"
-  if [ ! -f "$(key_file "$temporary/corosync.conf")" ]; then
+  if [ "${1:-}" = new ]; then
     head -c 256 /dev/urandom >"$temporary/key"
     printf 'totem {\nkeyfile: %s\n}\n' "$temporary/key" >>"$temporary/corosync.conf"
   fi
@@ -115,8 +120,11 @@ write)
 reload)
   corosync-cfgtool -R >&2
   ;;
+begin)
+  set_pending "$1"
+  ;;
 finish)
-  rm -f $state/pending
+  is_covered_by_restart "$1" || rm -f $state/pending
   ;;
 start)
   start "$@"

@@ -35,16 +35,16 @@ interface NetworkPath {
 }
 
 /**
- * Returns false if the check is not possible yet, because a machine has no Python. The package pcs brings it.
+ * It does nothing while a machine has no Python, which the package pcs brings.
  *
  * @throws PacemakerError (conflict) that names each blocked path with its port.
  */
-export async function checkPorts(check: PortCheck): Promise<boolean> {
+export async function checkPorts(check: PortCheck): Promise<void> {
   const paths = listPaths(check);
   const peers = check.peers.filter((peer) =>
     paths.some(({ from }) => from === peer),
   );
-  if (!(await Promise.all(peers.map(hasPython))).every(Boolean)) return false;
+  if (!(await Promise.all(peers.map(hasPython))).every(Boolean)) return;
   const found = await Promise.all(peers.map((peer) => probe(peer, paths)));
   const blocked = paths
     .filter((path) => found.flat().includes(path))
@@ -52,7 +52,7 @@ export async function checkPorts(check: PortCheck): Promise<boolean> {
       ({ from, to, destination, protocol, port, service }) =>
         `- ${from.name} cannot reach ${to?.name ?? "the quorum device"} (${destination}) on ${protocol} port ${port} (${service})`,
     );
-  if (blocked.length === 0) return true;
+  if (blocked.length === 0) return;
   throw new PacemakerError(
     "conflict",
     `some nodes cannot reach one another:\n${blocked.join("\n")}\n` +

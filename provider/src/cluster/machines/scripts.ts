@@ -8,8 +8,7 @@ import type { ExecOptions, ExecResult, Host } from "../../ssh";
 /** A machine that answers ssh. */
 export interface Machine {
   readonly host: Host;
-  /** They are read again after packages are installed. */
-  facts: MachineFacts;
+  readonly facts: MachineFacts;
 }
 
 /** Long enough for Pacemaker to shut down. */

@@ -1,46 +1,35 @@
 /** Brings the machines of a Cluster to the declared state. Each run starts from what it finds, and so finishes a killed one. */
-import { randomBytes } from "node:crypto";
-import { observe } from "../../cluster/cibReader";
 import { installPackages } from "../../cluster/machines/packages";
-import {
-  allFinished,
-  inspectMachine,
-  runAction,
-  type Machine,
-} from "../../cluster/machines/scripts";
-import { isFencingDevice } from "../../model/cib";
-import { CorosyncConf } from "../../model/corosync/conf";
-import { joiningBans } from "../../model/nodeSetup";
+import { allFinished, runAction } from "../../cluster/machines/scripts";
+import type { CorosyncConf } from "../../model/corosync/conf";
 import type {
   ClusterRecord,
   Credentials,
   PlannedNode,
-  RecordedNode,
 } from "../../plan/formation/spec";
 import type { Step } from "../../plan/formation/steps";
 import {
   authenticatePcs,
-  liveSession,
   reloadConf,
   runningMachines,
   type LiveCluster,
 } from "./daemons";
 import { formCluster, randomCredentials, randomPassword } from "./form";
 import { joinNode } from "./join";
-import { forgetNode, removeNode } from "./leave";
-import {
-  checkMachines,
-  isOwned,
-  prepareChange,
-  type Preparation,
-} from "./prepare";
+import { cancelDrain, forgetNode, removeNode } from "./leave";
+import { prepareChange, type Preparation } from "./prepare";
 import { connectDevice, removeDevice } from "./quorumDevice";
-import { leaveMaintenance, restartWithConf, resumeRestart } from "./restart";
+import { formerAndPlannedNodes, recordCluster } from "./record";
+import {
+  isHalfRestarted,
+  leaveMaintenance,
+  restartWithConf,
+  resumeRestart,
+} from "./restart";
 import {
   devicePackage,
   findBlockingFailure,
   memberMachines,
-  packagesOfInterest,
   surveyCluster,
   type ClusterRequest,
   type Survey,
@@ -60,61 +49,59 @@ export class UnfinishedClusterError extends Error {
 export async function convergeCluster(
   request: ClusterRequest,
 ): Promise<ClusterRecord> {
-  const survey = await surveyAfterRestart(request);
-  const preparation = await prepareChange(survey);
-  const { record, conf, trustedKeys } = survey;
-  const isCreated = !conf || isOwned(survey) || record?.isCreated === true;
+  let survey = await surveyForChange(request);
+  if (survey.conf && isHalfRestarted(survey)) {
+    await resumeRestart(toLiveCluster(survey, survey.conf));
+    survey = await surveyForChange(request, survey);
+  }
+  let preparation = await prepareChange(survey);
+  const isCreated = (): boolean =>
+    !survey.conf || survey.isOwned || request.record?.isCreated === true;
   try {
-    await install(survey, preparation);
-    const { cluster, credentials } = conf
-      ? await changeCluster(toLiveCluster(survey, conf), preparation, isCreated)
+    if (preparation.installs.size > 0) {
+      await allFinished(
+        [...preparation.installs].map(([machine, packages]) =>
+          installPackages(request.session.reporter, machine, packages),
+        ),
+      );
+      // That takes minutes, in which nodes may have come and gone. Some checks also need the packages.
+      const after = await surveyForChange(request, survey);
+      [survey, preparation] = [after, await prepareChange(after)];
+    }
+    const { cluster, credentials } = survey.conf
+      ? await changeCluster(
+          toLiveCluster(survey, survey.conf),
+          preparation,
+          isCreated(),
+        )
       : await createCluster(survey, preparation);
     await connectDevice(cluster);
     await setBootBehavior(cluster);
-    return {
-      ...(await recordCluster(cluster, preparation)),
-      ...{ isCreated, credentials },
-    };
+    const record = await recordCluster(cluster, preparation);
+    return { ...record, isCreated: isCreated(), credentials };
   } catch (error) {
-    const former = (record?.nodes ?? []).filter(
-      ({ host, name }) =>
-        !preparation.nodes.some(
-          (node) => node.host === host && node.name === name,
-        ),
-    );
-    const nodes = [...recordNodes(survey, conf, preparation.nodes), ...former];
     throw new UnfinishedClusterError(error, {
-      ...record,
-      nodes,
-      trustedKeys,
-      isCreated,
+      ...request.record,
+      nodes: formerAndPlannedNodes(survey, preparation.nodes),
+      trustedKeys: survey.trustedKeys,
+      isCreated: isCreated(),
     });
   }
 }
 
-/** Whether a killed run has left corosync half restarted. Until that is finished, the cluster cannot be examined. */
-export const findRestarting = (survey: Survey): Machine | undefined =>
-  [...memberMachines(survey).values()].find(
-    ({ facts }) => facts.pending === "restart",
-  );
-
-async function surveyAfterRestart(request: ClusterRequest): Promise<Survey> {
-  const survey = await surveyCluster(request, { waitsForBoot: true });
+/** @param earlier a survey of the same run, whose keys are enforced */
+async function surveyForChange(
+  request: ClusterRequest,
+  earlier?: Survey,
+): Promise<Survey> {
+  const survey = await surveyCluster(request, {
+    isForChange: true,
+    waitsForBoot: true,
+    knownKeys: earlier?.trustedKeys,
+  });
   const failure = findBlockingFailure(survey);
   if (failure) throw failure;
-  const restarting = findRestarting(survey);
-  if (!restarting) return survey;
-  const conf = new CorosyncConf(restarting.facts.conf!);
-  const silent = conf.nodes.find(
-    ({ name }) => !memberMachines(survey).has(name),
-  );
-  if (silent)
-    survey.session.reporter.warn(
-      request.spec.clusterName,
-      `an interrupted restart of corosync is finished without ${silent.name}, which does not answer.`,
-    );
-  await resumeRestart(toLiveCluster(survey, conf));
-  return surveyAfterRestart(request);
+  return survey;
 }
 
 function toLiveCluster(survey: Survey, conf: CorosyncConf): LiveCluster {
@@ -123,26 +110,6 @@ function toLiveCluster(survey: Survey, conf: CorosyncConf): LiveCluster {
     .filter(([, { facts }]) => facts.activeUnits.has("pacemaker"))
     .map(([name]) => name);
   return { survey, conf, members, running: new Set(running) };
-}
-
-/** Installs the packages on all machines at once, and then makes the checks that needed them. */
-async function install(
-  survey: Survey,
-  preparation: Preparation,
-): Promise<void> {
-  const { installs } = preparation;
-  await allFinished(
-    [...installs].map(async ([machine, packages]) => {
-      await installPackages(survey.session.reporter, machine, packages);
-      const { facts } = await inspectMachine(
-        machine.host,
-        packagesOfInterest(survey.spec),
-      );
-      machine.facts = facts;
-    }),
-  );
-  if (installs.size > 0 || !preparation.arePortsChecked)
-    await checkMachines(survey, preparation);
 }
 
 interface Outcome {
@@ -179,19 +146,31 @@ async function changeCluster(
     await authenticatePcs(cluster, reference!, formed, haclusterPassword);
   }
 
-  await leaveMaintenance(cluster);
-  const isOutOfStep = [...cluster.members.values()].some(
-    ({ facts }) =>
-      facts.conf !== cluster.conf.text ||
-      (facts.pending !== undefined && facts.pending !== "join"),
-  );
-  if (isOutOfStep) await reloadConf(cluster, cluster.conf);
-  // A killed run may have removed a node from corosync.conf only.
-  for (const { name } of record?.nodes ?? [])
-    if (!cluster.conf.node(name)) await forgetNode(cluster, name);
+  await finishInterruptedSteps(cluster, nodes);
   for (const step of steps) await runStep(cluster, step, nodes, credentials);
   const isNeeded = isCreated || joining.length > 0 || record?.credentials;
   return { cluster, credentials: isNeeded ? credentials : undefined };
+}
+
+/** Completes or undoes what a killed run has left, as far as the planned steps do not cover it. */
+async function finishInterruptedSteps(
+  cluster: LiveCluster,
+  nodes: readonly PlannedNode[],
+): Promise<void> {
+  await leaveMaintenance(cluster);
+  for (const { name } of nodes) {
+    const machine = cluster.members.get(name);
+    if (machine?.facts.pending === "leave")
+      await cancelDrain(cluster, name, machine);
+  }
+  const isOutOfStep = [...cluster.members.values()].some(
+    ({ facts: { conf, pending } }) =>
+      conf !== cluster.conf.text || pending === "form" || pending === "reload",
+  );
+  if (isOutOfStep) await reloadConf(cluster, cluster.conf);
+  // A node may have been removed from corosync.conf only.
+  for (const { name } of cluster.survey.record?.nodes ?? [])
+    if (!cluster.conf.node(name)) await forgetNode(cluster, name);
 }
 
 function runStep(
@@ -234,67 +213,4 @@ async function setBootBehavior({
       runAction(machine, ["start-on-boot", String(startOnBoot), ...units]),
     ),
   );
-}
-
-export function recordNodes(
-  { machines, record }: Survey,
-  conf: CorosyncConf | undefined,
-  nodes: readonly PlannedNode[],
-): RecordedNode[] {
-  return nodes.map((node) => ({
-    ...node,
-    id: conf?.node(node.name)?.id,
-    versions:
-      machines.get(node.host)?.facts.versions ??
-      record?.nodes.find(({ host }) => host === node.host)?.versions ??
-      {},
-  }));
-}
-
-/** Returns the record of a finished change, and reports what the user still has to do. */
-async function recordCluster(
-  cluster: LiveCluster,
-  { nodes, joining, steps }: Preparation,
-): Promise<Omit<ClusterRecord, "isCreated">> {
-  const { survey } = cluster;
-  const { spec, formerSpec, record, session } = survey;
-  const { cib, status } = await observe(liveSession(cluster));
-  const hasDevice = [...cib.primitives.values()].some(isFencingDevice);
-  if (status.fencing && !hasDevice && record?.membershipId === undefined)
-    session.reporter.warn(
-      spec.clusterName,
-      `fencing is enabled and there is no fencing device, so no resource will start yet. Declare a StonithDevice, or, if you accept ` +
-        `the risk of a service running twice, ClusterProperties with "stonith-enabled": false.`,
-    );
-  const hasChanged =
-    steps.length > 0 ||
-    formerSpec?.startOnBoot !== spec.startOnBoot ||
-    spec.packages?.some((name) => !formerSpec.packages?.includes(name));
-  const pendingNodes = nodes
-    .map(({ name }) => name)
-    .filter((name) => !cluster.members.has(name))
-    .filter((name) => hasChanged || record?.pendingNodes?.includes(name));
-  if (pendingNodes.length > 0)
-    session.reporter.warn(
-      spec.clusterName,
-      `${pendingNodes.join(", ")} is down and does not have this change. Run "pulumi up" again when it is back.`,
-    );
-  // A new id makes Pulumi update the resources that use the connection, which then set the new nodes up.
-  const hasNewNodes = joining.length > 0 || joiningBans(cib).length > 0;
-  const hosts = [
-    ...spec.connection.hosts,
-    ...(spec.quorumDevice?.connection.hosts ?? []),
-  ];
-  return {
-    nodes: recordNodes(survey, cluster.conf, nodes),
-    trustedKeys: Object.fromEntries(
-      Object.entries(survey.trustedKeys).filter(([host]) =>
-        hosts.includes(host),
-      ),
-    ),
-    membershipId:
-      (hasNewNodes ? undefined : record?.membershipId) ??
-      randomBytes(8).toString("hex"),
-    pendingNodes: pendingNodes.length > 0 ? pendingNodes : undefined,
-  };
 }

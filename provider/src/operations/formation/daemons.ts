@@ -32,16 +32,27 @@ export const runningMachines = ({ members, running }: LiveCluster): Machine[] =>
 export const liveSession = (cluster: LiveCluster): ClusterSession =>
   sessionOn(cluster.survey, runningMachines(cluster));
 
-/** Gives the file to all members, and makes corosync reload it. A run that is killed in between leaves a mark on them. */
+/**
+ * Gives the file to all members, and makes corosync reload it. A run that is killed in between leaves a mark on them. If
+ * corosync refuses the file, the previous one is restored.
+ */
 export async function reloadConf(
   cluster: LiveCluster,
   conf: CorosyncConf,
 ): Promise<void> {
   const machines = [...cluster.members.values()];
-  await runActionOnAll(machines, ["write", "reload"], [toBase64(conf.text)]);
-  await runAction(runningMachines(cluster)[0]!, ["reload"]);
+  const write = ({ text }: CorosyncConf): Promise<void> =>
+    runActionOnAll(machines, ["write", "reload"], [toBase64(text)]);
+  await write(conf);
+  await runAction(runningMachines(cluster)[0]!, ["reload"]).catch(
+    async (error: unknown) => {
+      if (error instanceof PacemakerError && error.kind === "cluster")
+        await write(cluster.conf);
+      throw error;
+    },
+  );
   cluster.conf = conf;
-  await runActionOnAll(machines, ["finish"]);
+  await runActionOnAll(machines, ["finish", "reload"]);
 }
 
 /** Waits until the nodes are online in a partition with quorum, as seen from the first of them. */

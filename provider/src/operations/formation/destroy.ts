@@ -3,7 +3,12 @@ import { isDownError } from "../../cluster/machines/reach";
 import { runActionOnAll, type Machine } from "../../cluster/machines/scripts";
 import { readPartitionStatus } from "../../cluster/nodes/nodeSet";
 import { PacemakerError } from "../../common/errors";
-import { surveyCluster, type ClusterRequest, type Survey } from "./survey";
+import {
+  findLostCluster,
+  surveyCluster,
+  type ClusterRequest,
+  type Survey,
+} from "./survey";
 
 /** @throws PacemakerError (conflict) if the cluster still has resources, or nodes that the state does not know. */
 export async function destroyCluster(request: ClusterRequest): Promise<void> {
@@ -21,7 +26,7 @@ export async function destroyCluster(request: ClusterRequest): Promise<void> {
   const errors = [...survey.failures.values()];
   const failure =
     survey.machines.size === 0
-      ? errors[0]
+      ? findLostCluster(survey)
       : errors.find((error) => !isDownError(error));
   if (failure) throw failure;
 
@@ -29,11 +34,11 @@ export async function destroyCluster(request: ClusterRequest): Promise<void> {
     (host) => survey.machines.get(host)!,
   );
   // The cluster may have been taken down and set up again by hand.
-  if (configured.some(({ facts }) => facts.owner !== undefined)) {
+  if (survey.isOwned) {
     assertUnused(survey, configured);
     await assertSilentNodesOffline(survey, configured);
     await runActionOnAll(configured, ["destroy"]);
-  } else if (configured.length > 0) return leave();
+  } else if (configured.length + survey.foreign.size > 0) return leave();
   if (errors.length > 0)
     session.reporter.warn(
       spec.clusterName,
@@ -70,20 +75,24 @@ function assertUnused(
     );
 }
 
-/** Throws the ssh error of a host whose node is online, because that node would go on running alone. */
+/** Throws the ssh error of a silent host, unless a partition with quorum reports its node as offline. It may still run services. */
 async function assertSilentNodesOffline(
   { record, failures }: Survey,
   machines: readonly Machine[],
 ): Promise<void> {
+  if (failures.size === 0) return;
   const running = machines.find(runsPacemaker);
-  if (!running || failures.size === 0) return;
-  const { nodes } = await readPartitionStatus({
-    host: running.host,
-    node: running.host.address,
-  });
+  const status =
+    running &&
+    (await readPartitionStatus({
+      host: running.host,
+      node: running.host.address,
+    }));
   for (const { host, name } of record?.nodes ?? []) {
     const failure = failures.get(host);
-    if (failure && nodes.some((node) => node.name === name && node.online))
-      throw failure;
+    const mayRun =
+      !status?.quorate ||
+      status.nodes.some((node) => node.name === name && node.online);
+    if (failure && mayRun) throw failure;
   }
 }

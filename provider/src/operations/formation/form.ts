@@ -50,7 +50,7 @@ export async function formCluster(
   const conf = new CorosyncConf(text)
     .withOptions(declaredOptions(spec))
     .withDevice(declaredDevice(spec));
-  await runAction(first, ["check"], [conf.text]);
+  await runAction(first, ["check", "new"], [conf.text]);
 
   // These hosts were in an interrupted formation, and are no longer declared.
   const dropped = [...survey.leftovers]
@@ -82,6 +82,6 @@ export async function formCluster(
     start(),
     authenticatePcs(cluster, first, nodes, credentials.haclusterPassword),
   ]);
-  await runActionOnAll(machines, ["finish"]);
+  await runActionOnAll(machines, ["finish", "form"]);
   return cluster;
 }

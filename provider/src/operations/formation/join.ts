@@ -80,7 +80,7 @@ export async function joinNode(
         `"pcs cluster" commands, run "pcs host auth".\n${error.message}`,
     );
   });
-  await runAction(machine, ["finish"]);
+  await runAction(machine, ["finish", "join"]);
 }
 
 /**

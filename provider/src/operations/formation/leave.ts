@@ -2,7 +2,7 @@
 import { waitFor } from "../../cluster/await/wait";
 import { waitTimeoutSeconds } from "../../cluster/await/timeout";
 import { observe, type Observation } from "../../cluster/cibReader";
-import { runAction } from "../../cluster/machines/scripts";
+import { runAction, type Machine } from "../../cluster/machines/scripts";
 import { runClusterCommand } from "../../cluster/nodes/nodeSet";
 import { simulate } from "../../cluster/simulate";
 import { transact } from "../../cluster/transaction/transact";
@@ -62,8 +62,13 @@ export async function checkLeavingNodes(
     );
   const outcome = parseSimulatedOutcome(simulation);
   const stuck = servicesOn(status, cib, leaving).filter((id) => {
-    const nodes = (outcome.get(id) ?? []).flatMap((instance) => instance.nodes);
-    return nodes.length === 0 || nodes.some((node) => leaving.includes(node));
+    const instances = outcome.get(id) ?? [];
+    const nodes = instances.flatMap((instance) => instance.nodes);
+    return (
+      nodes.length === 0 ||
+      nodes.some((node) => leaving.includes(node)) ||
+      (isPromoted(status, id) && !instances.some(hasPromotedRole))
+    );
   });
   if (stuck.length > 0)
     throw new PacemakerError(
@@ -79,6 +84,17 @@ export async function checkLeavingNodes(
       `${silent.join(", ")} cannot be cleaned up, because it does not answer as a node. If the machine comes back, run "pcs cluster destroy" ` +
         `on it, and deliver any mail that is queued there.`,
     );
+}
+
+const hasPromotedRole = ({ role }: { role: string }): boolean =>
+  ["Promoted", "Master"].includes(role);
+
+function isPromoted({ resources }: ClusterStatus, id: string): boolean {
+  const resource = resources.get(id);
+  return (
+    resource !== undefined &&
+    (resource.instances ?? [resource]).some(hasPromotedRole)
+  );
 }
 
 /** Returns the resources that are active on the nodes, without fencing devices. */
@@ -120,22 +136,33 @@ export async function removeNode(
   const machine = cluster.members.get(node);
   cluster.members.delete(node);
   cluster.running.delete(node);
-  if (isOnline) await drain(cluster, node);
+  if (machine && isOnline) await drain(cluster, node, machine);
   if (machine) await runAction(machine, ["destroy"]);
   await reloadConf(cluster, conf);
   await forgetNode(cluster, node);
 }
 
 /** Puts the node in standby, and waits until its resources run elsewhere. If that fails, the standby ends. */
-async function drain(cluster: LiveCluster, node: string): Promise<void> {
+async function drain(
+  cluster: LiveCluster,
+  node: string,
+  machine: Machine,
+): Promise<void> {
   const session = liveSession(cluster);
-  const { cib, status } = await transact(session, `drain ${node}`, () => [
+  const { cib, status } = await observe(session);
+  // A standby without our mark on the machine is an operator's.
+  const isOurs =
+    machine.facts.pending === "leave" ||
+    !status.nodes.some(({ name, standby }) => name === node && standby);
+  if (isOurs) await runAction(machine, ["begin", "leave"]);
+  await transact(session, `drain ${node}`, () => [
     setNodeAttribute(node, "standby", "on"),
   ]);
   const moving = servicesOn(status, cib, [node]);
-  const wasInStandby = status.nodes.some(
-    ({ name, standby }) => name === node && standby,
-  );
+  const runsAgain = (now: ClusterStatus, id: string): boolean =>
+    isPromoted(status, id)
+      ? isPromoted(now, id)
+      : now.resources.get(id)?.active === true;
   try {
     await waitFor(session, {
       description: `the resources of ${node} to move to other nodes`,
@@ -146,7 +173,7 @@ async function drain(cluster: LiveCluster, node: string): Promise<void> {
       ]),
       reached: (now) =>
         (servicesOn(now, cib, [node]).length === 0 &&
-          moving.every((id) => now.resources.get(id)?.active)) ||
+          moving.every((id) => runsAgain(now, id))) ||
         undefined,
       untilSettled: true,
       explain: (now) => diagnoseNotStopped(now, cib, moving),
@@ -154,12 +181,26 @@ async function drain(cluster: LiveCluster, node: string): Promise<void> {
     // Postfix may have accepted more mail until it stopped.
     await assertNoMailOn(cluster.survey, cib, node);
   } catch (error) {
-    if (!wasInStandby)
-      await transact(session, `end the standby of ${node}`, () => [
-        setNodeAttribute(node, "standby", ""),
-      ]).catch(() => undefined);
+    if (isOurs)
+      await cancelDrain(cluster, node, machine).catch(() => undefined);
     throw error;
   }
+}
+
+export async function cancelDrain(
+  cluster: LiveCluster,
+  node: string,
+  machine: Machine,
+): Promise<void> {
+  await transact(
+    liveSession(cluster),
+    `end the standby of ${node}`,
+    ({ status }) =>
+      status.nodes.some(({ name, standby }) => name === node && standby)
+        ? [setNodeAttribute(node, "standby", "")]
+        : [],
+  );
+  await runAction(machine, ["finish", "leave"]);
 }
 
 /** Removes a node that is no longer in corosync.conf from Pacemaker. It is safe to repeat. */

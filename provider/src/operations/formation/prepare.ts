@@ -35,8 +35,6 @@ export interface Preparation {
   readonly steps: readonly Step[];
   /** By machine: the packages to install. */
   readonly installs: ReadonlyMap<Machine, readonly string[]>;
-  /** False if the ports can be checked only after the installation. */
-  readonly arePortsChecked: boolean;
 }
 
 /** @throws PacemakerError if the change is not possible. Every declared host that is needed must have answered. */
@@ -57,19 +55,15 @@ export async function prepareChange(survey: Survey): Promise<Preparation> {
   });
   const steps = conf ? await planExisting(survey, conf, nodes, joining) : [];
   const installs = planInstalls(survey, nodes, joining);
-  const arePortsChecked = await checkMachines(survey, {
-    nodes,
-    joining,
-    steps,
-  });
-  return { nodes, joining, steps, installs, arePortsChecked };
+  await checkMachines(survey, { nodes, joining, steps });
+  return { nodes, joining, steps, installs };
 }
 
-/** Checks clocks, versions and ports. Returns false if the ports cannot be checked before the installation. */
-export function checkMachines(
+/** Checks clocks, versions and ports, as far as that is possible with the packages that are installed. */
+function checkMachines(
   survey: Survey,
   { nodes, joining, steps }: Pick<Preparation, "nodes" | "joining" | "steps">,
-): Promise<boolean> {
+): Promise<void> {
   const { spec, conf, machines, deviceMachine } = survey;
   const answering = nodes.filter(({ host }) => machines.has(host));
   const factsOf = (some: readonly PlannedNode[]) =>
@@ -122,6 +116,9 @@ async function planExisting(
     isDeviceVoting: [...members.values()].some(
       ({ facts }) => facts.hasDeviceVote,
     ),
+    isRestartPending: [...members.values()].some(
+      ({ facts }) => facts.pending === "restart",
+    ),
     joining: new Set(joining.map(({ name }) => name)),
     device: declaredDevice(spec),
     options: declaredOptions(spec),
@@ -129,6 +126,10 @@ async function planExisting(
   });
   if (steps.length === 0) return steps;
 
+  const [deviceHost = ""] = spec.quorumDevice?.connection.hosts ?? [];
+  const deviceFailure = survey.failures.get(deviceHost);
+  if (deviceFailure && steps.some(({ kind }) => kind === "add device"))
+    throw deviceFailure;
   const silent = conf.nodes.find(
     ({ name }) => online.has(name) && !members.has(name),
   );
@@ -178,7 +179,7 @@ function assertIsDeclaredCluster(
       `${spec.clusterName}: the cluster on these hosts also has the node ${unknown.map(({ name }) => name).join(", ")}, which the program does not declare. ` +
         `Add its host to hosts, or remove it with "pcs cluster node remove".`,
     );
-  if (record || spec.adopt === "update" || isOwned(survey)) return;
+  if (record || spec.adopt === "update" || survey.isOwned) return;
   const drift = findDrift(survey, conf, nodes);
   if (Object.keys(drift).length > 0)
     throw new PacemakerError(
@@ -186,13 +187,6 @@ function assertIsDeclaredCluster(
       `${spec.clusterName}: the cluster exists, but differs from its declaration:\n${formatDrift(drift)}\n` +
         `Declare it as it is ("npx pulumi-pacemaker adopt --cluster" writes that), or set adopt: "update" to change it.`,
     );
-}
-
-/** Whether the nodes name this resource as the creator of their cluster. A killed run leaves no other record. */
-export function isOwned(survey: Survey): boolean {
-  return [...memberMachines(survey).values()].some(
-    ({ facts }) => facts.owner === survey.urn,
-  );
 }
 
 function planInstalls(

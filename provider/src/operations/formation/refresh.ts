@@ -4,9 +4,10 @@ import { isDownError } from "../../cluster/machines/reach";
 import { declaredOptions } from "../../model/corosync/options";
 import { joiningBans } from "../../model/nodeSetup";
 import type { ClusterRecord } from "../../plan/formation/spec";
-import { recordNodes } from "./converge";
+import { recordNodes } from "./record";
 import { findDrift, findUndeclaredOptions, formatDrift } from "./drift";
 import {
+  findLostCluster,
   memberMachines,
   sessionOn,
   surveyCluster,
@@ -32,9 +33,11 @@ export async function refreshCluster(
     ({ host }) => failures.get(host) ?? [],
   );
   // A changed key is reported as drift, because a refresh that fails would block the declaration of the rebuilt machine.
-  const failure = nodeFailures.find(
-    (error) => !conf || !(error.kind === "trust" || isDownError(error)),
-  );
+  const failure = conf
+    ? nodeFailures.find(
+        (error) => error.kind !== "trust" && !isDownError(error),
+      )
+    : findLostCluster(survey);
   if (failure) throw failure;
   if (!conf)
     return leftovers.size === 0

@@ -16,7 +16,7 @@ import { clusterMarks } from "../../model/settings";
 import { parseSimulatedActions } from "../../model/simulatedActions";
 import { setProperties } from "../../pcs/commands";
 import { liveSession, waitUntilOnline, type LiveCluster } from "./daemons";
-import { devicePackage } from "./survey";
+import { devicePackage, memberMachines, type Survey } from "./survey";
 
 /** The mark that says that the maintenance mode is ours. Without it, the mode belongs to an operator and stays on. */
 const maintenanceMark = "pulumi-maintenance";
@@ -47,14 +47,24 @@ export async function restartWithConf(
   await leaveMaintenance(cluster);
 }
 
-/** Finishes a restart that a killed run has begun. The cluster may be in any state between up and down. */
+/**
+ * Whether a killed run has left the cluster anywhere between up and down, in maintenance mode. If the mode has ended since,
+ * the restart is planned as a step like any other.
+ */
+export function isHalfRestarted(survey: Survey): boolean {
+  const facts = [...memberMachines(survey).values()].map(({ facts }) => facts);
+  return (
+    facts.some(({ pending }) => pending === "restart") &&
+    facts.every(({ isInMaintenance }) => isInMaintenance)
+  );
+}
+
+/** Brings a half restarted cluster up. Without one of its nodes nothing is stopped, because the rest may not regain quorum. */
 export async function resumeRestart(cluster: LiveCluster): Promise<void> {
-  const isUp =
-    cluster.running.size > 0 &&
-    (await observe(liveSession(cluster)).catch(() => undefined));
-  // A cluster that is not up was in maintenance mode when it stopped.
-  if (isUp) await enterMaintenance(cluster);
-  await restartDaemons(cluster, cluster.conf);
+  const { conf, members } = cluster;
+  if (conf.nodes.every(({ name }) => members.has(name)))
+    return restartDaemons(cluster, conf);
+  await startDaemons(cluster);
 }
 
 async function enterMaintenance(cluster: LiveCluster): Promise<void> {
@@ -77,17 +87,24 @@ async function restartDaemons(
   conf: CorosyncConf,
 ): Promise<void> {
   const machines = [...cluster.members.values()];
-  const units = [...(conf.device ? [devicePackage] : []), "corosync"];
   await runActionOnAll(machines, ["write", "restart"], [toBase64(conf.text)]);
   cluster.conf = conf;
   // Pacemaker needs corosync on every node in order to shut down cleanly.
   await runActionOnAll(machines, ["stop", "pacemaker"]);
-  await runActionOnAll(machines, ["stop", ...units]);
-  await runActionOnAll(machines, ["start", ...units]);
+  await runActionOnAll(machines, ["stop", ...corosyncUnits(conf)]);
+  await startDaemons(cluster);
+  await runActionOnAll(machines, ["finish", "restart"]);
+}
+
+const corosyncUnits = ({ device }: CorosyncConf): string[] =>
+  device ? ["corosync", devicePackage] : ["corosync"];
+
+async function startDaemons(cluster: LiveCluster): Promise<void> {
+  const machines = [...cluster.members.values()];
+  await runActionOnAll(machines, ["start", ...corosyncUnits(cluster.conf)]);
   await runActionOnAll(machines, ["start", "pacemaker"]);
   for (const name of cluster.members.keys()) cluster.running.add(name);
   await waitUntilOnline(cluster, [...cluster.running]);
-  await runActionOnAll(machines, ["finish"]);
 }
 
 /** Ends our maintenance mode, if it is on, as soon as Pacemaker would leave every running resource where it is. */

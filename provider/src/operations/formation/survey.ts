@@ -46,6 +46,8 @@ export interface Survey extends ClusterRequest, Identification {
   readonly failures: ReadonlyMap<string, PacemakerError>;
   readonly deviceMachine: Machine | undefined;
   readonly trustedKeys: TrustedKeys;
+  /** The hosts that are contacted for the first time, or are declared as rebuilt. */
+  readonly newHosts: ReadonlySet<string>;
 }
 
 /** How long a new machine may take to boot. */
@@ -55,32 +57,45 @@ export const devicePackage = "corosync-qdevice";
 export const deviceServerPackage = "corosync-qnetd";
 
 /** Returns the packages whose state a Cluster needs to know. */
-export const packagesOfInterest = ({
-  packages = [],
-}: ClusterSpec): string[] => [
+const packagesOfInterest = ({ packages = [] }: ClusterSpec): string[] => [
   ...[...versionedPrograms, "resource-agents", "pacemaker-cli-utils"],
   ...[devicePackage, deviceServerPackage, ...packages],
 ];
 
-/** @param waitsForBoot whether to wait for hosts that the state does not know, or that are declared as rebuilt */
+interface SurveyOptions {
+  /** Whether a change is planned. Only then does a new `machineId` end the trust in a recorded key. */
+  readonly isForChange?: boolean;
+  /** Whether to wait for hosts that the state does not know, or that are declared as rebuilt. */
+  readonly waitsForBoot?: boolean;
+  /** The keys of an earlier survey in this run. The default is those of the state. */
+  readonly knownKeys?: TrustedKeys | undefined;
+}
+
 export async function surveyCluster(
   request: ClusterRequest,
-  { waitsForBoot = false } = {},
+  {
+    isForChange = false,
+    waitsForBoot = false,
+    knownKeys = request.record?.trustedKeys,
+  }: SurveyOptions = {},
 ): Promise<Survey> {
   const { session, spec, record, urn } = request;
   const failures = new Map<string, PacemakerError>();
   const trustedKeys: TrustedKeys = {};
+  const newHosts = new Set<string>();
   const inspect = async (
     connection: Connection,
     address: string,
-    machineId: string | undefined,
+    declaredId: string | undefined,
     isDeclared = true,
   ): Promise<Machine | undefined> => {
-    const stored = record?.trustedKeys[address];
+    const machineId = isForChange ? declaredId : undefined;
+    const stored = knownKeys?.[address];
     const isRebuilt =
       machineId !== undefined && machineId !== stored?.machineId;
     const known = isRebuilt ? undefined : stored;
     if (stored) trustedKeys[address] = stored;
+    if (!known) newHosts.add(address);
     try {
       const { host, key } = await reachHost(session, {
         ...{ connection, address, recordedKey: known?.key },
@@ -126,34 +141,56 @@ export async function surveyCluster(
   return {
     ...request,
     ...identifyCluster(spec.clusterName, facts, record, urn),
-    ...{ machines, failures, deviceMachine, trustedKeys },
+    ...{ machines, failures, deviceMachine, trustedKeys, newHosts },
   };
 }
 
-/** Returns the error of the first declared host that a change cannot do without. A node that is merely down is tolerated. */
-export function findBlockingFailure({
-  spec,
-  record,
-  conf,
-  failures,
-  trustedKeys,
-}: Survey): PacemakerError | undefined {
+/** Returns the error of the first host that a change cannot do without. A node or a device that is merely down is tolerated. */
+export function findBlockingFailure(
+  survey: Survey,
+): PacemakerError | undefined {
+  const { spec, record, conf, failures, newHosts } = survey;
   const deviceHosts = spec.quorumDevice?.connection.hosts ?? [];
   const isInService = (host: string): boolean =>
-    deviceHosts.includes(host)
-      ? host in (record?.trustedKeys ?? {})
-      : record?.nodes.some(
-          (node) => node.host === host && conf?.node(node.name),
-        ) === true;
-  // Without any node that answers, the cluster may still run on a former host, and must not be formed a second time.
-  const needed =
-    !conf && record?.membershipId !== undefined ? Object.keys(trustedKeys) : [];
-  return [...spec.connection.hosts, ...deviceHosts, ...needed]
-    .map((host) => ({ host, error: failures.get(host) }))
-    .find(
-      ({ host, error }) =>
-        error && !(conf && isDownError(error) && isInService(host)),
-    )?.error;
+    !newHosts.has(host) &&
+    (deviceHosts.includes(host) ||
+      record?.nodes.some(
+        (node) => node.host === host && conf?.node(node.name),
+      ) === true);
+  // The cluster may still run on a former host, and must not be formed a second time.
+  const lost =
+    conf || record?.membershipId === undefined
+      ? undefined
+      : findLostCluster(survey);
+  return (
+    lost ??
+    [...spec.connection.hosts, ...deviceHosts]
+      .map((host) => ({ host, error: failures.get(host) }))
+      .find(
+        ({ host, error }) =>
+          error && !(conf && isDownError(error) && isInService(host)),
+      )?.error
+  );
+}
+
+/** For a survey that has found no node: returns an error if the cluster may exist on a host that does not answer. */
+export function findLostCluster({
+  spec,
+  record,
+  failures,
+}: Survey): PacemakerError | undefined {
+  const [error] = (record?.nodes ?? []).flatMap(
+    ({ host }) => failures.get(host) ?? [],
+  );
+  return (
+    error &&
+    new PacemakerError(
+      error.kind,
+      `${spec.clusterName}: no node of the cluster answers. If its machines are gone for good, remove this resource and those that use it ` +
+        `from the state, with "pulumi state delete --target-dependents URN".\n${error.message}`,
+      error.host,
+    )
+  );
 }
 
 /** Returns the machines of the cluster's nodes that answer, by node name. */

@@ -1,4 +1,5 @@
 /** Decides which machines are nodes of the declared cluster, and which corosync.conf is the cluster's. */
+import { createHash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { PacemakerError } from "../../common/errors";
 import { CorosyncConf, type CorosyncNode } from "../../model/corosync/conf";
@@ -8,6 +9,8 @@ import type { ClusterRecord } from "./spec";
 export interface Identification {
   /** Undefined if the cluster has to be formed. */
   readonly conf: CorosyncConf | undefined;
+  /** Whether the nodes name this resource as the creator of their cluster. A killed run leaves no other record. */
+  readonly isOwned: boolean;
   /** By host: its node name, if the machine is configured as a node of `conf`. */
   readonly members: ReadonlyMap<string, string>;
   /** The hosts that have this cluster's configuration, but are not nodes: removed earlier, or half set up. */
@@ -31,12 +34,33 @@ export function identifyCluster(
       ? []
       : [{ host, facts, conf: parseConf(host, facts.conf) }],
   );
-  const named = configured.filter(
+  const isRecorded = (host: string): boolean =>
+    record?.nodes.some((node) => node.host === host) === true;
+  const storedDigest =
+    record?.credentials && digestOfKey(record.credentials.corosyncKey);
+  const namesakes = configured.filter(
     ({ conf }) => conf.clusterName === clusterName,
   );
-  const owned = named.filter(
-    ({ facts: { owner } }) =>
-      owner === urn || (owner !== undefined && record?.isCreated === true),
+  // The URN changes if the resource is renamed. The state then vouches for the mark.
+  const owned = namesakes.filter(
+    ({ host, facts: { owner, keyDigest } }) =>
+      owner === urn ||
+      (owner !== undefined &&
+        record?.isCreated === true &&
+        (storedDigest ? keyDigest === storedDigest : isRecorded(host))),
+  );
+  // With a state, the name is not enough: the hosts may now lead to another cluster of the same name. A create that has
+  // failed does not vouch for whatever its hosts run now.
+  const wasRunning = record?.membershipId !== undefined || !record?.isCreated;
+  const knownDigests = new Set([
+    storedDigest,
+    ...[
+      ...owned,
+      ...namesakes.filter(({ host }) => wasRunning && isRecorded(host)),
+    ].map(({ facts }) => facts.keyDigest),
+  ]);
+  const named = namesakes.filter(
+    ({ facts }) => !record || knownDigests.has(facts.keyDigest),
   );
   // A formation that was interrupted starts again, unless the cluster has been put to use since.
   const isHalfFormed =
@@ -59,8 +83,16 @@ export function identifyCluster(
     )
       members.set(host, listed.name);
   }
+  // Two clusters may share a name and a key, so a leftover must also have a node in common with this one.
+  const hasCommonNode = ({ nodes }: CorosyncConf): boolean =>
+    !reference ||
+    nodes.some(({ name, addresses }) =>
+      isDeepStrictEqual(addresses, reference.conf.node(name)?.addresses),
+    );
   const leftovers = new Set(
-    ours.map(({ host }) => host).filter((host) => !members.has(host)),
+    ours
+      .filter(({ host, conf }) => !members.has(host) && hasCommonNode(conf))
+      .map(({ host }) => host),
   );
   const foreign = new Map<string, string>();
   for (const [host, facts] of machines) {
@@ -69,8 +101,13 @@ export function identifyCluster(
     const reason = describeOtherCluster(conf, facts);
     if (reason !== undefined) foreign.set(host, reason);
   }
-  return { conf: reference?.conf, members, leftovers, foreign };
+  const isOwned = owned.some((machine) => ours.includes(machine));
+  return { conf: reference?.conf, isOwned, members, leftovers, foreign };
 }
+
+/** Returns the digest that inspect.sh prints for a key, which is given in base64. */
+const digestOfKey = (key: string): string =>
+  createHash("sha256").update(key, "base64").digest("hex");
 
 interface ConfiguredMachine {
   readonly host: string;
@@ -114,10 +151,11 @@ function findOwnNode(
 /** Returns undefined for a machine without a cluster, or with Debian's default cluster as long as that is empty. */
 function describeOtherCluster(
   conf: CorosyncConf | undefined,
-  { resources }: MachineFacts,
+  { resources, activeUnits }: MachineFacts,
 ): string | undefined {
   if (conf)
     return `its corosync.conf names the cluster "${conf.clusterName ?? ""}" with the nodes ${conf.nodes.map(({ name }) => name).join(", ")}`;
+  if (activeUnits.has("pacemaker_remote")) return "it runs Pacemaker Remote";
   return resources.length > 0
     ? `its CIB has the resources ${resources.join(", ")}`
     : undefined;

@@ -12,6 +12,8 @@ export interface StepsRequest {
   readonly online: ReadonlySet<string>;
   /** Whether the quorum device gives its vote now. */
   readonly isDeviceVoting: boolean;
+  /** Whether a node has a corosync.conf that needs a restart, which an earlier run did not finish. */
+  readonly isRestartPending: boolean;
   readonly nodes: readonly PlannedNode[];
   /** The names of the declared nodes whose machines have yet to be configured and started. */
   readonly joining: ReadonlySet<string>;
@@ -134,8 +136,11 @@ class Planner {
       const listed = this.conf.node(name);
       return listed && !isDeepStrictEqual(listed.addresses, addresses);
     });
-    if (changed.length + moved.length === 0) return;
+    const restartsAgain =
+      this.request.isRestartPending && this.offlineNodes().length === 0;
+    if (changed.length + moved.length === 0 && !restartsAgain) return;
     const changes = [
+      ...(restartsAgain ? ["the options of an interrupted run"] : []),
       ...changed.map(
         ({ path }) => `${path} to ${wanted.get(path) ?? "its default"}`,
       ),
@@ -145,7 +150,9 @@ class Planner {
       ),
     ];
     const needsRestart =
-      moved.length > 0 || changed.some(({ isReloaded }) => !isReloaded);
+      restartsAgain ||
+      moved.length > 0 ||
+      changed.some(({ isReloaded }) => !isReloaded);
     if (needsRestart) this.assertAllOnline("restarting corosync");
     // A node that has the old encryption cannot talk to the others when it comes back.
     if (changed.some(({ group }) => group === "crypto"))

@@ -10,7 +10,6 @@ import { holdsUnknown } from "../../lifecycle/schema";
 import { clusterTraits } from "../../manifest/traits";
 import {
   convergeCluster,
-  findRestarting,
   UnfinishedClusterError,
 } from "../../operations/formation/converge";
 import { destroyCluster } from "../../operations/formation/destroy";
@@ -19,6 +18,7 @@ import {
   type Preparation,
 } from "../../operations/formation/prepare";
 import { refreshCluster } from "../../operations/formation/refresh";
+import { isHalfRestarted } from "../../operations/formation/restart";
 import {
   findBlockingFailure,
   surveyCluster,
@@ -61,6 +61,7 @@ export const cluster = define<Properties>()({
   async preflight({ session, inputs, previous, urn }) {
     const survey = await surveyCluster(
       toRequest(session, urn, inputs, previous),
+      { isForChange: true },
     );
     const { clusterName } = survey.spec;
     const failure = findBlockingFailure(survey);
@@ -70,7 +71,7 @@ export const cluster = define<Properties>()({
         clusterName,
         `the machines will be checked when they answer: ${failure.message}`,
       );
-    const actions = findRestarting(survey)
+    const actions = isHalfRestarted(survey)
       ? ["finish the interrupted restart of corosync"]
       : describeChange(survey, await prepareChange(survey));
     for (const action of actions)
