@@ -150,6 +150,15 @@ test("what npm has kept of the demo's options is not left out without a word", (
     /npm run demo -- --down/,
   );
   assert.deepEqual(parseDemo([], {}), { verb: "tour" });
+  assert.throws(
+    () => parseDemo([], { npm_config_from_scratch: "true" }),
+    /-- --from-scratch/,
+  );
+  assert.deepEqual(parseDemo(["--from-scratch", "--suite", "trixie"], {}), {
+    verb: "tour",
+    suite: "trixie",
+    fromScratch: true,
+  });
 });
 
 test("the demo's stack goes through no proxy: the processes of Pulumi talk with each other", () => {

@@ -499,6 +499,27 @@ test("allows the only fencing device to be removed temporarily", async () => {
   }
 });
 
+test("only a cluster without resources may return to fencing without a device", async () => {
+  const text = [
+    "error: Resource start-up disabled since no STONITH resources have been defined",
+    "error: Either configure some or disable STONITH with the stonith-enabled option",
+    "error: NOTE: Clusters with shared data need STONITH to ensure data integrity",
+    "error: CIB did not pass schema validation",
+    "Configuration invalid (with errors)",
+  ].join("\n");
+  for (const [fake, value, isMade] of [
+    [new FakeCluster(), "", true],
+    [new FakeCluster(), "true", false],
+    [withResource(), "", false],
+  ] as const) {
+    fake.verify.new = { code: 78, text };
+    const made = transact(handle(fake), "fencing", () => [
+      ["property", "set", `stonith-enabled=${value}`],
+    ]);
+    await (isMade ? made : assert.rejects(made, /crm_verify/));
+  }
+});
+
 test("does not prepare a refused or empty change", async () => {
   const fake = withResource();
   const log: string[] = [];

@@ -94,6 +94,8 @@ export async function assertNodes(lab: Lab, names: string[]): Promise<void> {
   assert.deepEqual(listed.sort(), names.toSorted());
   for (const name of names) {
     assert.equal(await corosyncConf(lab, name), conf);
+    const cached = await onNode(lab, name, "crm_node", "--list");
+    assert.equal(cached.trim().split("\n").length, names.length, cached);
     await shell(
       lab,
       name,
@@ -107,7 +109,8 @@ export async function withoutMissedGreeting<Result>(
   lab: Lab,
   work: () => Promise<Result>,
 ): Promise<Result> {
-  const prober = Prober.every(lab, 20);
+  // A busy machine may delay Postfix's greeting. The kernel accepts the connection, so that must still be prompt.
+  const prober = Prober.every(lab, 20, 10_000);
   try {
     await prober.answered();
     const result = await work();

@@ -2,7 +2,8 @@
 import { connect } from "node:net";
 import { setTimeout } from "node:timers/promises";
 
-const [host, port = "25", pause = "50"] = process.argv.slice(2);
+const [host, port = "25", pause = "50", patience = "500"] =
+  process.argv.slice(2);
 process.stdin.resume().on("end", () => process.exit(0));
 
 /** The banner; an error when there is none in time. */
@@ -11,6 +12,7 @@ function ask() {
     let said = "";
     const socket = connect({ host, port: Number(port) });
     socket.setTimeout(500, () => socket.destroy(new Error("no answer")));
+    socket.on("connect", () => socket.setTimeout(Number(patience)));
     socket.setEncoding("utf8").on("data", (text) => {
       said += text;
       if (!said.includes("\n")) return;

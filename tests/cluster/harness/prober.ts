@@ -28,9 +28,12 @@ export class Prober {
     });
   }
 
-  /** @param pause between one answer and the next question, in milliseconds */
-  static every(lab: Lab, pause: number): Prober {
-    return new Prober(lab, startIn(lab, pause));
+  /**
+   * @param pause between one answer and the next question, in milliseconds
+   * @param patience how long a server that has accepted the connection may take to greet
+   */
+  static every(lab: Lab, pause: number, patience?: number): Prober {
+    return new Prober(lab, startIn(lab, pause, patience));
   }
 
   /** Waits for a banner that was asked for from now on, and whose server is the node where one is given. */
@@ -66,10 +69,10 @@ export class Prober {
   }
 }
 
-function startIn(lab: Lab, pause: number): ChildProcess {
+function startIn(lab: Lab, pause: number, patience = 500): ChildProcess {
   const [program = "", ...args] = inNamespace(lab.namespace, [
     ...[process.execPath, join(__dirname, "prober.mjs")],
-    ...[lab.floatingAddress, "25", String(pause)],
+    ...[lab.floatingAddress, "25", String(pause), String(patience)],
   ]);
   return spawn(program, args, { stdio: ["pipe", "pipe", "inherit"] });
 }

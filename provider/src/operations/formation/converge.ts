@@ -14,9 +14,10 @@ import {
   runningMachines,
   type LiveCluster,
 } from "./daemons";
+import { forgetNode } from "./forget";
 import { formCluster, randomCredentials, randomPassword } from "./form";
 import { joinNode } from "./join";
-import { cancelDrain, forgetNode, removeNode } from "./leave";
+import { cancelDrain, removeNode } from "./leave";
 import { prepareChange, type Preparation } from "./prepare";
 import { connectDevice, removeDevice } from "./quorumDevice";
 import { formerAndPlannedNodes, recordCluster } from "./record";

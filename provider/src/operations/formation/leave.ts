@@ -3,7 +3,6 @@ import { waitFor } from "../../cluster/await/wait";
 import { waitTimeoutSeconds } from "../../cluster/await/timeout";
 import { observe, type Observation } from "../../cluster/cibReader";
 import { runAction, type Machine } from "../../cluster/machines/scripts";
-import { runClusterCommand } from "../../cluster/nodes/nodeSet";
 import { simulate } from "../../cluster/simulate";
 import { transact } from "../../cluster/transaction/transact";
 import { PacemakerError } from "../../common/errors";
@@ -11,7 +10,6 @@ import { diagnoseNotStopped } from "../../diagnosis/explain";
 import { isFencingDevice, type Cib } from "../../model/cib";
 import type { CorosyncConf } from "../../model/corosync/conf";
 import { withNodesInStandby } from "../../model/hypotheticalCluster";
-import { joiningBans, removeBans } from "../../model/nodeSetup";
 import {
   parseSimulatedOutcome,
   parseSimulatedStatus,
@@ -26,6 +24,7 @@ import {
 import type { ClusterSession } from "../../session/clusterSession";
 import { stopTimeoutSeconds } from "../stop";
 import { liveSession, reloadConf, type LiveCluster } from "./daemons";
+import { forgetNode } from "./forget";
 import { memberMachines, sessionOn, type Survey } from "./survey";
 
 /**
@@ -201,40 +200,4 @@ export async function cancelDrain(
         : [],
   );
   await runAction(machine, ["finish", "leave"]);
-}
-
-/** Removes a node that is no longer in corosync.conf from Pacemaker. It is safe to repeat. */
-export async function forgetNode(
-  cluster: LiveCluster,
-  node: string,
-): Promise<void> {
-  const session = liveSession(cluster);
-  const isListed = (status: ClusterStatus, isCounted = (_: boolean) => true) =>
-    status.nodes.some(({ name, online }) => name === node && isCounted(online));
-  const wait = (
-    description: string,
-    reached: (status: ClusterStatus) => boolean,
-  ) =>
-    waitFor(session, {
-      ...{
-        description,
-        resources: [],
-        timeoutSeconds: 60,
-        idleGraceMs: 60_000,
-      },
-      reached: (status) => reached(status) || undefined,
-      explain: () => [],
-    });
-  await wait(`${node} to be offline`, (status) => !isListed(status, Boolean));
-  await transact(session, `remove ${node}`, ({ cib }) =>
-    removeBans(joiningBans(cib).filter((ban) => ban.node === node)),
-  );
-  const { member, status } = await observe(session);
-  if (!isListed(status)) return;
-  await runClusterCommand(
-    member,
-    ["/usr/sbin/crm_node", "--force", "--remove", node],
-    { reads: false },
-  );
-  await wait(`Pacemaker to remove ${node}`, (now) => !isListed(now));
 }
