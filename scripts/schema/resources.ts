@@ -1,4 +1,9 @@
-import type { ComponentDeclaration, ResourceDeclaration } from "./classes";
+import { TypeFlags, type Symbol as TsSymbol } from "typescript";
+import {
+  described,
+  type ComponentDeclaration,
+  type ResourceDeclaration,
+} from "./classes";
 import { withMonitorsInput } from "./monitors";
 import {
   requiredOf,
@@ -8,6 +13,7 @@ import {
   type Types,
 } from "./types";
 import { resourceTypeFor } from "../../provider/src/plugin/typeTokens";
+import { connectionSecrets } from "../../provider/src/sdk/connection";
 
 export interface ResourceSpec {
   readonly description: string;
@@ -38,17 +44,20 @@ export function resourceSpec(
     .map((one) =>
       types.property(one, {
         schema: schemas[one.name],
-        secret: secrets(one.name),
+        // All resources share the type of this input, even if one of them returns it as a secret.
+        secret:
+          one.name === "connection" ? connectionSecrets : secrets(one.name),
       }),
     );
   const given = withMonitorsInput(declared);
   const own = checker.getPropertiesOfType(outputs);
-  // As an input it has the better words, and the type is the same. The exception is a list whose output extends it.
+  // As an input it has the better words, and the type is the same, unless the output extends the input.
   const isExtended = (name: string) =>
     resourceTypeFor(type).type.declaredInputs !== undefined &&
     own.some(
       (one) =>
-        one.name === name && checker.isArrayType(checker.getTypeOfSymbol(one)),
+        one.name === name &&
+        checker.getTypeOfSymbol(one).flags & TypeFlags.Object,
     );
   const isInput = (name: string) => name in schemas && !isExtended(name);
   const shown = [
@@ -62,7 +71,11 @@ export function resourceSpec(
       })),
     ...own
       .filter(({ name }) => !isInput(name))
-      .map((one) => types.property(one, { secret: secrets(one.name) })),
+      .map((one) =>
+        one.name === "connection"
+          ? untypedOutput(types, one)
+          : types.property(one, { secret: secrets(one.name) }),
+      ),
   ];
   return {
     description,
@@ -73,6 +86,18 @@ export function resourceSpec(
     // What a program in TypeScript has made goes on as the same resource.
     aliases: [{ type: `pulumi-nodejs:dynamic/pacemaker:${type}` }],
   };
+}
+
+/**
+ * A connection contains a connection, as `proxy`. Pulumi YAML compares the types of an output and an input by their
+ * properties, and overflows its stack on such a type. A connection that is meant to be passed on therefore has no type.
+ */
+function untypedOutput({ checker }: Types, symbol: TsSymbol): Property {
+  const spec = {
+    description: described(checker, symbol),
+    $ref: "pulumi.json#/Any",
+  };
+  return { name: symbol.name, isRequired: true, spec };
 }
 
 /** What other programs have to give in, and what they are shown, have the same words but for the default. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ownInputs, runExample } from "./mocked";
+import { runExample } from "./mocked";
 
 test("examples/from-scratch forms the cluster, then sets up fencing, and then starts Postfix", async () => {
   const { registered } = await runExample("from-scratch", "from-scratch", {
@@ -13,7 +13,7 @@ test("examples/from-scratch forms the cluster, then sets up fencing, and then st
       plugs: { "node-01": 1 },
     }),
   });
-  assert.deepEqual(ownInputs(registered.get("mail")!).packages, [
+  assert.deepEqual(registered.get("mail")!.inputs.packages, [
     "postfix",
     "fence-agents",
   ]);

@@ -190,7 +190,7 @@ describe("the inputs of a Cluster", () => {
     const { inputs, reasons } = await check({ clusterName: "mx" });
     assert.equal(reasons, "");
     assert.deepEqual(inputs, {
-      connection,
+      connection: { ...connection, membershipId: "pending" },
       resourceId: "mx",
       clusterName: "mx",
       startOnBoot: true,

@@ -4,6 +4,7 @@ import { CorosyncConf } from "../../provider/src/model/corosync/conf";
 import {
   declaredOptions,
   toOptionInputs,
+  type OptionInputs,
 } from "../../provider/src/model/corosync/options";
 import { confOf } from "./support";
 
@@ -49,7 +50,7 @@ describe("corosync.conf", () => {
   });
 
   test("options are written under corosync's names, and read back under those of pcs", () => {
-    const inputs = {
+    const inputs: OptionInputs = {
       totem: { token: 1000, block_unlisted_ips: "no" },
       quorum: { wait_for_all: 1 },
       transport: {

@@ -10,6 +10,8 @@ import { everyTypeProgram } from "../cluster/everyType/program";
 const exportedTypes = Object.entries(pacemaker)
   .filter(([, value]) => value.prototype instanceof pulumi.Resource)
   .map(([name]) => name)
+  // It needs machines without a cluster. tests/cluster/formation/life.test.ts covers it in `npm test`.
+  .filter((name) => name !== "Cluster")
   .sort();
 
 test("the shared program declares every exported resource type", async () => {

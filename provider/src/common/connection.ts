@@ -34,6 +34,12 @@ export interface Connection {
   membershipId?: string;
 }
 
+/**
+ * The `membershipId` in the inputs of a Cluster. While Pulumi previews a change of a resource, it returns the inputs as its
+ * outputs. This value tells the other resources that their connection leads to a cluster that is not ready yet.
+ */
+export const pendingMembership = "pending";
+
 /** Returns the connection's ssh port, or the default. */
 export function portOf(connection: Connection): number {
   return connection.port ?? 22;

@@ -1,6 +1,7 @@
 /** Pulumi's `check`: validates the inputs, records what they say about the program, and runs the preflight check. */
 import { isDeepStrictEqual } from "node:util";
 import { expectChange } from "../cluster/transaction/batchWindow";
+import { pendingMembership } from "../common/connection";
 import type { PacemakerError } from "../common/errors";
 import { resourceInfoOf } from "../manifest/codec";
 import { readLintSettings } from "../preview/lintFindings";
@@ -24,7 +25,12 @@ import {
   type Properties,
   type ResourceType,
 } from "./resourceType";
-import { schemaFailures, holdsUnknown, type CheckFailure } from "./schema";
+import {
+  schemaFailures,
+  holdsUnknown,
+  unknownValue,
+  type CheckFailure,
+} from "./schema";
 import {
   findProgramConflict,
   warnOfUndeclaredGroup,
@@ -93,8 +99,15 @@ function normalizedInputs(type: ResourceType, news: Properties): Inputs {
       Object.entries(news).filter(([name]) => !name.startsWith("__")),
     ),
   );
-  if (isProperties(inputs.connection))
-    inputs.connection = withoutNulls(inputs.connection);
+  if (isProperties(inputs.connection)) {
+    const connection = withoutNulls(inputs.connection);
+    if (
+      connection.membershipId === pendingMembership &&
+      !type.traits.formsCluster
+    )
+      connection.membershipId = unknownValue;
+    inputs.connection = connection;
+  }
   return asInputs(type.normalize(inputs));
 }
 

@@ -1,4 +1,4 @@
-import type * as pulumi from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
 import type { Connection } from "../common/connection";
 import { clusterTraits } from "../manifest/traits";
 import type { AttributeValue } from "./args";
@@ -172,8 +172,20 @@ export class Cluster extends resourceClass<ClusterArgs, ClusterOutputs>({
   secrets: (name) =>
     name === "quorumDevice"
       ? (field) => (field === "connection" ? connectionSecrets : undefined)
-      : name === "credentials" || undefined,
+      : // Pulumi YAML can pass on an output that is secret as a whole, but not one with a secret inside.
+        ["connection", "credentials"].includes(name) || undefined,
   // Pulumi resolves only the outputs that are named at registration.
   prepare: (args) => ({ clusterName: undefined, nodes: undefined, ...args }),
   secretOutputs: () => ["credentials"],
-}) {}
+}) {
+  constructor(
+    name: string,
+    args: ClusterArgs,
+    options?: pulumi.CustomResourceOptions,
+  ) {
+    super(name, args, options);
+    // The preview of a change returns the input `nodes` as the output. `isCreated` is unknown then, and hides it.
+    const nodes = pulumi.all([this.isCreated, this.nodes]);
+    Object.assign(this, { nodes: nodes.apply(([, list]) => list) });
+  }
+}

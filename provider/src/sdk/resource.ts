@@ -109,7 +109,7 @@ export function resourceClass<Args extends CommonArgs, Own>({
   const facts: ClassFacts = {
     traits,
     secrets: (name) =>
-      name === "connection" ? connectionSecrets : secrets(name),
+      secrets(name) ?? (name === "connection" ? connectionSecrets : undefined),
   };
   class BaseResource extends pulumi.CustomResource {
     static readonly [factsKey] = facts;

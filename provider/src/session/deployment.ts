@@ -70,7 +70,12 @@ export class Deployment {
 
   /** Returns the session for a connection. Equal connections, credentials included, share one. Nothing is contacted yet. */
   session(connection: Connection): ClusterSession {
-    const identity = JSON.stringify(connection);
+    // The order of the fields is not the same in every call.
+    const identity = JSON.stringify(
+      Object.entries(connection ?? {})
+        .filter(([, value]) => value !== undefined)
+        .sort(([a], [b]) => (a < b ? -1 : 1)),
+    );
     const session =
       this.sessions.get(identity) ??
       new ClusterSession(

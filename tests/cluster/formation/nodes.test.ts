@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import {
   rebuildMachine,
@@ -39,7 +40,7 @@ import {
 const members = ["smtp_ip", "smtp_service"];
 
 /** A fencing device whose agent is a file of the program. */
-const withFencing = `
+const withFencing = (numbers: number[]): string => `
 const agent = new pacemaker.SynchronizedFiles("agent", {
   connection: cluster.connection,
   files: {
@@ -51,7 +52,7 @@ const fencing = new pacemaker.StonithDevice("power", {
   connection: cluster.connection,
   agent: "${fenceAgent.name}",
   options: { switch: "lab", password: "${fenceAgent.password}" },
-  hosts: cluster.nodes.apply((nodes) => Object.fromEntries(nodes.map(({ name, host }) => [name, host]))),
+  hosts: ${JSON.stringify(Object.fromEntries(numbers.map((n) => [`node-0${n}`, hostsOf(n)[0]])))},
 }, { dependsOn: agent });`;
 
 const mail = `healthCheck: {}, postfix: { main: { smtpd_banner: "$myhostname declared" } }`;
@@ -71,11 +72,15 @@ const waitUntilOffline = (lab: Lab, asked: string, node: string) =>
 for (const suite of suites)
   test(`adding, removing and replacing nodes costs no greeting (${suite})`, async (t) => {
     const lab = await freshMachines(t, suite, "installed", 5);
+    // With known keys, a preview could reach the default clusters, and must not check the resources against them.
+    const knownHosts = readFileSync(lab.knownHostsPath, "utf8");
     const programOf = (...numbers: number[]): string =>
       clusterProgram(
         hostsOf(...numbers),
-        "",
-        withFencing + smtpAfterFencing(mail),
+        `connection: { ...login, hosts: ${JSON.stringify(hostsOf(...numbers))}, knownHosts: ${JSON.stringify(knownHosts)} }, trustOnFirstUse: false, nodes: [{ host: "${hostsOf(...numbers)[0]}" }]`,
+        withFencing(numbers) +
+          smtpAfterFencing(mail) +
+          "exports.pcs = cluster.nodes[0].versions.apply(({ pcs }) => pcs);",
       );
     const project = await projectOf(t, lab, programOf(1, 2, 3));
     const change = async (...numbers: number[]): Promise<string> => {
@@ -90,6 +95,10 @@ for (const suite of suites)
       );
       return output;
     };
+    assert.doesNotMatch(
+      succeeded(await project.preview()).output,
+      /could not check/,
+    );
     succeeded(await project.up([], long));
 
     project.writeProgram(programOf(1, 2, 3, 4));

@@ -1,5 +1,6 @@
 /** The Cluster resource type: the machines, their packages, and corosync's configuration. */
 import { isDownError } from "../../cluster/machines/reach";
+import { pendingMembership } from "../../common/connection";
 import { PacemakerError } from "../../common/errors";
 import { define } from "../../lifecycle/define";
 import {
@@ -40,7 +41,13 @@ export const cluster = define<Properties>()({
   // The id follows the cluster's name. A new Pulumi name with the old `clusterName` therefore replaces nothing.
   normalize(inputs: Properties): Properties {
     const clusterName = inputs.clusterName ?? inputs.resourceId;
-    return { ...inputs, clusterName, resourceId: clusterName };
+    const { connection } = inputs;
+    return {
+      ...{ ...inputs, clusterName, resourceId: clusterName },
+      ...(typeof connection === "object" && {
+        connection: { membershipId: pendingMembership, ...connection },
+      }),
+    };
   },
 
   validate({ inputs: { clusterName }, previous: { clusterName: former } }) {

@@ -1,6 +1,7 @@
 /** Validates the inputs of a Cluster. */
 import { isIP } from "node:net";
 import { z } from "zod";
+import { pendingMembership } from "../../common/connection";
 import { hostSchema } from "../../common/connectionSchema";
 import { inputsOf } from "../../lifecycle/define";
 import {
@@ -124,7 +125,7 @@ export const clusterSchema = shape.superRefine((inputs, context) => {
   if (holdsUnknown([hosts, nodes, device]) || !Array.isArray(hosts)) return;
   const report = (issue: { path: PropertyKey[]; message: string }): void =>
     context.addIssue({ code: "custom", ...issue });
-  if (connection.membershipId !== undefined)
+  if (connection.membershipId !== pendingMembership)
     report({
       path: ["connection", "membershipId"],
       message: "is set by a Cluster in its output, and cannot be its input",

@@ -1,6 +1,6 @@
 /** Converts between the state of a Cluster and its declaration and record. Two outputs extend the inputs of the same name. */
 import { withHosts } from "../../cluster/machines/reach";
-import type { Connection } from "../../common/connection";
+import { pendingMembership, type Connection } from "../../common/connection";
 import type { Properties } from "../../lifecycle/resourceType";
 import type {
   ClusterRecord,
@@ -32,7 +32,7 @@ export function toOutputs(
   );
   return {
     ...record,
-    connection: { ...pinned, ...(membershipId && { membershipId }) },
+    connection: { ...pinned, membershipId: membershipId ?? pendingMembership },
     declared: { hosts, hostKeys, nodes },
   } satisfies StoredOutputs;
 }
@@ -41,8 +41,11 @@ export function toOutputs(
 export function withDeclaredInputs(state: Properties): Properties {
   const { declared, connection } = state as Partial<StoredOutputs>;
   if (!declared || !connection) return state;
-  const declaredConnection = { ...connection, hosts: declared.hosts };
-  delete declaredConnection.membershipId;
+  const declaredConnection = {
+    ...connection,
+    hosts: declared.hosts,
+    membershipId: pendingMembership,
+  };
   if (declared.hostKeys) declaredConnection.hostKeys = declared.hostKeys;
   else delete declaredConnection.hostKeys;
   return { ...state, connection: declaredConnection, nodes: declared.nodes };
@@ -57,7 +60,8 @@ export function recordOf(state: object | undefined): ClusterRecord | undefined {
   const stored = state as StoredOutputs | undefined;
   if (!stored?.declared) return undefined;
   const { nodes, trustedKeys, isCreated, credentials, pendingNodes } = stored;
-  const { membershipId } = stored.connection;
+  const { membershipId: id } = stored.connection;
+  const membershipId = id === pendingMembership ? undefined : id;
   return {
     nodes,
     trustedKeys,
